@@ -15,7 +15,7 @@ export class MySQLReadPoolKind extends a.GenericKind {}
 export class MySQLRestoreKind extends a.GenericKind {}
 export class MySQLOperationKind extends a.GenericKind {}
 
-export const KINDS = {
+export const PEPR_KIND_CLASSES = {
   MySQLCluster: MySQLClusterKind,
   MySQLUser: MySQLUserKind,
   MySQLDatabase: MySQLDatabaseKind,
@@ -27,8 +27,8 @@ export const KINDS = {
   MySQLOperation: MySQLOperationKind,
 } as const;
 
-export type PorpoiseKindName = keyof typeof KINDS;
+export type PorpoiseKindName = keyof typeof PEPR_KIND_CLASSES;
 
-for (const [kind, model] of Object.entries(KINDS)) {
+for (const [kind, model] of Object.entries(PEPR_KIND_CLASSES)) {
   RegisterKind(model, { group: "porpoise.dev", version: "v1", kind, plural: `${kind.toLowerCase()}s` });
 }

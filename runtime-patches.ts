@@ -10,46 +10,53 @@
  */
 import https from "node:https";
 import {
-  DRAIN_MS,
-  LOOK_MS,
-  filesOf,
-  improve,
-  type Serving,
-  type ServingOptions,
+  WEBHOOK_DRAIN_MS,
+  CERTIFICATE_POLL_MS,
+  getWebhookTlsPaths,
+  extendWebhookServer,
+  type WebhookServerHandle,
+  type WebhookServerOptions,
 } from "./capabilities/installation/serving";
 import { undici, Watcher } from "./kube/fluentClient";
-import { WatchBoard } from "./kube/watches";
+import { WatchHealthTracker } from "./kube/watches";
 
 type CreateServer = (options: https.ServerOptions, listener?: unknown) => https.Server;
 
 /** Undefined until Pepr has created its HTTPS server. */
-export let serving: Serving | undefined;
+export let peprServer: WebhookServerHandle | undefined;
 /** Receives the result of each certificate reload. `startModule` installs a listener that logs it. */
-export const hears: { serving: ServingOptions["told"] } = { serving: () => undefined };
+export const certificateReloadHooks: { serving: WebhookServerOptions["onReload"] } = {
+  serving: () => undefined,
+};
 /** Tracks the health of every watch in this process. */
-export const watches = new WatchBoard(() => Date.now());
+export const processWatchHealth = new WatchHealthTracker(() => Date.now());
 
 const createServer = https.createServer.bind(https) as CreateServer;
 (https as { createServer: CreateServer }).createServer = (options, listener) => {
-  const told: ServingOptions["told"] = (event) => hears.serving(event);
-  const where = { files: filesOf(process.env), lookMs: LOOK_MS, drainMs: DRAIN_MS, told };
-  serving = improve(createServer(options, listener), options, where);
-  return serving.server;
+  const onReload: WebhookServerOptions["onReload"] = (event) => certificateReloadHooks.serving(event);
+  const servingOptions = {
+    files: getWebhookTlsPaths(process.env),
+    lookMs: CERTIFICATE_POLL_MS,
+    drainMs: WEBHOOK_DRAIN_MS,
+    onReload,
+  };
+  peprServer = extendWebhookServer(createServer(options, listener), options, servingOptions);
+  return peprServer.server;
 };
 
-const agents = new Map<string, object>();
+const agentsByCredentials = new Map<string, object>();
 undici.Agent = new Proxy(undici.Agent, {
   construct(target, [options]: ConstructorParameters<typeof undici.Agent>) {
     const { ca, cert, key } = options?.connect ?? {};
     const credentials = [ca, cert, key].map(String).join("|");
-    const known = agents.get(credentials) ?? new target(options);
-    agents.set(credentials, known);
-    return known;
+    const agent = agentsByCredentials.get(credentials) ?? new target(options);
+    agentsByCredentials.set(credentials, agent);
+    return agent;
   },
 });
 
 const { start } = Watcher.prototype;
 Watcher.prototype.start = function (this: typeof Watcher.prototype) {
-  watches.follow(this.events);
+  processWatchHealth.trackFluentWatcher(this.events);
   return start.call(this);
 };

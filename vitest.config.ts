@@ -2,10 +2,10 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
 /** Time limits per test. They detect a hang and leave room for a machine that is four times slower. */
-const MOST = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStart: 3_600_000 } as const;
+const TIMEOUT_MS = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStart: 3_600_000 } as const;
 
-const PROCESS = { testTimeout: MOST.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
-const END_TO_END = { testTimeout: MOST.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
+const PROCESS = { testTimeout: TIMEOUT_MS.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
+const END_TO_END = { testTimeout: TIMEOUT_MS.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
 
 /** The `unit` project needs only Node.js. scripts/test/parts.ts maps the make targets to projects. */
 export default defineConfig({
@@ -23,8 +23,8 @@ export default defineConfig({
             "test/{sim,plan,sweep}/**/*.test.ts",
             "test/{faults,backupFaults}/*.test.ts",
           ],
-          testTimeout: MOST.unit,
-          hookTimeout: MOST.unit,
+          testTimeout: TIMEOUT_MS.unit,
+          hookTimeout: TIMEOUT_MS.unit,
           // Loading each module once instead of once per file cuts the run time to a third.
           isolate: false,
           // Vitest would leave one core to itself, which is half of two.
@@ -32,23 +32,27 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
         },
       },
-      oneByOne(
+      defineSequentialProject(
         "process",
         ["test/process/*.test.ts", "test/released/*.test.ts", "test/faults/checker/*.test.ts"],
         PROCESS,
       ),
-      oneByOne("process-long", ["test/process/long/*.test.ts"], PROCESS),
-      oneByOne("console", ["test/console/*.test.ts"], { testTimeout: MOST.unit }),
-      oneByOne("installation", ["test/{installation,chaos}/*.test.ts"], { testTimeout: MOST.process }),
-      oneByOne("e2e", ["test/e2e/*.test.ts"], END_TO_END),
-      oneByOne("e2e-long", ["test/e2e/long/*.test.ts"], END_TO_END),
-      oneByOne("first-steps", ["test/firstSteps/*.test.ts"], { testTimeout: MOST.coldStart }),
-      oneByOne("changes", ["test/e2e/changes/*.test.ts"], END_TO_END),
+      defineSequentialProject("process-long", ["test/process/long/*.test.ts"], PROCESS),
+      defineSequentialProject("console", ["test/console/*.test.ts"], { testTimeout: TIMEOUT_MS.unit }),
+      defineSequentialProject("installation", ["test/{installation,chaos}/*.test.ts"], {
+        testTimeout: TIMEOUT_MS.process,
+      }),
+      defineSequentialProject("e2e", ["test/e2e/*.test.ts"], END_TO_END),
+      defineSequentialProject("e2e-long", ["test/e2e/long/*.test.ts"], END_TO_END),
+      defineSequentialProject("first-steps", ["test/firstSteps/*.test.ts"], {
+        testTimeout: TIMEOUT_MS.coldStart,
+      }),
+      defineSequentialProject("changes", ["test/e2e/changes/*.test.ts"], END_TO_END),
     ],
   },
 });
 
 /** Defines a project whose files run sequentially, because they start mysqld, API servers or clusters. */
-function oneByOne(name: string, include: string[], options: { testTimeout: number }) {
+function defineSequentialProject(name: string, include: string[], options: { testTimeout: number }) {
   return { test: { name, include, hookTimeout: options.testTimeout, fileParallelism: false, ...options } };
 }

@@ -4,9 +4,9 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorText } from "../api/kinds/errorText";
+import { getErrorMessage } from "../api/kinds/errorText";
 import { CLIENT_OPTIONS_DIRECTORY } from "../api/wire/paths";
-import type { Log } from "./log";
+import type { AgentLogger } from "./log";
 
 /** The group `[client]` is avoided because mysqlbinlog reads it and rejects this option. */
 const CLIENT_OPTIONS = ["mysql", "mysqladmin"]
@@ -14,12 +14,12 @@ const CLIENT_OPTIONS = ["mysql", "mysqladmin"]
   .join("");
 
 /** A failure, such as a full disk on the node, is only logged: it must not keep MySQL from starting. */
-export async function writeClientOptions(runDirectory: string, log: Log): Promise<void> {
+export async function writeClientOptions(runDirectory: string, log: AgentLogger): Promise<void> {
   const directory = join(runDirectory, CLIENT_OPTIONS_DIRECTORY);
   try {
     await mkdir(directory, { recursive: true });
     await writeFile(join(directory, "my.cnf"), CLIENT_OPTIONS, { mode: 0o644 });
   } catch (error) {
-    log.warn({ error: errorText(error) }, "failed to write the option file for the mysql client");
+    log.warn({ error: getErrorMessage(error) }, "failed to write the option file for the mysql client");
   }
 }

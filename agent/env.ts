@@ -5,12 +5,12 @@
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
 import { PORPOISE_VERSION } from "../api/generated/version";
-import { AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../api/wire/agent";
-import { instanceHost, names } from "../api/kinds/names";
+import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../api/wire/agent";
+import { buildInstanceHostname, resourceNames } from "../api/kinds/names";
 import { POD_ENV, POD_PATHS, type EncryptionEnv } from "../api/wire/paths";
 
 /** Environment variables that override POD_PATHS and the ports. None of them is set in a pod. */
-export const LOCAL_ENV = {
+export const AGENT_OVERRIDE_ENV = {
   data: "PORPOISE_DATA",
   run: "PORPOISE_RUN",
   config: "PORPOISE_CONFIG",
@@ -90,32 +90,32 @@ export interface AgentEnv {
   readonly version: string;
 }
 
-type Variables = Readonly<Record<string, string | undefined>>;
+type EnvVariables = Readonly<Record<string, string | undefined>>;
 
 /** @throws Error naming the variable that is missing or invalid. */
-export function readEnv(env: Variables): AgentEnv {
-  const instance = required(env, POD_ENV.instance);
-  const cluster = required(env, POD_ENV.cluster);
-  const memory = optionalNumber(env, POD_ENV.memory);
+export function readAgentEnv(env: EnvVariables): AgentEnv {
+  const instance = readRequired(env, POD_ENV.instance);
+  const cluster = readRequired(env, POD_ENV.cluster);
+  const memory = readOptionalNumber(env, POD_ENV.memory);
   return {
     cluster,
-    namespace: required(env, POD_ENV.namespace),
+    namespace: readRequired(env, POD_ENV.namespace),
     instance,
-    pod: env[POD_ENV.pod] ?? names.pod(instance),
-    podIp: required(env, POD_ENV.podIp),
+    pod: env[POD_ENV.pod] ?? resourceNames.pod(instance),
+    podIp: readRequired(env, POD_ENV.podIp),
     node: env[POD_ENV.node] || undefined,
-    serverId: optionalNumber(env, POD_ENV.serverId) ?? missing(POD_ENV.serverId),
+    serverId: readOptionalNumber(env, POD_ENV.serverId) ?? throwMissingVariable(POD_ENV.serverId),
     memoryBytes: memory || undefined,
     paths: readPaths(env),
-    listen: env[LOCAL_ENV.listen] || undefined,
-    agentPort: optionalNumber(env, LOCAL_ENV.agentPort) ?? AGENT_PORT,
-    healthPort: optionalNumber(env, LOCAL_ENV.healthPort) ?? HEALTH_PORT,
-    mysqlPort: optionalNumber(env, LOCAL_ENV.mysqlPort) ?? MYSQL_PORT,
+    listen: env[AGENT_OVERRIDE_ENV.listen] || undefined,
+    agentPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.agentPort) ?? AGENT_PORT,
+    healthPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.healthPort) ?? AGENT_HEALTH_PORT,
+    mysqlPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.mysqlPort) ?? MYSQL_PORT,
     hosts: readHosts(env),
-    publishDir: env[LOCAL_ENV.publishDir] || undefined,
-    peerTimeoutMs: optionalNumber(env, LOCAL_ENV.peerTimeoutMs) ?? 500,
-    logLevel: env[LOCAL_ENV.logLevel] ?? "info",
-    mysqld: readCommand(env[LOCAL_ENV.mysqld]),
+    publishDir: env[AGENT_OVERRIDE_ENV.publishDir] || undefined,
+    peerTimeoutMs: readOptionalNumber(env, AGENT_OVERRIDE_ENV.peerTimeoutMs) ?? 500,
+    logLevel: env[AGENT_OVERRIDE_ENV.logLevel] ?? "info",
+    mysqld: readCommand(env[AGENT_OVERRIDE_ENV.mysqld]),
     durability: readDurability(env[POD_ENV.durability]),
     encryption: readEncryption(env[POD_ENV.encryption]),
     dataless: readRole(env[POD_ENV.role]) === "witness",
@@ -126,7 +126,7 @@ export function readEnv(env: Variables): AgentEnv {
 }
 
 /** Combines the encryption settings with the paths of the keys. */
-export const encryptionOf = ({ encryption, paths }: AgentEnv, rotation: () => string | undefined) =>
+export const buildEncryptionOptions = ({ encryption, paths }: AgentEnv, rotation: () => string | undefined) =>
   encryption && {
     ...encryption,
     secret: paths.keyringSecret,
@@ -136,13 +136,13 @@ export const encryptionOf = ({ encryption, paths }: AgentEnv, rotation: () => st
   };
 
 /** Returns the instance's address override, or its pod's DNS name if there is none. */
-export function hostOf(env: AgentEnv, instance: string): string {
-  return env.hosts[instance] ?? instanceHost(env.cluster, instance, env.namespace);
+export function getPeerHost(env: AgentEnv, instance: string): string {
+  return env.hosts[instance] ?? buildInstanceHostname(env.cluster, instance, env.namespace);
 }
 
-function readPaths(env: Variables): AgentPaths {
-  const data = env[LOCAL_ENV.data] ?? POD_PATHS.data;
-  const run = env[LOCAL_ENV.run] ?? POD_PATHS.run;
+function readPaths(env: EnvVariables): AgentPaths {
+  const data = env[AGENT_OVERRIDE_ENV.data] ?? POD_PATHS.data;
+  const run = env[AGENT_OVERRIDE_ENV.run] ?? POD_PATHS.run;
   const onVolume = (name: string): string => path.join(data, path.relative(POD_PATHS.data, name));
   return {
     data,
@@ -155,22 +155,22 @@ function readPaths(env: Variables): AgentPaths {
     run,
     mysqlSocket: path.join(run, path.basename(POD_PATHS.mysqlSocket)),
     supervisorSocket:
-      env[LOCAL_ENV.supervisorSocket] ?? path.join(run, path.basename(POD_PATHS.supervisorSocket)),
-    config: env[LOCAL_ENV.config] ?? POD_PATHS.config,
-    tls: env[LOCAL_ENV.tls] ?? POD_PATHS.tls,
-    agentTls: env[LOCAL_ENV.agentTls] ?? POD_PATHS.agentTls,
-    secrets: env[LOCAL_ENV.secrets] ?? POD_PATHS.secrets,
-    keyringSecret: env[LOCAL_ENV.keyringSecret] ?? POD_PATHS.keyringSecret,
-    keyring: env[LOCAL_ENV.keyring] ?? POD_PATHS.keyring,
+      env[AGENT_OVERRIDE_ENV.supervisorSocket] ?? path.join(run, path.basename(POD_PATHS.supervisorSocket)),
+    config: env[AGENT_OVERRIDE_ENV.config] ?? POD_PATHS.config,
+    tls: env[AGENT_OVERRIDE_ENV.tls] ?? POD_PATHS.tls,
+    agentTls: env[AGENT_OVERRIDE_ENV.agentTls] ?? POD_PATHS.agentTls,
+    secrets: env[AGENT_OVERRIDE_ENV.secrets] ?? POD_PATHS.secrets,
+    keyringSecret: env[AGENT_OVERRIDE_ENV.keyringSecret] ?? POD_PATHS.keyringSecret,
+    keyring: env[AGENT_OVERRIDE_ENV.keyring] ?? POD_PATHS.keyring,
   };
 }
 
-function readHosts(env: Variables): Readonly<Record<string, string>> {
-  const text = env[LOCAL_ENV.hosts];
+function readHosts(env: EnvVariables): Readonly<Record<string, string>> {
+  const text = env[AGENT_OVERRIDE_ENV.hosts];
   if (!text) return {};
   const hosts: unknown = JSON.parse(text.startsWith("@") ? readFileSync(text.slice(1), "utf8") : text);
   if (typeof hosts !== "object" || hosts === null)
-    throw new Error(`${LOCAL_ENV.hosts} is not a JSON object: ${text}`);
+    throw new Error(`${AGENT_OVERRIDE_ENV.hosts} is not a JSON object: ${text}`);
   return Object.fromEntries(Object.entries(hosts).map(([name, address]) => [name, String(address)]));
 }
 
@@ -196,21 +196,21 @@ function readCommand(text: string | undefined): readonly string[] {
   if (!text) return ["mysqld"];
   const words: unknown = JSON.parse(text);
   if (!Array.isArray(words) || words.length === 0)
-    throw new Error(`${LOCAL_ENV.mysqld} is not a JSON array: ${text}`);
+    throw new Error(`${AGENT_OVERRIDE_ENV.mysqld} is not a JSON array: ${text}`);
   return words.map(String);
 }
 
-function required(env: Variables, name: string): string {
-  return env[name] || missing(name);
+function readRequired(env: EnvVariables, name: string): string {
+  return env[name] || throwMissingVariable(name);
 }
 
-function missing(name: string): never {
+function throwMissingVariable(name: string): never {
   throw new Error(
     `the environment variable ${name} is missing; it is normally set by the controller's pod template`,
   );
 }
 
-function optionalNumber(env: Variables, name: string): number | undefined {
+function readOptionalNumber(env: EnvVariables, name: string): number | undefined {
   const text = env[name];
   if (text === undefined || text === "") return undefined;
   const value = Number(text);

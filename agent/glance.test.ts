@@ -1,14 +1,14 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { glance } from "./glance";
+import { pollOnSharedTimer } from "./glance";
 
 afterEach(() => vi.useRealTimers());
 
 test("polls with the same interval share a timer, which is cleared when the last poll stops", () => {
   vi.useFakeTimers();
   const [first, second] = [vi.fn(), vi.fn()];
-  const endFirst = glance(first, 100);
+  const endFirst = pollOnSharedTimer(first, 100);
   vi.advanceTimersByTime(150);
-  const endSecond = glance(second, 100);
+  const endSecond = pollOnSharedTimer(second, 100);
   expect(vi.getTimerCount()).toBe(1);
   vi.advanceTimersByTime(50);
   endFirst();

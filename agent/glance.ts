@@ -3,7 +3,7 @@
  * batched.
  */
 
-export const GLANCE_MS = 200;
+export const SHARED_POLL_INTERVAL_MS = 200;
 
 const timersByInterval = new Map<
   number,
@@ -11,7 +11,7 @@ const timersByInterval = new Map<
 >();
 
 /** Calls `poll` at each interval; the first call may come sooner. Returns a function that stops polling. */
-export function glance(poll: () => void, intervalMs = GLANCE_MS): () => void {
+export function pollOnSharedTimer(poll: () => void, intervalMs = SHARED_POLL_INTERVAL_MS): () => void {
   const polls = timersByInterval.get(intervalMs)?.polls ?? new Set();
   const timer =
     timersByInterval.get(intervalMs)?.timer ??

@@ -18,21 +18,21 @@ export interface HostStats {
 const PAGE_BYTES = 4096;
 const BLOCK_BYTES = 512;
 /** Above this usage it matters which files fill the volume, because the status warns from 80%. */
-const FILLING = 0.75;
+const NEARLY_FULL_RATIO = 0.75;
 /** Measuring is expensive: some databases have 100,000 tables, each in its own file. */
-const OWN_EVERY_MS = 300_000;
+const MEASURE_INTERVAL_MS = 300_000;
 /** While the volume has enough space, the size is used only to estimate the space that a backup needs. */
-const OWN_SELDOM_MS = 3_600_000;
+const SLOW_MEASURE_INTERVAL_MS = 3_600_000;
 /** The directory is measured again when the estimate exceeds the last measurement by this factor. */
-const ROUGH = 1.2;
+const MAX_ESTIMATE_RATIO = 1.2;
 
 /** Samples the volume that contains `directory`, and the memory of the parent process. */
 export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
   let disk: MemberStatus["disk"];
   let supervisor: number | undefined;
-  const ownShare = shareOf(() => sizeOf(directory));
+  const ownShare = createSizeEstimator(() => measureDirectoryBytes(directory));
   const former = join(directory, relative(POD_PATHS.data, POD_PATHS.former));
-  const formerBytes = measuredNowAndThen(() => sizeOf(former));
+  const formerBytes = cacheMeasurement(() => measureDirectoryBytes(former));
   const sample = async (): Promise<void> => {
     const volume = await statfs(directory).catch(() => undefined);
     const free = volume && {
@@ -58,7 +58,7 @@ export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
  * Returns a process's resident memory without shared and file-mapped pages, or undefined if the process has
  * exited.
  */
-export function privateBytes(pid: number): number | undefined {
+export function readPrivateMemoryBytes(pid: number): number | undefined {
   try {
     const [, resident, shared] = readFileSync(`/proc/${pid}/statm`, "utf8").split(" ").map(Number);
     return resident === undefined || shared === undefined ? undefined : (resident - shared) * PAGE_BYTES;
@@ -72,28 +72,28 @@ interface Volume {
   readonly totalBytes: number;
 }
 
-export interface Measured {
+export interface DirectorySizeSample {
   readonly bytes: number;
   /** The usage of the whole volume at the time of the sample. */
   readonly usedBytes: number;
 }
 
 /** Returns an upper bound for the directory's size: the last sample plus the volume's growth since then. */
-export const atMost = (then: Measured, usedBytes: number): number =>
-  then.bytes + Math.max(0, usedBytes - then.usedBytes);
+export const estimateMaxDirectoryBytes = (sample: DirectorySizeSample, usedBytes: number): number =>
+  sample.bytes + Math.max(0, usedBytes - sample.usedBytes);
 
 /** The estimator measures more often if the volume is nearly full or is also being filled by others. */
-function shareOf(measure: () => Promise<number>): (volume: Volume) => number | undefined {
-  let last: Measured | undefined;
-  let askedAt = -Infinity;
+function createSizeEstimator(measure: () => Promise<number>): (volume: Volume) => number | undefined {
+  let last: DirectorySizeSample | undefined;
+  let measuredAt = -Infinity;
   return ({ totalBytes, freeBytes }) => {
     const usedBytes = totalBytes - freeBytes;
-    const isFilling = freeBytes < (1 - FILLING) * totalBytes;
-    const bytes = last && atMost(last, usedBytes);
-    const isRough = last === undefined || (bytes ?? 0) > ROUGH * last.bytes;
+    const isFilling = freeBytes < (1 - NEARLY_FULL_RATIO) * totalBytes;
+    const bytes = last && estimateMaxDirectoryBytes(last, usedBytes);
+    const isRough = last === undefined || (bytes ?? 0) > MAX_ESTIMATE_RATIO * last.bytes;
     const now = performance.now();
-    if (now - askedAt >= (isFilling || isRough ? OWN_EVERY_MS : OWN_SELDOM_MS)) {
-      askedAt = now;
+    if (now - measuredAt >= (isFilling || isRough ? MEASURE_INTERVAL_MS : SLOW_MEASURE_INTERVAL_MS)) {
+      measuredAt = now;
       void measure()
         .then((measured) => (last = { bytes: measured, usedBytes }))
         .catch(() => undefined); // A directory may be removed during the measurement.
@@ -103,13 +103,13 @@ function shareOf(measure: () => Promise<number>): (volume: Volume) => number | u
 }
 
 /** Returns a getter for the last measurement, if any. Reading a stale value starts a new measurement. */
-function measuredNowAndThen(measure: () => Promise<number>): () => number | undefined {
+function cacheMeasurement(measure: () => Promise<number>): () => number | undefined {
   let last: number | undefined;
-  let askedAt = -Infinity;
+  let measuredAt = -Infinity;
   return () => {
     const now = performance.now();
-    if (now - askedAt >= OWN_EVERY_MS) {
-      askedAt = now;
+    if (now - measuredAt >= MEASURE_INTERVAL_MS) {
+      measuredAt = now;
       void measure()
         .then((bytes) => (last = bytes))
         .catch(() => undefined); // A directory may be removed during the measurement.
@@ -119,13 +119,13 @@ function measuredNowAndThen(measure: () => Promise<number>): () => number | unde
 }
 
 /** Sums the disk usage of all files under `directory`, skipping files that vanish or cannot be read. */
-export async function sizeOf(directory: string): Promise<number> {
+export async function measureDirectoryBytes(directory: string): Promise<number> {
   let bytes = 0;
   const folder = await opendir(directory).catch(() => undefined);
   if (folder === undefined) return bytes;
   for await (const entry of folder) {
     const path = join(directory, entry.name);
-    if (entry.isDirectory()) bytes += await sizeOf(path);
+    if (entry.isDirectory()) bytes += await measureDirectoryBytes(path);
     else if (entry.isFile()) bytes += ((await stat(path).catch(() => undefined))?.blocks ?? 0) * BLOCK_BYTES;
   }
   return bytes;

@@ -4,9 +4,9 @@
  * reused after a network failure.
  */
 import type * as https from "node:https";
-import { exchange, type Reply } from "../api/wire/exchange";
+import { sendHttpsRequest, type HttpsResponse } from "../api/wire/exchange";
 
-export interface RequestOptions {
+export interface HttpsRequestOptions {
   readonly method: "GET" | "POST" | "PUT" | "PATCH";
   readonly path: string;
   readonly body?: string;
@@ -16,13 +16,13 @@ export interface RequestOptions {
 
 export interface HttpsClient {
   /** @throws Error with a `code`, which is "ETIMEDOUT" for a timeout. */
-  request(address: string, options: RequestOptions): Promise<Reply>;
+  request(address: string, options: HttpsRequestOptions): Promise<HttpsResponse>;
   /** Closes all connections. The next request opens a new one. */
   reset(): void;
   close(): void;
 }
 
-export interface ClientOptions {
+export interface HttpsClientOptions {
   readonly port: number;
   readonly newAgent: () => https.Agent;
   /**
@@ -34,9 +34,9 @@ export interface ClientOptions {
 }
 
 /** How often a request is retried when a reused connection turns out to be closed. */
-const STALE_MAX = 3;
+const MAX_STALE_RETRIES = 3;
 
-export function createHttpsClient({ port, newAgent, resetOnFailure }: ClientOptions): HttpsClient {
+export function createHttpsClient({ port, newAgent, resetOnFailure }: HttpsClientOptions): HttpsClient {
   let agent = newAgent();
   const reset = (): void => {
     agent.destroy();
@@ -47,12 +47,12 @@ export function createHttpsClient({ port, newAgent, resetOnFailure }: ClientOpti
       for (let tries = 0; ; tries += 1) {
         const used = agent;
         try {
-          return await exchange(used, { ...request, address, port });
+          return await sendHttpsRequest(used, { ...request, address, port });
         } catch (error) {
           if (resetOnFailure && used === agent) reset();
           // If the server closed an idle connection as the request was written, it received nothing, so the
           // request can be retried on another connection.
-          if (!isStale(error) || tries === STALE_MAX) throw error;
+          if (!isStaleConnectionError(error) || tries === MAX_STALE_RETRIES) throw error;
         }
       }
     },
@@ -61,7 +61,7 @@ export function createHttpsClient({ port, newAgent, resetOnFailure }: ClientOpti
   };
 }
 
-function isStale(error: unknown): boolean {
+function isStaleConnectionError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code, reused } = error as Error & { code?: string; reused?: boolean };
   return reused === true && (code === "ECONNRESET" || code === "EPIPE");

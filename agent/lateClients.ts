@@ -1,60 +1,60 @@
 /** Handles clients that still connect to a terminating pod shortly after it was the primary. */
 import type { AgentEnv } from "./env";
-import { forwardClients } from "./forward/forward";
-import { isOpenAt } from "./forward/probe";
+import { forwardClientsToNewPrimary } from "./forward/forward";
+import { probeWritablePrimary } from "./forward/probe";
 import type { IntentStore } from "./http/intent";
-import type { Log } from "./log";
-import type { Peers } from "./peers";
-import type { PublishTarget } from "./publish";
+import type { AgentLogger } from "./log";
+import type { PeerNetwork } from "./peers";
+import type { EndpointPublishTarget } from "./publish";
 import { sleep } from "./sleep";
-import type { Topology } from "./topology/topology";
+import type { ReplicationTopology } from "./topology/topology";
 
 /**
  * A new primary normally opens in a fraction of this time, but a cluster that is being deleted never gets
  * one.
  */
-const SUCCESSOR_MS = 2_000;
+const NEW_PRIMARY_TIMEOUT_MS = 2_000;
 
-export interface LateClients {
+export interface LateClientDependencies {
   readonly env: AgentEnv;
-  readonly log: Log;
-  readonly peers: Peers;
-  readonly target: PublishTarget;
+  readonly log: AgentLogger;
+  readonly peers: PeerNetwork;
+  readonly target: EndpointPublishTarget;
   readonly intents: IntentStore;
-  readonly topology: Pick<Topology, "history">;
+  readonly topology: Pick<ReplicationTopology, "history">;
   /** Returns monotonic time in milliseconds. */
   readonly now: () => number;
 }
 
 /** Forwards late clients to the new primary until no more arrive. Never throws. */
-export async function forwardLateClients(parts: LateClients): Promise<void> {
-  const { env, log, peers, target, intents, topology, now } = parts;
+export async function forwardLateClients(dependencies: LateClientDependencies): Promise<void> {
+  const { env, log, peers, target, intents, topology, now } = dependencies;
   const { lateMs } = target;
   const { ledUntil = -Infinity } = topology.history();
   const members = peers.addresses();
   if (now() - ledUntil > lateMs || members.length === 0 || intents.current()?.stopped) return;
-  await forwardClients({
+  await forwardClientsToNewPrimary({
     host: env.listen,
     port: env.mysqlPort,
     self: env.podIp,
-    leadsTo: async () => (await target.slices.read("primary"))?.ips ?? [],
-    isOpen: (host) => isOpenAt(host, env.healthPort, lateMs),
+    readPrimaryAddresses: async () => (await target.slices.read("primary"))?.ips ?? [],
+    isWritablePrimary: (host) => probeWritablePrimary(host, env.healthPort, lateMs),
     members,
     lateMs,
-    successorMs: SUCCESSOR_MS,
+    successorMs: NEW_PRIMARY_TIMEOUT_MS,
     log,
   });
 }
 
 /** Stopping mysqld uses CPU and disk that, on a small machine, the new primary needs in order to open. */
-const OPENING_MS = 400;
+const PROMOTION_GRACE_MS = 400;
 
 /** Returns immediately unless this member has just been the leader. */
-export async function letSuccessorOpen({
+export async function yieldToNewPrimary({
   topology,
   now,
-}: Pick<LateClients, "topology" | "now">): Promise<void> {
+}: Pick<LateClientDependencies, "topology" | "now">): Promise<void> {
   const { ledUntil = -Infinity } = topology.history();
-  const leftMs = ledUntil + OPENING_MS - now();
+  const leftMs = ledUntil + PROMOTION_GRACE_MS - now();
   if (leftMs > 0) await sleep(leftMs);
 }

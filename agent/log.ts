@@ -1,7 +1,7 @@
 /** The agent's logger. It writes JSON lines to stdout, each with the instance name for searching. */
 import pino from "pino";
 
-export interface Log {
+export interface AgentLogger {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
@@ -12,25 +12,28 @@ export interface Log {
  * Lines are batched because a switchover logs a dozen, and each write wakes the supervisor and the container
  * runtime.
  */
-const GATHER_MS = 200;
+const FLUSH_DELAY_MS = 200;
 
 /**
  * Info lines are buffered for a short time or until the process exits. Any other line flushes the buffer
  * immediately.
  */
-export function createLog(options: { readonly level: string; readonly instance: string }): Log {
+export function createAgentLogger(options: {
+  readonly level: string;
+  readonly instance: string;
+}): AgentLogger {
   const out = pino.destination({ fd: 1, sync: true });
-  let gathered = "";
+  let buffered = "";
   const flush = (): void => {
-    if (gathered !== "") out.write(gathered);
-    gathered = "";
+    if (buffered !== "") out.write(buffered);
+    buffered = "";
   };
   process.on("exit", flush);
   const write = (line: string): void => {
-    const isFirst = gathered === "";
-    gathered += line;
+    const isFirst = buffered === "";
+    buffered += line;
     if (!line.startsWith('{"level":"info"')) flush();
-    else if (isFirst) setTimeout(flush, GATHER_MS).unref();
+    else if (isFirst) setTimeout(flush, FLUSH_DELAY_MS).unref();
   };
   return pino(
     {
@@ -44,4 +47,4 @@ export function createLog(options: { readonly level: string; readonly instance: 
 }
 
 /** A logger for tests that discards everything. */
-export const silentLog: Log = { debug() {}, info() {}, warn() {}, error() {} };
+export const silentLog: AgentLogger = { debug() {}, info() {}, warn() {}, error() {} };

@@ -3,84 +3,95 @@
  * under the supervisor, either in a pod or, with AGENT_OVERRIDE_ENV, anywhere else.
  */
 import * as path from "node:path";
-import { errorText } from "../api/kinds/errorText";
-import type { FencedInstance, Intent } from "../api/wire/intent";
+import { getErrorMessage } from "../api/kinds/errorText";
+import type { FencedInstance, ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { startAgent } from "./startup";
 import { writeClientOptions } from "./clientOptions";
-import { hostOf, readEnv, type AgentEnv } from "./env";
-import { fenceOf, obeyFence } from "./fence/fence";
-import { fencedApi, fencedProbes, mysqldIsOff } from "./fence/fencedMember";
-import { fencedStatus } from "./fence/fencedStatus";
+import { getPeerHost, readAgentEnv, type AgentEnv } from "./env";
+import { findInstanceFence, stopMysqldWhenFenced } from "./fence/fence";
+import { createFencedAgentApi, createFencedProbes, checkMysqldStopped } from "./fence/fencedMember";
+import { buildFencedStatus } from "./fence/fencedStatus";
 import { watchHostStats } from "./hostStats";
-import { agentApi, mayBeRead, probesOf, statusOf, type AgentParts } from "./http/api";
-import { healthApp, secureApp } from "./http/apps";
+import {
+  createAgentApi,
+  canServeReads,
+  createHealthEndpoints,
+  collectMemberStatus,
+  type AgentApiDependencies,
+} from "./http/api";
+import { createAgentHealthApp, createAgentApiApp } from "./http/apps";
 import { openIntentStore, type IntentStore } from "./http/intent";
-import { createMetrics, type Metrics } from "./http/metrics";
-import { createRecovery } from "./http/recovery";
-import { createTransferCheck, type TransferCheck } from "./http/transferCheck";
-import { CHECK_ANSWER, CHECK_ARGUMENT, createRenewal, runningSha } from "./http/renewal";
-import { createRestoring } from "./http/restore";
-import { agentChecker, listenPlain, listenSecure } from "./http/servers";
-import { forwardLateClients, letSuccessorOpen } from "./lateClients";
-import { createLog, type Log } from "./log";
-import { LogWatch } from "./logs/watch";
-import { createMember, type MemberOfTopology } from "./memberTopology";
-import { endMysqld } from "./mysqld/supervisorClient";
-import { printLog } from "./mysqld/printLog";
-import { askStatus, askToPublish, comparedWith } from "./peerRequests";
-import { createVerification } from "./verify/job";
+import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
+import { createQuorumRecoveryHandler } from "./http/recovery";
+import { createSwitchoverCheck, type SwitchoverCheck } from "./http/transferCheck";
+import {
+  BUNDLE_CHECK_OUTPUT,
+  BUNDLE_CHECK_FLAG,
+  createAgentUpgradeHandler,
+  hashRunningBundle,
+} from "./http/renewal";
+import { createInPlaceRestoreHandler } from "./http/restore";
+import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from "./http/servers";
+import { forwardLateClients, yieldToNewPrimary } from "./lateClients";
+import { createAgentLogger, type AgentLogger } from "./log";
+import { QueryLogWatcher } from "./logs/watch";
+import { createMysqldForTopology, type MysqldWithTopologyFactory } from "./memberTopology";
+import { killMysqldViaSupervisor } from "./mysqld/supervisorClient";
+import { printDecryptedBinlog } from "./mysqld/printLog";
+import { fetchPeerStatus, publishThroughPeer, selectVerificationPeers } from "./peerRequests";
+import { createDataVerifier } from "./verify/job";
 import { sleep } from "./sleep";
 import {
   createAddressCache,
-  createPeers,
-  systemResolve,
+  createPeerNetwork,
+  createSystemResolver,
   watchCertificates,
   type CertificateSource,
-  type Peers,
+  type PeerNetwork,
 } from "./peers";
 import { systemClock } from "./ports";
 import {
-  createFileTarget,
-  createKubeTarget,
-  createPublisher,
-  Holders,
-  RouteTeller,
-  SERVICE_ACCOUNT,
-  tellingProxies,
-  type PublishTarget,
+  createFilePublishTarget,
+  createKubePublishTarget,
+  createEndpointPublisher,
+  ProxyPauseTracker,
+  ProxyRouteNotifier,
+  SERVICE_ACCOUNT_DIRECTORY,
+  withProxyNotifications,
+  type EndpointPublishTarget,
 } from "./publish";
-import { keepLogKeys } from "./dataSwap/keptLogs";
-import { finishSwap } from "./dataSwap/swap";
-import { watchStalls } from "./stalls";
-import { StatementKeeper } from "./statements/keeper";
-import { isDiskFull } from "./store/diskFull";
-import { openStore, type Store } from "./store/store";
-import type { Topology } from "./topology/topology";
+import { preserveDiscardedLogKeys } from "./dataSwap/keptLogs";
+import { finishPendingDataSwap } from "./dataSwap/swap";
+import { watchEventLoopStalls } from "./stalls";
+import { StatementCostHistory } from "./statements/keeper";
+import { isDiskFullError } from "./store/diskFull";
+import { openAgentStateStore, type AgentStateStore } from "./store/store";
+import type { ReplicationTopology } from "./topology/topology";
 
 /**
  * A leader switches over before its agent restarts. After this time the agent exits even without a new
  * leader.
  */
-const RENEW_LIMIT_MS = 8_000;
+const RESTART_SWITCHOVER_TIMEOUT_MS = 8_000;
 /**
  * If all processes were signalled together, the supervisor's shutdown notice reaches the agent within this
  * time.
  */
-const NOTICE_MS = 2_000;
+const SHUTDOWN_NOTICE_WAIT_MS = 2_000;
 /**
  * How long proxies get to pause their clients before a switchover. Notifying them takes tens of milliseconds.
  */
-const HOLD_MS = 300;
+const PROXY_PAUSE_TIMEOUT_MS = 300;
 /** The time allowed for a response to be sent before the process exits. */
-const ANSWERED_MS = 200;
+const RESPONSE_FLUSH_MS = 200;
 async function main(): Promise<void> {
-  const env = readEnv(process.env);
-  const log = createLog({ level: env.logLevel, instance: env.instance });
+  const env = readAgentEnv(process.env);
+  const log = createAgentLogger({ level: env.logLevel, instance: env.instance });
   const fatal = (error: unknown): never => {
     log.error(
-      { error: errorText(error), stack: error instanceof Error ? error.stack : undefined },
-      isDiskFull(error)
+      { error: getErrorMessage(error), stack: error instanceof Error ? error.stack : undefined },
+      isDiskFullError(error)
         ? "the agent is exiting because its disk is full"
         : "the agent is exiting because of an internal error",
     );
@@ -89,105 +100,110 @@ async function main(): Promise<void> {
   process.on("uncaughtException", fatal);
   process.on("unhandledRejection", fatal);
   await writeClientOptions(env.paths.run, log);
-  const exchanged = await finishSwap(env.paths, () => endMysqld(env.paths.supervisorSocket), {
-    afterMove: (order) => keepLogKeys(env, order, log),
-  });
-  if (exchanged) log.warn(exchanged, "swapped the data directory for an in-place restore");
-  const store = await openStore(env.paths.agentState, env.instance);
+  const completedSwap = await finishPendingDataSwap(
+    env.paths,
+    () => killMysqldViaSupervisor(env.paths.supervisorSocket),
+    {
+      afterMove: (order) => preserveDiscardedLogKeys(env, order, log),
+    },
+  );
+  if (completedSwap) log.warn(completedSwap, "swapped the data directory for an in-place restore");
+  const store = await openAgentStateStore(env.paths.agentState, env.instance);
   const intents = await openIntentStore(env.paths.agentState, () => store.durable.clusterId);
   const certificates = await watchCertificates(env.paths.agentTls, log);
-  const fence = env.dataless ? undefined : fenceOf(intents.current(), env.instance);
+  const fence = env.dataless ? undefined : findInstanceFence(intents.current(), env.instance);
   const end = (): never => process.exit(0);
-  if (fence && (await mysqldIsOff(env.paths.supervisorSocket, end)))
-    return stayFenced({ env, log, store, intents, certificates }, fence);
-  const peers = createPeers({
+  if (fence && (await checkMysqldStopped(env.paths.supervisorSocket, end)))
+    return runFencedAgent({ env, log, store, intents, certificates }, fence);
+  const peers = createPeerNetwork({
     self: env.instance,
     certificates,
-    addresses: createAddressCache(await systemResolve()),
+    addresses: createAddressCache(await createSystemResolver()),
     port: env.agentPort,
     timeoutMs: env.peerTimeoutMs,
-    hostOf: (instance) => hostOf(env, instance),
+    hostOf: (instance) => getPeerHost(env, instance),
     log,
   });
-  const holders = new Holders(systemClock.now);
-  const holdClients = (): Promise<boolean> => holders.hold(HOLD_MS);
-  const member = await createMember(env, { store, intents, peers, log, holdClients });
+  const holders = new ProxyPauseTracker(systemClock.now);
+  const holdClients = (): Promise<boolean> => holders.waitUntilPaused(PROXY_PAUSE_TIMEOUT_MS);
+  const member = await createMysqldForTopology(env, { store, intents, peers, log, holdClients });
   const { mysql } = member;
-  peers.tellPort(() => mysql.snapshot().membersPort);
-  const target = await createTarget(env);
+  peers.advertisePort(() => mysql.snapshot().membersPort);
+  const target = await createPublishTarget(env);
   // The supervisor counts the starts of a new bundle, so its response changes only when the agent restarts.
-  const [sha256, refused] = await Promise.all([runningSha(), mysql.refusedBundle()]);
-  const around = { env, log, store, intents, peers, certificates, holders };
-  const insides = wire({ ...around, ...member, target, fatal, sha256, refused });
-  await listenPlain(healthApp(probesOf(insides, insides.metrics)), {
+  const [sha256, refused] = await Promise.all([hashRunningBundle(), mysql.readBundleRejection()]);
+  const shared = { env, log, store, intents, peers, certificates, holders };
+  const agent = assembleAgent({ ...shared, ...member, target, fatal, sha256, refused });
+  await listenWithoutTls(createAgentHealthApp(createHealthEndpoints(agent, agent.metrics)), {
     host: env.listen,
     port: env.healthPort,
   });
-  const isAgent = agentChecker(() => knownHosts(env, intents));
-  const secure = secureApp(agentApi(insides), isAgent);
+  const isAgent = createAgentIdentityCheck(() => listTrustedHosts(env, intents));
+  const secure = createAgentApiApp(createAgentApi(agent), isAgent);
   const port = { host: env.listen, port: env.agentPort, wires: { isAgent, peers } };
   await startAgent({
-    topology: insides.topology,
-    recall() {
+    topology: agent.topology,
+    applyStoredIntent() {
       const held = intents.current();
-      if (held) return insides.onIntent(held);
+      if (held) return agent.onIntent(held);
       // Without its IDs a replica cluster would find no site row about itself, and would open for writes.
       const { clusterId, former } = store.durable;
       if (clusterId !== "") mysql.setSite({ clusterIds: [clusterId, ...former], follows: undefined });
     },
     listen() {
-      peers.listen((body, caller) => insides.topology.hear(body, caller));
-      return listenSecure(secure, certificates, port);
+      peers.listen((body, caller) => agent.topology.receiveMessage(body, caller));
+      return listenWithMutualTls(secure, certificates, port);
     },
   });
-  watchStalls(log);
+  watchEventLoopStalls(log);
   if (!env.dataless) watchLogs(env, { mysql, intents, log });
-  const { topology } = insides;
-  if (!env.dataless) obeyFence({ instance: env.instance, intent: () => intents.current(), topology, log });
-  process.on("SIGTERM", () => void renew(insides.topology, log));
-  const { id: memberId, epoch: term } = insides.topology.member();
+  const { topology } = agent;
+  if (!env.dataless)
+    stopMysqldWhenFenced({ instance: env.instance, intent: () => intents.current(), topology, log });
+  process.on("SIGTERM", () => void restartOnSigterm(agent.topology, log));
+  const { id: memberId, epoch: term } = agent.topology.member();
   log.info({ memberId, term, version: env.version }, "agent started");
 }
 
 /** Lists the hosts whose certificates are accepted on port 9443. */
-function knownHosts(env: AgentEnv, intents: IntentStore): string[] {
+function listTrustedHosts(env: AgentEnv, intents: IntentStore): string[] {
   const members = (intents.current()?.members ?? []).map(({ name }) => name);
-  return [env.instance, ...members].map((instance) => hostOf(env, instance));
+  return [env.instance, ...members].map((instance) => getPeerHost(env, instance));
 }
 
 /** Runs the minimal agent of a fenced member instead of the normal agent. See fence/fencedMember.ts. */
-async function stayFenced(
-  parts: Pick<Parts, "env" | "log" | "store" | "intents" | "certificates">,
+async function runFencedAgent(
+  parts: Pick<MainDependencies, "env" | "log" | "store" | "intents" | "certificates">,
   fence: FencedInstance,
 ): Promise<void> {
   const { env, log, store, intents, certificates } = parts;
   const { instance, version, listen: host } = env;
   const hostStats = watchHostStats(env.paths.data);
-  const sha256 = await runningSha();
+  const sha256 = await hashRunningBundle();
   const status = (): MemberStatus =>
-    fencedStatus({
+    buildFencedStatus({
       instance,
       version,
       durable: store.durable,
       disk: hostStats.disk(),
       bundle: { sha256 },
-      fence: fenceOf(intents.current(), instance) ?? fence,
+      fence: findInstanceFence(intents.current(), instance) ?? fence,
       intent: intents.current(),
       pid: process.pid,
       rssBytes: process.memoryUsage.rss(),
     });
   // The exit is delayed so that the controller receives the response first.
-  const unfenced = (): void => {
+  const onUnfenced = (): void => {
     log.warn({}, "the instance was unfenced; restarting the agent to start mysqld");
-    setTimeout(() => process.exit(0), ANSWERED_MS);
+    setTimeout(() => process.exit(0), RESPONSE_FLUSH_MS);
   };
-  const ports = { instance, intents, status, unfenced };
-  await listenPlain(healthApp(fencedProbes(ports)), { host, port: env.healthPort });
-  const secure = secureApp(
-    fencedApi(ports),
-    agentChecker(() => knownHosts(env, intents)),
+  const ports = { instance, intents, status, onUnfenced };
+  await listenWithoutTls(createAgentHealthApp(createFencedProbes(ports)), { host, port: env.healthPort });
+  const secure = createAgentApiApp(
+    createFencedAgentApi(ports),
+    createAgentIdentityCheck(() => listTrustedHosts(env, intents)),
   );
-  await listenSecure(secure, certificates, { host, port: env.agentPort });
+  await listenWithMutualTls(secure, certificates, { host, port: env.agentPort });
   process.on("SIGTERM", () => process.exit(0));
   log.warn(fence, "the instance is fenced; mysqld stays stopped");
 }
@@ -195,14 +211,14 @@ async function stayFenced(
 /** Prints the logs that `spec.logs` enables, and limits the size of MySQL's logs. */
 function watchLogs(
   { cluster, instance, paths }: AgentEnv,
-  { mysql, intents, log }: Pick<Parts, "mysql" | "intents" | "log">,
+  { mysql, intents, log }: Pick<MainDependencies, "mysql" | "intents" | "log">,
 ): void {
-  new LogWatch({
+  new QueryLogWatcher({
     wanted: () => intents.current()?.logs,
     mysqld: mysql.about,
     often: mysql.often,
-    ownUsers: () => mysql.ownUsers(),
-    isBorrowed: (thread, user) => mysql.isBorrowed(thread, user),
+    ownUsers: () => mysql.listOwnUsers(),
+    isExcludedLogin: (thread, user) => mysql.isExcludedLogin(thread, user),
     print: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
     about: { cluster, instance },
     file: path.join(paths.agentState, "logs.json"),
@@ -210,37 +226,37 @@ function watchLogs(
   }).start();
 }
 
-interface Parts extends MemberOfTopology {
+interface MainDependencies extends MysqldWithTopologyFactory {
   readonly env: AgentEnv;
-  readonly log: Log;
-  readonly store: Store;
+  readonly log: AgentLogger;
+  readonly store: AgentStateStore;
   readonly intents: IntentStore;
-  readonly peers: Peers;
+  readonly peers: PeerNetwork;
   readonly certificates: CertificateSource;
-  readonly holders: Holders;
-  readonly target: PublishTarget;
+  readonly holders: ProxyPauseTracker;
+  readonly target: EndpointPublishTarget;
   readonly fatal: (error: unknown) => void;
   readonly sha256: string;
   readonly refused?: string;
 }
 
 /** Creates the topology and the components that depend on it. */
-function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
+function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
   const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
   const { holders } = parts;
   const { now } = systemClock;
   const { instance } = env;
   const self = { instance, pod: env.pod, ip: env.podIp, node: env.node };
-  const publisher = createPublisher({
+  const publisher = createEndpointPublisher({
     self,
     target,
     log,
     topology: { member: () => topology.member(), readers: () => topology.readers() },
     intent: () => intents.current(),
     now,
-    askPeer: (peer, request) => askToPublish(peers, peer, request),
+    publishViaPeer: (peer, request) => publishThroughPeer(peers, peer, request),
   });
-  const proxies = new RouteTeller({
+  const proxies = new ProxyRouteNotifier({
     self,
     now,
     holders,
@@ -251,24 +267,24 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
       canCommit: () => topology.canCommit(),
       readers: () => topology.readers(),
     },
-    serves: () => mayBeRead({ topology, intents, mysql }),
+    serves: () => canServeReads({ topology, intents, mysql }),
   });
   const hostStats = watchHostStats(env.paths.data);
   const about = { instance, version: env.version, sha256, refusedBundle: () => refused };
   const view = { ...about, publisher, certificates, mysql, intents, hostStats, now };
-  const metrics = createMetrics({
-    status: () => statusOf({ ...view, topology }),
+  const metrics = createAgentMetrics({
+    status: () => collectMemberStatus({ ...view, topology }),
     history: () => topology.history(),
     canCommit: () => topology.canCommit(),
     waiting: () => mysql.snapshot().waiting,
     waits: () => mysql.snapshot().waits,
     certificateEndsAt: () => mysql.snapshot().certificateEndsAt,
   });
-  const topology: Topology = parts.createTopology({
+  const topology: ReplicationTopology = parts.createTopology({
     instance,
     store,
     peers,
-    publications: tellingProxies(publisher, proxies),
+    publications: withProxyNotifications(publisher, proxies),
     drainGraceMs: () => target.drainGraceMs(),
     traffic: metrics.traffic,
     intent: () => intents.current(),
@@ -277,16 +293,16 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     fatal,
     async exit(clean) {
       log.info({ clean }, "stopping mysqld and exiting");
-      if (clean) await letSuccessorOpen({ topology, now });
+      if (clean) await yieldToNewPrimary({ topology, now });
       const stopped = mysql.stop({ clean });
       await Promise.all([stopped, forwardLateClients({ ...parts, topology, now })]);
       await publisher.withdraw();
       process.exit(0);
     },
   });
-  const onIntent = (intent: Intent): void => takeIntent(intent, { topology, peers, mysql, log });
-  const transferCheck = createTransferCheck({ unfinished: () => mysql.unfinished(), now });
-  const others = createPersonRequests({ ...parts, topology, transferCheck });
+  const onIntent = (intent: ClusterIntent): void => applyIntent(intent, { topology, peers, mysql, log });
+  const transferCheck = createSwitchoverCheck({ unfinished: () => mysql.findLongTransactions(), now });
+  const others = createAdminHandlers({ ...parts, topology, transferCheck });
   return { ...view, topology, proxies, onIntent, metrics, transferCheck, ...others };
 }
 
@@ -294,31 +310,34 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
  * Creates the handlers for requests from an administrator or the controller that the topology does not handle
  * itself.
  */
-function createPersonRequests(
-  parts: Parts & { readonly topology: Topology; readonly transferCheck: TransferCheck },
-): Pick<AgentParts, "recovery" | "renewal" | "restoring" | "verification" | "statements"> {
+function createAdminHandlers(
+  parts: MainDependencies & {
+    readonly topology: ReplicationTopology;
+    readonly transferCheck: SwitchoverCheck;
+  },
+): Pick<AgentApiDependencies, "recovery" | "renewal" | "restoring" | "verification" | "statements"> {
   const { env, log, peers, mysql, topology, sha256, transferCheck } = parts;
-  const statements = new StatementKeeper(mysql);
+  const statements = new StatementCostHistory(mysql);
   if (!env.dataless) statements.start();
   return {
     statements,
-    recovery: createRecovery({
+    recovery: createQuorumRecoveryHandler({
       topology,
-      ask: (instance) => askStatus(peers, instance),
+      fetchStatus: (instance) => fetchPeerStatus(peers, instance),
       file: path.join(env.paths.agentState, "recoveries.jsonl"),
       log,
       wall: () => Date.now(),
     }),
-    verification: createVerification({
+    verification: createDataVerifier({
       self: env.instance,
       reader: mysql.tables,
       link: () => mysql.openLink(),
-      others: () => comparedWith(env.instance, parts.intents, peers),
+      others: () => selectVerificationPeers(env.instance, parts.intents, peers),
       leads: () => topology.canCommit(),
       now: systemClock.now,
     }),
-    restoring: createRestoring({ topology, paths: env.paths, log }),
-    renewal: createRenewal({
+    restoring: createInPlaceRestoreHandler({ topology, paths: env.paths, log }),
+    renewal: createAgentUpgradeHandler({
       topology,
       bundle: env.bundle,
       sha256,
@@ -332,9 +351,19 @@ function createPersonRequests(
   };
 }
 
-function takeIntent(
-  intent: Intent,
-  { topology, peers, mysql, log }: { topology: Topology; peers: Peers; mysql: Parts["mysql"]; log: Log },
+function applyIntent(
+  intent: ClusterIntent,
+  {
+    topology,
+    peers,
+    mysql,
+    log,
+  }: {
+    topology: ReplicationTopology;
+    peers: PeerNetwork;
+    mysql: MainDependencies["mysql"];
+    log: AgentLogger;
+  },
 ): void {
   const { epoch, generation, members, initialised, stopped, onlineConfig } = intent;
   const { remoteRoot = false, readOnly = false, logs } = intent;
@@ -346,17 +375,17 @@ function takeIntent(
   mysql.setSite({ clusterIds: [intent.clusterId, ...intent.formerClusterIds], follows: intent.site });
   void mysql.setOutput({ json: logs?.json === true, errorsOff: logs?.errorsOff === true });
   mysql.setStopped(stopped === true);
-  topology.take(intent);
+  topology.applyIntent(intent);
 }
 
-function createTarget(env: AgentEnv): Promise<PublishTarget> {
-  if (env.publishDir !== undefined) return createFileTarget(env.publishDir, env.instance);
+function createPublishTarget(env: AgentEnv): Promise<EndpointPublishTarget> {
+  if (env.publishDir !== undefined) return createFilePublishTarget(env.publishDir, env.instance);
   const { cluster, namespace, pod, podIp, instance } = env;
   const host = process.env["KUBERNETES_SERVICE_HOST"] ?? "kubernetes.default.svc";
   const port = Number(process.env["KUBERNETES_SERVICE_PORT"] ?? 443);
-  const serviceAccount = SERVICE_ACCOUNT;
+  const serviceAccount = SERVICE_ACCOUNT_DIRECTORY;
   const names = { cluster, namespace, pod, podIp, instance };
-  return createKubeTarget({ ...names, host, port, serviceAccount, timeoutMs: 1_000 });
+  return createKubePublishTarget({ ...names, host, port, serviceAccount, timeoutMs: 1_000 });
 }
 
 /**
@@ -364,13 +393,13 @@ function createTarget(env: AgentEnv): Promise<PublishTarget> {
  * leader. If the pod is terminating, the supervisor sends a shutdown notice. A node that shuts down without a
  * drain signals all processes at once, and the agent must then keep running until mysqld has stopped.
  */
-async function renew(topology: Topology, log: Log): Promise<void> {
+async function restartOnSigterm(topology: ReplicationTopology, log: AgentLogger): Promise<void> {
   log.info({}, "received SIGTERM");
   topology.transfer({ reason: "the agent is restarting" });
-  const askedAt = performance.now();
-  const waits = (ms: number): boolean =>
-    ms < NOTICE_MS || (topology.member().mayWrite && ms < RENEW_LIMIT_MS);
-  while (waits(performance.now() - askedAt)) {
+  const signalledAt = performance.now();
+  const shouldWait = (ms: number): boolean =>
+    ms < SHUTDOWN_NOTICE_WAIT_MS || (topology.member().mayWrite && ms < RESTART_SWITCHOVER_TIMEOUT_MS);
+  while (shouldWait(performance.now() - signalledAt)) {
     if (topology.member().isEnding) return; // The agent will exit once mysqld has stopped.
     await sleep(50);
   }
@@ -379,9 +408,11 @@ async function renew(topology: Topology, log: Log): Promise<void> {
 }
 
 const [, , command, file = ""] = process.argv;
-if (process.argv.includes(CHECK_ARGUMENT)) process.stdout.write(`${CHECK_ANSWER}\n`);
+if (process.argv.includes(BUNDLE_CHECK_FLAG)) process.stdout.write(`${BUNDLE_CHECK_OUTPUT}\n`);
 else
-  (command === "binlog" ? printLog(readEnv(process.env), file) : main()).catch((error: unknown) => {
-    process.stderr.write(`the agent failed to start: ${errorText(error)}\n`);
-    process.exit(78);
-  });
+  (command === "binlog" ? printDecryptedBinlog(readAgentEnv(process.env), file) : main()).catch(
+    (error: unknown) => {
+      process.stderr.write(`the agent failed to start: ${getErrorMessage(error)}\n`);
+      process.exit(78);
+    },
+  );

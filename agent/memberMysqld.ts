@@ -1,39 +1,42 @@
 /** Configures the member's mysqld from the environment. A witness has no mysqld. */
 import * as path from "node:path";
-import { instanceOfMember } from "../api/kinds/names";
-import { readsScrypt } from "../api/wire/earlierReleases";
+import { getInstanceName } from "../api/kinds/names";
+import { agentSupportsScrypt } from "../api/wire/earlierReleases";
 import { POD_PATHS } from "../api/wire/paths";
-import { encryptionOf, hostOf, type AgentEnv } from "./env";
+import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "./env";
 import type { IntentStore } from "./http/intent";
-import type { Log } from "./log";
-import { askStatus } from "./peerRequests";
-import type { Peers } from "./peers";
-import { cachedSecrets, createMysql, readBootId, type Mysql } from "./replication";
-import { createWitnessMysql } from "./replication/witness";
-import type { Store } from "./store/store";
+import type { AgentLogger } from "./log";
+import { fetchPeerStatus } from "./peerRequests";
+import type { PeerNetwork } from "./peers";
+import { createCachedSecretsReader, createRaftMysqld, readBootId, type RaftMysqld } from "./replication";
+import { createWitnessMysqldStub } from "./replication/witness";
+import type { AgentStateStore } from "./store/store";
 
-export interface MysqldSurroundings {
-  readonly store: Store;
+export interface MemberMysqldDependencies {
+  readonly store: AgentStateStore;
   readonly intents: IntentStore;
-  readonly peers: Peers;
-  readonly log: Log;
+  readonly peers: PeerNetwork;
+  readonly log: AgentLogger;
   /** Pauses clients at the proxies before a switchover. */
   readonly holdClients: () => Promise<boolean>;
 }
 
-export async function createMemberMysqld(env: AgentEnv, around: MysqldSurroundings): Promise<Mysql> {
-  if (!env.dataless) return createMysql(await mysqlOptions(env, around));
-  const { log } = around;
+export async function createMemberMysqld(
+  env: AgentEnv,
+  dependencies: MemberMysqldDependencies,
+): Promise<RaftMysqld> {
+  if (!env.dataless) return createRaftMysqld(await buildMemberMysqlOptions(env, dependencies));
+  const { log } = dependencies;
   const { supervisorSocket } = env.paths;
-  return createWitnessMysql({ supervisorSocket, log: (text, fields) => log.info(fields ?? {}, text) });
+  return createWitnessMysqldStub({ supervisorSocket, log: (text, fields) => log.info(fields ?? {}, text) });
 }
 
-export async function mysqlOptions(
+export async function buildMemberMysqlOptions(
   env: AgentEnv,
-  { store, intents, peers, log, holdClients }: MysqldSurroundings,
-): Promise<Parameters<typeof createMysql>[0]> {
+  { store, intents, peers, log, holdClients }: MemberMysqldDependencies,
+): Promise<Parameters<typeof createRaftMysqld>[0]> {
   const { paths } = env;
-  const portOf = (member: string): number => peers.mysqldPort(instanceOfMember(member)) ?? env.mysqlPort;
+  const portOf = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
   return {
     memberId: store.durable.memberId,
     paths: {
@@ -51,31 +54,35 @@ export async function mysqlOptions(
     serverId: env.serverId,
     port: env.mysqlPort,
     bindAddress: env.listen ?? "*",
-    reportHost: hostOf(env, env.instance),
+    reportHost: getPeerHost(env, env.instance),
     address: env.podIp,
     bootId: await readBootId(),
     durability: env.durability,
     rootHosts: ["localhost"],
-    resolve: (member) => ({ host: hostOf(env, instanceOfMember(member)), port: portOf(member) }),
-    locate: (member) => ({ host: peers.mysqldHost(instanceOfMember(member)), port: portOf(member) }),
-    heardAt: (member) => peers.heardAt(member),
-    isTaken: (member, address) => peers.isTaken(member, address),
-    secrets: cachedSecrets(paths.secrets),
-    encryption: encryptionOf(env, () => intents.current()?.keyRotation),
+    resolve: (member) => ({ host: getPeerHost(env, getInstanceName(member)), port: portOf(member) }),
+    locate: (member) => ({ host: peers.mysqldHost(getInstanceName(member)), port: portOf(member) }),
+    getLastAddress: (member) => peers.getLastAddress(member),
+    isAddressReassigned: (member, address) => peers.isAddressReused(member, address),
+    secrets: createCachedSecretsReader(paths.secrets),
+    encryption: buildEncryptionOptions(env, () => intents.current()?.keyRotation),
     clusterUuids() {
       const { clusterId, former, knownUuids, serverUuids } = store.durable;
       return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
     },
-    othersReadScrypt: () => othersReadScrypt(env.instance, intents, peers),
+    othersReadScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
     host: store,
     holdClients,
     log: (text, fields) => log.info(fields ?? {}, text),
   };
 }
 
-async function othersReadScrypt(self: string, intents: IntentStore, peers: Peers): Promise<boolean> {
+async function doAllPeersSupportScrypt(
+  self: string,
+  intents: IntentStore,
+  peers: PeerNetwork,
+): Promise<boolean> {
   const others = intents.current()?.members.filter(({ name }) => name !== self);
   if (others === undefined) return false;
-  const read = others.map(async ({ name }) => readsScrypt(await askStatus(peers, name)));
+  const read = others.map(async ({ name }) => agentSupportsScrypt(await fetchPeerStatus(peers, name)));
   return (await Promise.all(read).catch(() => [false])).every(Boolean);
 }

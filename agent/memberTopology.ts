@@ -1,39 +1,51 @@
 /** Creates a member's mysqld together with the topology that controls it. */
-import { ADMIN_PORT } from "../api/wire/agent";
-import { hostOf, type AgentEnv } from "./env";
+import { MYSQL_ADMIN_PORT } from "../api/wire/agent";
+import { getPeerHost, type AgentEnv } from "./env";
 import { createGroupMysqld } from "./groupReplication";
-import { GROUP_OPTIONS } from "./groupReplication/sql";
-import { createGroupTopology, type GroupOptions } from "./groupTopology/topology";
-import { createMemberMysqld, mysqlOptions, type MysqldSurroundings } from "./memberMysqld";
-import { createRaftTopology, type RaftOptions } from "./raftTopology/topology";
+import { GROUP_REPLICATION_OPTIONS } from "./groupReplication/sql";
+import { createGroupTopology, type GroupTopologyOptions } from "./groupTopology/topology";
+import { createMemberMysqld, buildMemberMysqlOptions, type MemberMysqldDependencies } from "./memberMysqld";
+import { createRaftTopology, type RaftTopologyOptions } from "./raftTopology/topology";
 import type { MemberMysqld } from "./replication/control";
-import type { Topology } from "./topology/topology";
+import type { ReplicationTopology } from "./topology/topology";
 
 /** The dependencies that all topologies share. */
-type Around = Omit<RaftOptions & GroupOptions, "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip">;
+type SharedTopologyOptions = Omit<
+  RaftTopologyOptions & GroupTopologyOptions,
+  "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip"
+>;
 
-export interface MemberOfTopology {
+export interface MysqldWithTopologyFactory {
   readonly mysql: MemberMysqld;
-  createTopology(around: Around): Topology;
+  createTopology(options: SharedTopologyOptions): ReplicationTopology;
 }
 
 /** To support another topology, add a branch here. */
-export async function createMember(env: AgentEnv, near: MysqldSurroundings): Promise<MemberOfTopology> {
-  if (env.topology === "group") return createGroupMember(env, near);
-  const mysql = await createMemberMysqld(env, near);
+export async function createMysqldForTopology(
+  env: AgentEnv,
+  dependencies: MemberMysqldDependencies,
+): Promise<MysqldWithTopologyFactory> {
+  if (env.topology === "group") return createGroupMember(env, dependencies);
+  const mysql = await createMemberMysqld(env, dependencies);
   const { dataless } = env;
-  return { mysql, createTopology: (around) => createRaftTopology({ ...around, mysql, dataless }) };
+  return { mysql, createTopology: (options) => createRaftTopology({ ...options, mysql, dataless }) };
 }
 
-async function createGroupMember(env: AgentEnv, near: MysqldSurroundings): Promise<MemberOfTopology> {
+async function createGroupMember(
+  env: AgentEnv,
+  dependencies: MemberMysqldDependencies,
+): Promise<MysqldWithTopologyFactory> {
   const mysqld = createGroupMysqld({
-    ...(await mysqlOptions(env, near)),
-    config: GROUP_OPTIONS,
+    ...(await buildMemberMysqlOptions(env, dependencies)),
+    config: GROUP_REPLICATION_OPTIONS,
     // mysqld exits after a clone only if it knows of a parent process. Otherwise the clone would stay
     // unfinished.
     environment: { MYSQLD_PARENT_PID: String(process.ppid) },
   });
-  const addressOf = (instance: string): string => `${hostOf(env, instance)}:${ADMIN_PORT}`;
-  const place = { addressOf, tls: env.paths.agentTls, ip: env.podIp };
-  return { mysql: mysqld, createTopology: (around) => createGroupTopology({ ...around, ...place, mysqld }) };
+  const addressOf = (instance: string): string => `${getPeerHost(env, instance)}:${MYSQL_ADMIN_PORT}`;
+  const network = { addressOf, tls: env.paths.agentTls, ip: env.podIp };
+  return {
+    mysql: mysqld,
+    createTopology: (options) => createGroupTopology({ ...options, ...network, mysqld }),
+  };
 }

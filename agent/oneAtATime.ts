@@ -1,8 +1,8 @@
 /** Runs tasks in order. Each starts when the previous one has succeeded or failed. */
 
-type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
+type SerialQueue = <T>(work: () => Promise<T>) => Promise<T>;
 
-export function oneAtATime(): InTurn {
+export function createSerialQueue(): SerialQueue {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
     const done = last.then(work);

@@ -1,15 +1,19 @@
 /** Requests to other agents, apart from the topology's own messages. */
 import type { MemberStatus } from "../api/wire/memberStatus";
-import type { PublishRequest } from "../api/wire/publish";
-import { messageInText } from "../api/wire/schema";
-import { CHECKSUM_ANSWER, type ChecksumAnswer, type ChecksumRequest } from "../api/wire/verification";
+import type { PublishEndpointsRequest } from "../api/wire/publish";
+import { parseWireMessageJson } from "../api/wire/schema";
+import {
+  CHECKSUM_RESPONSE_SCHEMA,
+  type ChecksumResponse,
+  type ChecksumRequest,
+} from "../api/wire/verification";
 import type { IntentStore } from "./http/intent";
-import type { Peers } from "./peers";
-import type { PublishOutcome } from "./publish";
-import { OldMember, type Others } from "./verify/compare";
+import type { PeerNetwork } from "./peers";
+import type { EndpointPublishOutcome } from "./publish";
+import { ChecksumUnsupportedError, type ChecksumPeers } from "./verify/compare";
 
 /** @throws Error if the peer does not respond successfully. */
-export async function askStatus(peers: Peers, instance: string): Promise<MemberStatus> {
+export async function fetchPeerStatus(peers: PeerNetwork, instance: string): Promise<MemberStatus> {
   const reply = await peers.request(instance, { method: "GET", path: "/v1/status", timeoutMs: 2_000 });
   if (reply.status !== 200) throw new Error(`the agent of ${instance} responded with HTTP ${reply.status}`);
   return JSON.parse(reply.body) as MemberStatus;
@@ -19,43 +23,49 @@ export async function askStatus(peers: Peers, instance: string): Promise<MemberS
  * Selects the members that should have the same data as this one, which excludes witnesses and delayed
  * replicas.
  */
-export function comparedWith(self: string, intents: Pick<IntentStore, "current">, peers: Peers): Others {
+export function selectVerificationPeers(
+  self: string,
+  intents: Pick<IntentStore, "current">,
+  peers: PeerNetwork,
+): ChecksumPeers {
   const members = intents.current()?.members ?? [];
   const names = members
     .filter(({ name, role, delayMs }) => name !== self && role !== "witness" && delayMs === undefined)
     .map(({ name }) => name);
-  return { names, ask: (instance, request) => askChecksum(peers, instance, request) };
+  return { names, ask: (instance, request) => fetchPeerChecksum(peers, instance, request) };
 }
 
 /** The time allowed for reading the rows, after the peer has executed the requested GTIDs. */
-const READING_MS = 40_000;
+const CHECKSUM_READ_TIMEOUT_MS = 40_000;
 
 /** @throws Error if the peer does not respond successfully or is too old to compute checksums. */
-async function askChecksum(
-  peers: Peers,
+async function fetchPeerChecksum(
+  peers: PeerNetwork,
   instance: string,
   request: ChecksumRequest,
-): Promise<ChecksumAnswer> {
+): Promise<ChecksumResponse> {
   const { status, body } = await peers.request(instance, {
     method: "POST",
     path: "/v1/checksum",
     body: JSON.stringify(request),
-    timeoutMs: request.waitMs + READING_MS,
+    timeoutMs: request.waitMs + CHECKSUM_READ_TIMEOUT_MS,
   });
   if (status === 404)
-    throw new OldMember(`the agent of ${instance} runs an older release that cannot compute checksums`);
-  const answer = messageInText(CHECKSUM_ANSWER, body);
+    throw new ChecksumUnsupportedError(
+      `the agent of ${instance} runs an older release that cannot compute checksums`,
+    );
+  const answer = parseWireMessageJson(CHECKSUM_RESPONSE_SCHEMA, body);
   if (status !== 200 || typeof answer === "string")
     throw new Error(`the agent of ${instance} returned no valid checksum (HTTP ${status})`);
   return answer;
 }
 
 /** Has another member write an EndpointSlice. @throws Error if that member is unreachable. */
-export async function askToPublish(
-  peers: Peers,
+export async function publishThroughPeer(
+  peers: PeerNetwork,
   instance: string,
-  request: PublishRequest,
-): Promise<PublishOutcome> {
+  request: PublishEndpointsRequest,
+): Promise<EndpointPublishOutcome> {
   const reply = await peers.request(instance, {
     method: "POST",
     path: "/v1/publish",
@@ -63,6 +73,6 @@ export async function askToPublish(
     timeoutMs: 2_500,
   });
   if (reply.status === 204) return { result: "written" };
-  if (reply.status === 409) return JSON.parse(reply.body) as PublishOutcome;
+  if (reply.status === 409) return JSON.parse(reply.body) as EndpointPublishOutcome;
   return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
 }

@@ -2,38 +2,48 @@
  * Interfaces for the runner's dependencies other than mysqld. The rest of the agent implements them, and
  * tests use fakes.
  */
-import type { Durable, Event, Input, MemberId, Message, State, Step, Term, Announcement } from "./raft/types";
-import type { Publications } from "./topology/surroundings";
+import type {
+  DurableRaftState,
+  RaftEvent,
+  RaftStepInput,
+  MemberId,
+  RaftMessage,
+  RaftState,
+  RaftStepResult,
+  RaftTerm,
+  RaftAnnouncement,
+} from "./raft/types";
+import type { TopologyPublisher } from "./topology/surroundings";
 
 /** The functions of agent/raft. They are injected so that the runner can be tested with a scripted core. */
-export interface CorePort {
-  step(state: State, event: Event, input: Input): Step;
-  nextDeadline(state: State): number | undefined;
+export interface RaftCorePort {
+  step(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult;
+  getNextTimerDeadline(state: RaftState): number | undefined;
 }
 
-export interface StorePort {
+export interface StateStorePort {
   /** Resolves once the state has been flushed to disk (I3, I4). */
-  save(durable: Durable): Promise<void>;
+  save(durable: DurableRaftState): Promise<void>;
 }
 
-export interface PeersPort {
+export interface PeerMessagingPort {
   /** Sends a one-way message on a best-effort basis. Never blocks or throws. */
-  send(to: MemberId, message: Message): void;
+  send(to: MemberId, message: RaftMessage): void;
   /** Like `send`, for a member whose ID is not known yet. */
-  sendByName(instance: string, message: Message): void;
+  sendByName(instance: string, message: RaftMessage): void;
 }
 
-export interface PublisherPort extends Omit<Publications, "announce"> {
+export interface RaftPublisherPort extends Omit<TopologyPublisher, "announce"> {
   /** Reports an event to users, in addition to the log line that the runner writes. */
-  announce(event: Announcement): void;
+  announce(event: RaftAnnouncement): void;
 }
 
 /**
  * The gate that proxies and probes check. It closes as soon as the core requests it, and opens only when a
  * leadership is published.
  */
-export interface GatePort {
-  open(term: Term): void;
+export interface PrimaryGatePort {
+  open(term: RaftTerm): void;
   close(): void;
 }
 

@@ -3,15 +3,15 @@
  * are retried with backoff, and successful ones are rate-limited.
  */
 import { computeBackoffMs } from "../lib/backoff";
-export interface Reconciler<T> {
+export interface ValueReconciler<T> {
   /** Sets the desired value. Does no work if that value has already been applied. */
-  want(value: T): void;
+  setDesired(value: T): void;
   /** Reapplies the value unless `isInEffect` confirms it. Errors from `isInEffect` propagate. */
-  check(isThere: (value: T) => Promise<boolean>): Promise<void>;
+  reapplyIfMissing(isInEffect: (value: T) => Promise<boolean>): Promise<void>;
   close(): void;
 }
 
-export interface ReconcilerOptions<T> {
+export interface ValueReconcilerOptions<T> {
   readonly apply: (value: T) => Promise<void>;
   readonly same: (a: T, b: T) => boolean;
   /** The minimum time between the starts of two attempts with different values. */
@@ -24,11 +24,11 @@ export interface ReconcilerOptions<T> {
   readonly retryMaxMs?: number;
 }
 
-const RETRY_MS = 200;
+const INITIAL_RETRY_MS = 200;
 
-export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T> {
-  let wanted: { readonly value: T } | undefined;
-  let inForce: { readonly value: T } | undefined;
+export function createValueReconciler<T>(options: ValueReconcilerOptions<T>): ValueReconciler<T> {
+  let desired: { readonly value: T } | undefined;
+  let applied: { readonly value: T } | undefined;
   let timer: NodeJS.Timeout | undefined;
   let busy = false;
   let closed = false;
@@ -41,8 +41,8 @@ export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T
   };
   const attempt = async (): Promise<void> => {
     timer = undefined;
-    const target = wanted;
-    if (!target || closed || (inForce && options.same(inForce.value, target.value))) return;
+    const target = desired;
+    if (!target || closed || (applied && options.same(applied.value, target.value))) return;
     busy = true;
     lastStart = performance.now();
     const error = await options.apply(target.value).then(
@@ -51,30 +51,30 @@ export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T
     );
     busy = false;
     tries = error === undefined ? 0 : tries + 1;
-    if (error === undefined) inForce = target;
+    if (error === undefined) applied = target;
     else {
-      inForce = undefined; // A failed attempt may have been partly applied.
+      applied = undefined; // A failed attempt may have been partly applied.
       options.onError(error, tries);
     }
     if (error !== undefined)
       return schedule(
-        computeBackoffMs({ initialMs: RETRY_MS, maxMs: options.retryMaxMs ?? 10_000 }, tries - 1),
+        computeBackoffMs({ initialMs: INITIAL_RETRY_MS, maxMs: options.retryMaxMs ?? 10_000 }, tries - 1),
       );
-    if (wanted && !options.same(wanted.value, target.value)) schedule(pause());
+    if (desired && !options.same(desired.value, target.value)) schedule(getRateLimitDelayMs());
   };
-  const pause = (): number => Math.max(0, lastStart + options.everyMs - performance.now());
+  const getRateLimitDelayMs = (): number => Math.max(0, lastStart + options.everyMs - performance.now());
   return {
-    want(value) {
-      wanted = { value };
-      if (inForce && options.same(inForce.value, value)) return;
-      schedule(Math.max(pause(), options.settleMs ?? 0));
+    setDesired(value) {
+      desired = { value };
+      if (applied && options.same(applied.value, value)) return;
+      schedule(Math.max(getRateLimitDelayMs(), options.settleMs ?? 0));
     },
-    async check(isThere) {
-      const found = inForce;
-      if (!found || (await isThere(found.value))) return;
-      if (inForce !== found || busy) return; // The checked value has been superseded.
-      inForce = undefined;
-      schedule(Math.max(pause(), options.missingMs ?? 0));
+    async reapplyIfMissing(isInEffect) {
+      const found = applied;
+      if (!found || (await isInEffect(found.value))) return;
+      if (applied !== found || busy) return; // The checked value has been superseded.
+      applied = undefined;
+      schedule(Math.max(getRateLimitDelayMs(), options.missingMs ?? 0));
     },
     close() {
       closed = true;

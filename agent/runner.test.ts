@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
-import type { MysqlPort } from "./replication/port";
+import type { MysqldActionPort } from "./replication/port";
 import type { ClockPort } from "./ports";
 import { silentLog } from "./log";
-import { createRunner, type Runner } from "./runner";
-import { freshDurable, initialState, tuningOf } from "./raft";
-import type { Action, Event, State } from "./raft/types";
+import { createRaftRunner, type RaftRunner } from "./runner";
+import { createDurableRaftState, createInitialRaftState, computeElectionTuning } from "./raft";
+import type { RaftAction, RaftEvent, RaftState } from "./raft/types";
 
-const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
-const start: State = initialState(freshDurable("shop-0.aaaa"), tuning);
+const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
+const start: RaftState = createInitialRaftState(createDurableRaftState("shop-0.aaaa"), tuning);
 const hello = { type: "hello", clusterId: "", from: "shop-0.aaaa", empty: true, dataless: false } as const;
-const send = (to: string): Action => ({ do: "send", to, message: hello });
+const send = (to: string): RaftAction => ({ do: "send", to, message: hello });
 
-interface World {
-  readonly runner: Runner;
+interface RunnerFixture {
+  readonly runner: RaftRunner;
   /** The calls that the ports received, in order. */
   readonly seen: string[];
   readonly timers: { ms: number; fire: () => void; cancelled: boolean }[];
@@ -24,12 +24,12 @@ interface World {
 }
 
 /** Creates a runner whose core responds to each event with the next entry of `script`. */
-function world(
-  script: readonly (readonly [Partial<State>, readonly Action[]])[],
+function createFixture(
+  script: readonly (readonly [Partial<RaftState>, readonly RaftAction[]])[],
   deadlines: (number | undefined)[] = [],
-): World {
+): RunnerFixture {
   const seen: string[] = [];
-  const timers: World["timers"] = [];
+  const timers: RunnerFixture["timers"] = [];
   const fatal: unknown[] = [];
   const lines = [...script];
   const pending: (() => void)[] = [];
@@ -41,8 +41,8 @@ function world(
       seen.push(`watchdog ${armed}`);
       return new Promise<void>((resolve) => pending.push(resolve));
     },
-  } satisfies Partial<MysqlPort>;
-  const result: World = {
+  } satisfies Partial<MysqldActionPort>;
+  const result: RunnerFixture = {
     seen,
     timers,
     fatal,
@@ -60,15 +60,15 @@ function world(
       return () => void (timer.cancelled = true);
     },
   };
-  const runner = createRunner(start, {
+  const runner = createRaftRunner(start, {
     core: {
-      step: (state, event: Event) => {
+      step: (state, event: RaftEvent) => {
         seen.push(`step ${event.type}`);
         const line = lines.shift();
         if (!line) throw new Error("bug: no line for the event");
         return [{ ...state, ...line[0] }, line[1]];
       },
-      nextDeadline: () => deadlines.shift(),
+      getNextTimerDeadline: () => deadlines.shift(),
     },
     store: {
       save: (durable) => {
@@ -76,7 +76,7 @@ function world(
         return new Promise<void>((resolve) => pending.push(resolve));
       },
     },
-    mysql: mysql as unknown as MysqlPort,
+    mysql: mysql as unknown as MysqldActionPort,
     peers: { send: (to) => seen.push(`send ${to}`), sendByName: (to) => seen.push(`sendByName ${to}`) },
     publisher: {
       publishPrimary: (term) => seen.push(`publish ${term}`),
@@ -93,24 +93,24 @@ function world(
   return Object.assign(result, { runner });
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("I3, I4: later messages and events wait until the state is on disk", async () => {
-  const { runner, seen, saved } = world([
+  const { runner, seen, saved } = createFixture([
     [{}, [send("a"), { do: "persist", durable: { ...start.durable, term: 7 } }, send("b")]],
     [{}, [send("c")]],
   ]);
   runner.post({ type: "timer" });
   runner.post({ type: "shutdown" });
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "send a", "save 7"]);
   saved();
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "send a", "save 7", "send b", "step shutdown", "send c"]);
 });
 
 test("only a switchover is deferred until the Services can be updated without delay", async () => {
-  const made = world([
+  const made = createFixture([
     [{}, []],
     [{}, []],
   ]);
@@ -118,16 +118,16 @@ test("only a switchover is deferred until the Services can be updated without de
   made.proxiesBusyMs = 700;
   runner.post({ type: "transfer", reason: "asked for" });
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer"]);
   expect(timers.map(({ ms }) => ms)).toEqual([700]);
   timers[0]?.fire();
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "step transfer"]);
 });
 
 test("a mysqld action is started in order but not awaited", async () => {
-  const { runner, seen } = world([
+  const { runner, seen } = createFixture([
     [
       {},
       [
@@ -139,12 +139,12 @@ test("a mysqld action is started in order but not awaited", async () => {
     ],
   ]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "verb stopReceiver 3", "send b", "gate close", "beat 9"]);
 });
 
 test("I7: arming the watchdog is awaited before mysqld opens, but disarming is not awaited", async () => {
-  const { runner, seen, saved } = world([
+  const { runner, seen, saved } = createFixture([
     [
       {},
       [
@@ -155,25 +155,25 @@ test("I7: arming the watchdog is awaited before mysqld opens, but disarming is n
     [{}, [{ do: "watchdog", armed: false }, send("b")]],
   ]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "watchdog true"]);
   saved();
-  await turn();
+  await flushEventLoop();
   expect(seen.slice(2)).toEqual(["verb open 3"]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen.slice(3)).toEqual(["step timer", "watchdog false", "send b"]);
 });
 
 test("a higher term kills older statements before any action", async () => {
-  const { runner, seen } = world([[{ durable: { ...start.durable, term: 4 } }, [send("b")]]]);
+  const { runner, seen } = createFixture([[{ durable: { ...start.durable, term: 4 } }, [send("b")]]]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen).toEqual(["step timer", "supersede 4", "send b"]);
 });
 
 test("the runner keeps one timer for the next deadline and resets it only when the deadline changes", async () => {
-  const w = world(
+  const w = createFixture(
     [
       [{}, []],
       [{}, []],
@@ -184,24 +184,24 @@ test("the runner keeps one timer for the next deadline and resets it only when t
   );
   w.runner.post({ type: "timer" });
   w.runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(w.timers.map(({ ms }) => ms)).toEqual([150]);
   w.now = 1100;
   w.runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(w.timers.map(({ ms, cancelled }) => [ms, cancelled])).toEqual([
     [150, true],
     [100, false],
   ]);
   w.now = 1200;
   w.timers[1]?.fire();
-  await turn();
+  await flushEventLoop();
   expect(w.seen.length).toBe(4);
   expect(w.timers.length).toBe(2);
 });
 
 test("publishing opens the gate, and the loop keeps running while mysqld stops", async () => {
-  const { runner, seen } = world([
+  const { runner, seen } = createFixture([
     [
       {},
       [
@@ -212,35 +212,35 @@ test("publishing opens the gate, and the loop keeps running while mysqld stops",
     [{}, [send("the leader")]],
   ]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(seen.slice(0, 4)).toEqual(["step timer", "gate open 5", "publish 5", "exit true"]);
   expect(seen.slice(4)).toEqual(["step timer", "send the leader"]);
 });
 
 test("an exception in the core is fatal and stops all further processing", async () => {
-  const { runner, seen, fatal } = world([]);
+  const { runner, seen, fatal } = createFixture([]);
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   runner.post({ type: "timer" });
-  await turn();
+  await flushEventLoop();
   expect(fatal).toHaveLength(1);
   expect(seen).toEqual(["step timer"]);
 });
 
 test("the history records the duration of each election phase and the previous primary", async () => {
-  const leader = (phase: string): Partial<State> =>
+  const leader = (phase: string): Partial<RaftState> =>
     ({
       role: { role: "leader", phase, peers: {}, cause: "leader-silent", reason: "the leader was silent" },
-    }) as unknown as Partial<State>;
+    }) as unknown as Partial<RaftState>;
   const follower = {
     role: { role: "follower", leader: "shop-1.bbbb", answeredAt: 900, follow: "done" },
-  } as Partial<State>;
+  } as Partial<RaftState>;
   const candidate = {
     role: { role: "preCandidate", term: 1, votes: [], transfer: 0, cause: "leader-silent", since: 0 },
-  } as Partial<State>;
-  const w = world([
+  } as Partial<RaftState>;
+  const w = createFixture([
     [follower, []],
     [candidate, []],
     [leader("draining"), []],
@@ -250,7 +250,7 @@ test("the history records the duration of each election phase and the previous p
   for (const now of [1000, 1700, 1710, 1750, 1800]) {
     w.now = now;
     w.runner.post({ type: "timer" });
-    await turn();
+    await flushEventLoop();
   }
   const { lastFailover, outageMs, electionsStarted, electionsWon } = w.runner.history();
   expect(lastFailover).toMatchObject({ from: "shop-1.bbbb", to: "shop-0.aaaa", reason: "leader-silent" });

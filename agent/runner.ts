@@ -6,47 +6,67 @@
  * else (3), one timer is set to the core's next deadline (4), and time is monotonic (6). An exception here is
  * a bug: the process exits and the supervisor's watchdog fences mysqld.
  */
-import { errorText } from "../api/kinds/errorText";
-import type { MysqlPort } from "./replication/port";
-import type { ClockPort, CorePort, GatePort, PeersPort, PublisherPort, StorePort } from "./ports";
-import { leaderOf, SAVE_POLL_MS, stepWhileSaving } from "./raft";
-import type { Action, Announcement, Durable, Event, State, Term, Verb } from "./raft/types";
-import { memberOf, stageOf } from "./raftTopology/member";
-import { emptyHistory, onDiscarded, onTransition, type History } from "./topology/history";
-import type { Log } from "./log";
+import { getErrorMessage } from "../api/kinds/errorText";
+import type { MysqldActionPort } from "./replication/port";
+import type {
+  ClockPort,
+  RaftCorePort,
+  PrimaryGatePort,
+  PeerMessagingPort,
+  RaftPublisherPort,
+  StateStorePort,
+} from "./ports";
+import { getKnownLeader, SAVE_POLL_MS, stepWhileSaving } from "./raft";
+import type {
+  RaftAction,
+  RaftAnnouncement,
+  DurableRaftState,
+  RaftEvent,
+  RaftState,
+  RaftTerm,
+  MysqldAction,
+} from "./raft/types";
+import { summariseRaftMember, getElectionStage } from "./raftTopology/member";
+import {
+  EMPTY_MEMBER_HISTORY,
+  recordDiscardedTransactions,
+  recordLeadershipTransition,
+  type MemberHistory,
+} from "./topology/history";
+import type { AgentLogger } from "./log";
 
-export interface RunnerPorts {
-  readonly core: CorePort;
-  readonly store: StorePort;
-  readonly mysql: MysqlPort;
-  readonly peers: PeersPort;
-  readonly publisher: PublisherPort;
-  readonly gate: GatePort;
+export interface RaftRunnerPorts {
+  readonly core: RaftCorePort;
+  readonly store: StateStorePort;
+  readonly mysql: MysqldActionPort;
+  readonly peers: PeerMessagingPort;
+  readonly publisher: RaftPublisherPort;
+  readonly gate: PrimaryGatePort;
   readonly clock: ClockPort;
-  readonly log: Log;
+  readonly log: AgentLogger;
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
   readonly fatal: (error: unknown) => void;
   /** Observes every event and action, for metrics. */
-  readonly watch?: RunnerWatch;
+  readonly watch?: RaftRunnerObserver;
   /** Called after each step that changed the state, so it must be cheap. */
-  readonly onState?: (state: State) => void;
+  readonly onState?: (state: RaftState) => void;
 }
 
-export interface RunnerWatch {
-  event(event: Event): void;
-  action(action: Action): void;
+export interface RaftRunnerObserver {
+  event(event: RaftEvent): void;
+  action(action: RaftAction): void;
 }
 
-export interface Runner {
+export interface RaftRunner {
   /**
    * Queues an event and returns immediately. A switchover is queued only once the Services can be updated
    * without delay.
    */
-  post(event: Event): void;
-  snapshot(): State;
-  history(): History;
+  post(event: RaftEvent): void;
+  snapshot(): RaftState;
+  history(): MemberHistory;
   /** Returns the monotonic time at which the current event started, or undefined if the loop is idle. */
   busySince(): number | undefined;
   /** Cancels the timer and drops all queued events. */
@@ -54,8 +74,8 @@ export interface Runner {
 }
 
 /** Creates the loop with the state `initial`. Nothing happens until the first `post`. */
-export function createRunner(initial: State, ports: RunnerPorts): Runner {
-  return new Loop(initial, ports);
+export function createRaftRunner(initial: RaftState, ports: RaftRunnerPorts): RaftRunner {
+  return new RaftEventLoop(initial, ports);
 }
 
 /** A fifth of the shortest useful lease. */
@@ -66,28 +86,28 @@ const SLOW_DISK_MS = 100;
  * Service, the new primary would be published within the same second, and clients would wait for the rest of
  * that second. A shutdown is never deferred, because the pod may have only two seconds left.
  */
-const isPatient = ({ type }: Event): boolean => type === "transfer";
+const isDeferrable = ({ type }: RaftEvent): boolean => type === "transfer";
 
-class Loop implements Runner {
-  private readonly queue: Event[] = [];
-  private past: History = emptyHistory;
+class RaftEventLoop implements RaftRunner {
+  private readonly queue: RaftEvent[] = [];
+  private electionHistory: MemberHistory = EMPTY_MEMBER_HISTORY;
   private running = false;
   private stopped = false;
   private workingSince: number | undefined;
   private timer: { readonly at: number; readonly cancel: () => void } | undefined;
 
   constructor(
-    private state: State,
-    private readonly ports: RunnerPorts,
+    private state: RaftState,
+    private readonly ports: RaftRunnerPorts,
   ) {}
 
-  post(event: Event): void {
-    const waitMs = isPatient(event) ? this.ports.publisher.busyMs() : 0;
-    if (waitMs > 0) this.ports.clock.after(waitMs, () => this.take(event));
-    else this.take(event);
+  post(event: RaftEvent): void {
+    const waitMs = isDeferrable(event) ? this.ports.publisher.busyMs() : 0;
+    if (waitMs > 0) this.ports.clock.after(waitMs, () => this.enqueue(event));
+    else this.enqueue(event);
   }
 
-  private take(event: Event): void {
+  private enqueue(event: RaftEvent): void {
     if (this.stopped) return;
     this.queue.push(event);
     if (this.running) return;
@@ -98,12 +118,12 @@ class Loop implements Runner {
     });
   }
 
-  snapshot(): State {
+  snapshot(): RaftState {
     return this.state;
   }
 
-  history(): History {
-    return this.past;
+  history(): MemberHistory {
+    return this.electionHistory;
   }
 
   busySince(): number | undefined {
@@ -124,7 +144,7 @@ class Loop implements Runner {
     this.running = false;
   }
 
-  private async handle(event: Event): Promise<void> {
+  private async handle(event: RaftEvent): Promise<void> {
     const { core, clock, mysql, watch, publisher } = this.ports;
     const now = clock.now();
     this.workingSince = now;
@@ -133,23 +153,23 @@ class Loop implements Runner {
     const [after, actions] = core.step(before, event, { now, chance: clock.chance() });
     this.state = after;
     if (after.durable.term > before.durable.term) mysql.supersede(after.durable.term);
-    this.note(before, after, now);
+    this.recordTransition(before, after, now);
     for (const action of actions) {
       if (this.stopped) return;
       watch?.action(action);
-      const pending = this.carryOut(action, before.durable);
+      const pending = this.execute(action, before.durable);
       if (pending) await pending; // Yield only for actions that must complete first.
     }
     if (before !== after) {
       publisher.follow();
       this.ports.onState?.(after);
     }
-    this.arm();
+    this.scheduleTimer();
     this.workingSince = undefined;
   }
 
   /** Waits for a write of the state. Only keep-alive messages are exchanged in the meantime. */
-  private async save(saved: Promise<void>, stored: Durable): Promise<void> {
+  private async save(saved: Promise<void>, stored: DurableRaftState): Promise<void> {
     const { clock, log } = this.ports;
     const startedAt = clock.now();
     let readCount = 0;
@@ -162,7 +182,7 @@ class Loop implements Runner {
       });
       this.state = state;
       readCount = this.queue.length;
-      for (const action of actions) void this.carryOut(action, stored);
+      for (const action of actions) void this.execute(action, stored);
       cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
     };
     let cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
@@ -173,7 +193,7 @@ class Loop implements Runner {
   }
 
   /** Starts the action. Returns a promise if later actions must wait for it. */
-  private carryOut(action: Action, stored: Durable): Promise<void> | undefined {
+  private execute(action: RaftAction, stored: DurableRaftState): Promise<void> | undefined {
     const { store, peers, mysql, gate, publisher } = this.ports;
     switch (action.do) {
       case "persist":
@@ -183,7 +203,7 @@ class Loop implements Runner {
       case "sendByName":
         return void peers.sendByName(action.to, action.message);
       case "verb":
-        return this.startVerb(action.term, action.verb);
+        return this.startMysqldAction(action.term, action.verb);
       case "lease":
         return void mysql.beat(action.until);
       case "watchdog":
@@ -211,7 +231,7 @@ class Loop implements Runner {
     return undefined;
   }
 
-  private startVerb(term: Term, verb: Verb): undefined {
+  private startMysqldAction(term: RaftTerm, verb: MysqldAction): undefined {
     this.ports.log.info({ verb: verb.verb, term }, "starting a mysqld action");
     this.ports.mysql.start(term, verb);
     return undefined;
@@ -222,39 +242,43 @@ class Loop implements Runner {
     const done = this.ports.mysql.watchdog(armed);
     if (armed) return done;
     done.catch((error: unknown) =>
-      this.ports.log.warn({ error: errorText(error) }, "failed to disarm the watchdog"),
+      this.ports.log.warn({ error: getErrorMessage(error) }, "failed to disarm the watchdog"),
     );
     return undefined;
   }
 
-  private announce(action: Extract<Action, { do: "announce" }>): undefined {
+  private announce(action: Extract<RaftAction, { do: "announce" }>): undefined {
     const { log, publisher } = this.ports;
     log.info({ event: action.event }, `event ${action.event.what}`);
-    this.past = withDiscarded(this.past, action.event);
+    this.electionHistory = withDiscarded(this.electionHistory, action.event);
     publisher.announce(action.event);
     return undefined;
   }
 
-  private note(before: State, after: State, now: number): void {
+  private recordTransition(before: RaftState, after: RaftState, now: number): void {
     if (before.role !== after.role) {
-      const stood = { before: memberOf(before), after: memberOf(after) };
-      this.past = onTransition(this.past, { ...stood, now, wall: new Date().toISOString() });
+      const transition = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
+      this.electionHistory = recordLeadershipTransition(this.electionHistory, {
+        ...transition,
+        now,
+        wall: new Date().toISOString(),
+      });
     }
     const term = after.durable.term;
-    const [from, to] = [stageOf(before), stageOf(after)];
+    const [from, to] = [getElectionStage(before), getElectionStage(after)];
     if (from !== to || term !== before.durable.term)
       this.ports.log.info({ from, to, term, vote: after.durable.vote }, `${from} -> ${to}`);
     if (before.mysqld !== after.mysqld)
       this.ports.log.info({ term }, `mysqld ${before.mysqld} -> ${after.mysqld}`);
-    const leader = leaderOf(after);
-    if (after.role.role === "follower" && leader !== undefined && leader !== leaderOf(before))
+    const leader = getKnownLeader(after);
+    if (after.role.role === "follower" && leader !== undefined && leader !== getKnownLeader(before))
       this.ports.log.info({ term, leader }, "discovered the primary");
   }
 
-  private arm(): void {
+  private scheduleTimer(): void {
     const { core, clock } = this.ports;
     if (this.stopped) return;
-    const at = core.nextDeadline(this.state);
+    const at = core.getNextTimerDeadline(this.state);
     if (at === this.timer?.at) return;
     this.timer?.cancel();
     this.timer = undefined;
@@ -268,8 +292,12 @@ class Loop implements Runner {
 }
 
 /** Records the transactions that a rewind or clone discarded. */
-function withDiscarded(history: History, told: Announcement): History {
-  if (told.what !== "Rewound" && told.what !== "TransactionsDiscarded") return history;
-  const how = told.what === "Rewound" ? "rewind" : "clone";
-  return onDiscarded(history, { at: new Date().toISOString(), gtids: told.gtids, how });
+function withDiscarded(history: MemberHistory, announcement: RaftAnnouncement): MemberHistory {
+  if (announcement.what !== "Rewound" && announcement.what !== "TransactionsDiscarded") return history;
+  const how = announcement.what === "Rewound" ? "rewind" : "clone";
+  return recordDiscardedTransactions(history, {
+    at: new Date().toISOString(),
+    gtids: announcement.gtids,
+    how,
+  });
 }

@@ -1,10 +1,10 @@
 import { expect, test, vi } from "vitest";
 import { silentLog } from "./log";
-import { watchStalls } from "./stalls";
+import { watchEventLoopStalls } from "./stalls";
 
 test("an event loop stall is logged with a breakdown of where the time went", async () => {
   const warn = vi.fn();
-  const end = watchStalls({ ...silentLog, warn }, 100, 50);
+  const end = watchEventLoopStalls({ ...silentLog, warn }, 100, 50);
   try {
     await new Promise((resolve) => setTimeout(resolve, 60));
     const since = performance.now();

@@ -1,10 +1,10 @@
 /** Detects event loop stalls, which delay heartbeats and can cost a leader its lease. */
 import { openSync, readSync } from "node:fs";
-import { glance, GLANCE_MS } from "./glance";
-import type { Log } from "./log";
+import { pollOnSharedTimer, SHARED_POLL_INTERVAL_MS } from "./glance";
+import type { AgentLogger } from "./log";
 
 /** All values are in milliseconds since the process started. */
-interface Spent {
+interface ProcessTimes {
   readonly at: number;
   readonly user: number;
   readonly system: number;
@@ -17,13 +17,17 @@ interface Spent {
  * The log shows where the time went: the process was running, waiting for a CPU (`queuedMs`, so the pod needs
  * more CPU), or waiting for something else, most likely a disk. Returns a function that stops watching.
  */
-export function watchStalls(log: Log, limitMs = 100, everyMs = GLANCE_MS): () => void {
-  let last = spent();
-  return glance(() => {
-    const now = spent();
+export function watchEventLoopStalls(
+  log: AgentLogger,
+  limitMs = 100,
+  everyMs = SHARED_POLL_INTERVAL_MS,
+): () => void {
+  let last = readProcessTimes();
+  return pollOnSharedTimer(() => {
+    const now = readProcessTimes();
     const stalledMs = Math.round(now.at - last.at - everyMs);
     if (stalledMs > limitMs) {
-      const since = (key: keyof Spent): number => Math.round(now[key] - last[key]);
+      const since = (key: keyof ProcessTimes): number => Math.round(now[key] - last[key]);
       const where = { userMs: since("user"), systemMs: since("system"), queuedMs: since("queued") };
       log.warn({ stalledMs, ...where }, "the event loop stalled");
     }
@@ -31,9 +35,9 @@ export function watchStalls(log: Log, limitMs = 100, everyMs = GLANCE_MS): () =>
   }, everyMs);
 }
 
-function spent(): Spent {
+function readProcessTimes(): ProcessTimes {
   const { user, system } = process.cpuUsage();
-  return { at: performance.now(), user: user / 1_000, system: system / 1_000, queued: queuedMs() };
+  return { at: performance.now(), user: user / 1_000, system: system / 1_000, queued: readRunQueueMs() };
 }
 
 /**
@@ -55,7 +59,7 @@ const buffer = Buffer.alloc(64);
  * Reads the main thread's run queue time. It is the second field of schedstat, in nanoseconds
  * (Documentation/scheduler/sched-stats.rst).
  */
-function queuedMs(): number {
+function readRunQueueMs(): number {
   if (schedstat === undefined) return 0;
   const text = buffer.toString("latin1", 0, readSync(schedstat, buffer, 0, buffer.length, 0));
   return Number(text.split(" ")[1]) / 1e6;

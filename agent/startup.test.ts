@@ -6,7 +6,7 @@ test("the agent listens only after the topology has obtained mysqld's state from
   let started: () => void = () => undefined;
   const done = startAgent({
     topology: { start: () => new Promise((resolve) => (started = resolve)) },
-    recall: () => void seen.push("intent"),
+    applyStoredIntent: () => void seen.push("intent"),
     listen: () => Promise.resolve(seen.push("listens")),
   });
   await new Promise((resolve) => setImmediate(resolve));

@@ -1,10 +1,10 @@
 /** The agent's startup sequence. */
-import type { Topology } from "./topology/topology";
+import type { ReplicationTopology } from "./topology/topology";
 
-export interface StartupSteps {
-  readonly topology: Pick<Topology, "start">;
+export interface AgentStartupSteps {
+  readonly topology: Pick<ReplicationTopology, "start">;
   /** Applies the intent that is stored on disk, if there is one. */
-  readonly recall: () => void;
+  readonly applyStoredIntent: () => void;
   /** Opens the port that peers and the controller call. */
   readonly listen: () => Promise<unknown>;
 }
@@ -14,7 +14,11 @@ export interface StartupSteps {
  * topology would assume that mysqld is down.
  * @throws Error if the supervisor does not respond or the port cannot be opened.
  */
-export async function startAgent({ topology, recall, listen }: StartupSteps): Promise<void> {
+export async function startAgent({
+  topology,
+  applyStoredIntent: recall,
+  listen,
+}: AgentStartupSteps): Promise<void> {
   await topology.start();
   recall();
   await listen();

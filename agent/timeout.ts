@@ -4,10 +4,14 @@
  * Resolves with the result of `work`, or rejects with `createError()` after `limitMs`. The work is not
  * cancelled.
  */
-export async function withTimeout<T>(work: Promise<T>, limitMs: number, late: () => Error): Promise<T> {
+export async function withTimeout<T>(
+  work: Promise<T>,
+  limitMs: number,
+  createError: () => Error,
+): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(late()), limitMs);
+    timer = setTimeout(() => reject(createError()), limitMs);
   });
   return Promise.race([work, limit]).finally(() => clearTimeout(timer));
 }
@@ -16,7 +20,7 @@ export async function withTimeout<T>(work: Promise<T>, limitMs: number, late: ()
  * Starts a time budget that several waits share, and returns a getter for the remaining milliseconds. The
  * getter never returns 0, so the last wait fails with its own timeout error.
  */
-export function timeLimit(limitMs: number): () => number {
+export function startTimeBudget(limitMs: number): () => number {
   const endsAt = performance.now() + limitMs;
   return () => Math.max(1, endsAt - performance.now());
 }

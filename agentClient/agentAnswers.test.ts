@@ -1,10 +1,16 @@
 /** Agent responses are untrusted: malformed ones are rejected and long values are truncated. */
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../api/wire/memberStatus";
-import { member } from "../testkit/controller/fakes";
-import { readIntentAnswer, readRenewAnswer, readStatus, readTransferAnswer, reasonIn } from "./agentAnswers";
+import { buildSampleMemberStatus } from "../testkit/controller/fakes";
+import {
+  parseIntentResponse,
+  parseAgentUpgradeResponse,
+  parseMemberStatusResponse,
+  parseSwitchoverResponse,
+  parseAgentErrorReason,
+} from "./agentAnswers";
 
-const WHOLE: MemberStatus = member("shop-0", {
+const FULL_STATUS: MemberStatus = buildSampleMemberStatus("shop-0", {
   role: "primary",
   epoch: 5,
   clusterId: "id",
@@ -38,19 +44,20 @@ const WHOLE: MemberStatus = member("shop-0", {
   bundle: { sha256: "ab", refused: "too old" },
 });
 
-const said = (status: object): MemberStatus => readStatus(JSON.stringify({ ...WHOLE, ...status }));
+const parseWith = (status: object): MemberStatus =>
+  parseMemberStatusResponse(JSON.stringify({ ...FULL_STATUS, ...status }));
 
 test("parses a complete status and drops fields from later releases", () => {
-  expect(said({})).toEqual(WHOLE);
-  expect(said({ later: { than: "this" } })).toEqual(WHOLE);
+  expect(parseWith({})).toEqual(FULL_STATUS);
+  expect(parseWith({ later: { than: "this" } })).toEqual(FULL_STATUS);
 });
 
 test("accepts a status from another release with missing fields or an unknown role", () => {
-  const { name, memberId, generation, role, term, ready, phase, mysqld, errant } = WHOLE;
-  const least = { name, memberId, generation, role, term, ready, phase, mysqld, errant };
-  expect(readStatus(JSON.stringify(least))).toEqual(least);
-  expect(said({ role: "arbiter" }).role).toBe("unknown");
-  expect("lagMs" in said({ lagMs: null })).toBe(false);
+  const { name, memberId, generation, role, term, ready, phase, mysqld, errant } = FULL_STATUS;
+  const minimal = { name, memberId, generation, role, term, ready, phase, mysqld, errant };
+  expect(parseMemberStatusResponse(JSON.stringify(minimal))).toEqual(minimal);
+  expect(parseWith({ role: "arbiter" }).role).toBe("unknown");
+  expect("lagMs" in parseWith({ lagMs: null })).toBe(false);
 });
 
 describe("rejects a malformed status and names the problem", () => {
@@ -70,11 +77,11 @@ describe("rejects a malformed status and names the problem", () => {
       { lastFailover: { at: "", term: 1, to: "x", reason: "transfer", phasesMs: [] } },
     ],
   ])("%s", (reason, status) => {
-    expect(() => said(status)).toThrow(new Error(reason));
+    expect(() => parseWith(status)).toThrow(new Error(reason));
   });
 
   test.each(["[]", "null", '"ready"', "5"])("%s", (body) => {
-    expect(() => readStatus(body)).toThrow("the message is not a JSON object");
+    expect(() => parseMemberStatusResponse(body)).toThrow("the message is not a JSON object");
   });
 });
 
@@ -84,7 +91,7 @@ test("truncates strings at 1 KB except GTID sets, and limits lists and maps", ()
     phase,
     options,
     formerClusterIds = [],
-  } = said({
+  } = parseWith({
     phase: long,
     options: { refused: Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`o${i}`, long])) },
     formerClusterIds: Array.from({ length: 2_000 }, () => "id"),
@@ -96,27 +103,27 @@ test("truncates strings at 1 KB except GTID sets, and limits lists and maps", ()
   const gtids = Array.from({ length: 300 }, (_, i) => `3e11fa47-71ca-11e1-9e33-c80aa9429562:${i * 2}`).join(
     ",",
   );
-  expect(said({ executed: gtids, errant: gtids })).toMatchObject({ executed: gtids, errant: gtids });
-  expect(said({ errant: "a:1,".repeat(100_000) }).errant).toHaveLength(1_024);
+  expect(parseWith({ executed: gtids, errant: gtids })).toMatchObject({ executed: gtids, errant: gtids });
+  expect(parseWith({ errant: "a:1,".repeat(100_000) }).errant).toHaveLength(1_024);
 });
 
 test("parses the responses to an intent, a switchover and an agent upgrade", () => {
-  expect(readIntentAnswer('{"generation": 5}')).toEqual({ generation: 5 });
-  expect(() => readIntentAnswer("{}")).toThrow("generation must be");
-  expect(readTransferAnswer('{"accepted": true, "term": 7}')).toEqual({ accepted: true, term: 7 });
+  expect(parseIntentResponse('{"generation": 5}')).toEqual({ generation: 5 });
+  expect(() => parseIntentResponse("{}")).toThrow("generation must be");
+  expect(parseSwitchoverResponse('{"accepted": true, "term": 7}')).toEqual({ accepted: true, term: 7 });
   const refused = { accepted: false, reason: "it lags", waits: true };
-  expect(readTransferAnswer(JSON.stringify(refused))).toEqual(refused);
-  expect(() => readTransferAnswer('{"accepted": true}')).toThrow("term must be");
-  expect(() => readTransferAnswer('{"accepted": false}')).toThrow("reason must be");
-  expect(readRenewAnswer(200, '{"sha256": "ab", "restarts": true}')).toEqual({
+  expect(parseSwitchoverResponse(JSON.stringify(refused))).toEqual(refused);
+  expect(() => parseSwitchoverResponse('{"accepted": true}')).toThrow("term must be");
+  expect(() => parseSwitchoverResponse('{"accepted": false}')).toThrow("reason must be");
+  expect(parseAgentUpgradeResponse(200, '{"sha256": "ab", "restarts": true}')).toEqual({
     sha256: "ab",
     restarts: true,
   });
-  expect(() => readRenewAnswer(409, '{"reason": "too old"}')).toThrow("too old");
-  expect(() => readRenewAnswer(503, "<html>")).toThrow("HTTP 503");
-  expect([reasonIn('{"reason": 5}'), reasonIn("no"), reasonIn("null")]).toEqual([
-    undefined,
-    undefined,
-    undefined,
-  ]);
+  expect(() => parseAgentUpgradeResponse(409, '{"reason": "too old"}')).toThrow("too old");
+  expect(() => parseAgentUpgradeResponse(503, "<html>")).toThrow("HTTP 503");
+  expect([
+    parseAgentErrorReason('{"reason": 5}'),
+    parseAgentErrorReason("no"),
+    parseAgentErrorReason("null"),
+  ]).toEqual([undefined, undefined, undefined]);
 });

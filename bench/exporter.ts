@@ -10,69 +10,117 @@ import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { createConnection } from "mysql2/promise";
 import { MONITOR_GRANTS } from "../capabilities/monitoring/account";
-import { readUsage } from "../testkit/cluster/usage";
-import { publishResult, row, writeResult, type Row } from "../testkit/command/result";
-import { setting } from "../testkit/command/setting";
-import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
-import { installMonitoring } from "../testkit/monitoring/packages";
-import { letExporterIn, Started, startMetrics, type Pod } from "../testkit/monitoring/processes";
-import { Cluster, connectApp, PORTS, type Instance } from "../testkit/process/cluster";
-import { PATIENT } from "../testkit/process/options";
+import { readProcessUsage } from "../testkit/cluster/usage";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../testkit/command/terminal";
+import { installMonitoringPackages } from "../testkit/monitoring/packages";
+import {
+  createExporterAccount,
+  TestProcessGroup,
+  startMetricsPod,
+  type LoopbackMetricsPod,
+} from "../testkit/monitoring/processes";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../testkit/process/options";
 import { sleep, waitUntil } from "../testkit/waits";
 
 const CLIENTS = 8;
 /** Tables are created in parallel because mysqld spends most of the time waiting for the disk. */
-const MAKERS = 8;
+const DDL_CONNECTIONS = 8;
 const ROWS = 900;
 const GRANTS: typeof MONITOR_GRANTS = [...MONITOR_GRANTS, { scope: "*.*", privileges: ["SHOW VIEW"] }];
 const CONFIG = { max_connections: "700", innodb_buffer_pool_size: "512M", table_open_cache: "4000" };
 
-interface Form {
+interface ExporterVariant {
   readonly name: string;
   /** Undefined for the baseline without scrapes. */
-  readonly pod?: Pod;
+  readonly pod?: LoopbackMetricsPod;
 }
 
 async function main(): Promise<void> {
-  const [tables, users] = [setting("TABLES", 10_000), setting("USERS", 500)];
-  const [looks, rounds, ms] = [setting("LOOKS", 20), setting("ROUNDS", 4), setting("MS", 15_000)];
-  await installMonitoring();
-  const cluster = await Cluster.start({ net: 59, members: 1, template: true, config: CONFIG, ...PATIENT });
-  const started = new Started(await mkdtemp(join(tmpdir(), "porpoise-exporter-")));
+  const [tables, users] = [
+    readPositiveNumberFromEnv("TABLES", 10_000),
+    readPositiveNumberFromEnv("USERS", 500),
+  ];
+  const [looks, rounds, ms] = [
+    readPositiveNumberFromEnv("LOOKS", 20),
+    readPositiveNumberFromEnv("ROUNDS", 4),
+    readPositiveNumberFromEnv("MS", 15_000),
+  ];
+  await installMonitoringPackages();
+  const cluster = await LoopbackCluster.start({
+    net: 59,
+    members: 1,
+    template: true,
+    config: CONFIG,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-exporter-")));
   try {
-    const only = await cluster.settled();
+    const primary = await cluster.waitForPrimary();
     await cluster.putIntent({ initialised: true });
-    await prepare(cluster, only);
-    await step(`creating ${tables} tables`, () => makeTables(only, tables));
-    const people = await step(`creating and connecting ${users} accounts`, () => makePeople(only, users));
-    const usual = await startMetrics(started, cluster, 29_124);
-    const whole = await startMetrics(started, cluster, 29_134, { collectors: ["info_schema.tables"] });
-    const forms: readonly Form[] = [
+    await prepareDatabase(cluster, primary);
+    await runTimedStep(`creating ${tables} tables`, () => createTables(primary, tables));
+    const userConnections = await runTimedStep(`creating and connecting ${users} accounts`, () =>
+      createConnectedUsers(primary, users),
+    );
+    const defaultPod = await startMetricsPod(started, cluster, 29_124);
+    const tableSizesPod = await startMetricsPod(started, cluster, 29_134, {
+      collectors: ["info_schema.tables"],
+    });
+    const variants: readonly ExporterVariant[] = [
       { name: "no exporter" },
-      { name: "the exporter", pod: usual },
-      { name: "with the sizes of tables", pod: whole },
+      { name: "the exporter", pod: defaultPod },
+      { name: "with the sizes of tables", pod: tableSizesPod },
     ];
-    const rows: Row[] = [];
-    for (const { name, pod } of forms)
+    const rows: BenchmarkResultRow[] = [];
+    for (const { name, pod } of variants)
       if (pod)
-        rows.push(...(await step(`${looks} scrapes: ${name}`, () => lookAt(only, { name, pod, looks }))));
-    const clients = await Promise.all(Array.from({ length: CLIENTS }, () => connectApp(only.host, 10_000)));
-    const perSecond = new Map(forms.map(({ name }) => [name, [] as number[]]));
+        rows.push(
+          ...(await runTimedStep(`${looks} scrapes: ${name}`, () =>
+            measureScrapes(primary, { name, pod, looks }),
+          )),
+        );
+    const clients = await Promise.all(
+      Array.from({ length: CLIENTS }, () => connectAsApplication(primary.host, 10_000)),
+    );
+    const perSecond = new Map(variants.map(({ name }) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
-      for (const { name, pod } of turned(forms, round)) {
+      for (const { name, pod } of rotate(variants, round)) {
         // One scrape during each period corresponds to a scrape interval of 15 s.
-        const look = pod && sleep(ms / 3).then(() => pod.metrics());
-        const rate = await step(`round ${round + 1}: ${name}`, () => load(clients, ms));
-        await look;
+        const scrape = pod && sleep(ms / 3).then(() => pod.metrics());
+        const rate = await runTimedStep(`round ${round + 1}: ${name}`, () =>
+          measureReadThroughput(clients, ms),
+        );
+        await scrape;
         perSecond.get(name)?.push(rate);
       }
-    rows.push(...ratios(perSecond));
-    for (const one of [...people, ...clients]) one.destroy();
+    rows.push(...buildThroughputRows(perSecond));
+    for (const one of [...userConnections, ...clients]) one.destroy();
     const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-    const path = writeResult({ name: "exporter", seed: null, rows, ...none });
-    publishResult("exporter");
-    rows.forEach(({ row: name, p50, max, unit }) => note(`${name}: ${p50} ${unit} (max ${max})`));
-    done(`results: ${path}`);
+    const path = writeBenchmarkResult({ name: "exporter", seed: null, rows, ...none });
+    publishBenchmarkResult("exporter");
+    rows.forEach(({ row: name, p50, max, unit }) =>
+      printProgressLine(`${name}: ${p50} ${unit} (max ${max})`),
+    );
+    printCompletedStep(`results: ${path}`);
   } finally {
     await started.close();
     await cluster.close();
@@ -80,85 +128,94 @@ async function main(): Promise<void> {
   }
 }
 
-const turned = <T>(all: readonly T[], by: number): T[] => [
+const rotate = <T>(all: readonly T[], by: number): T[] => [
   ...all.slice(by % all.length),
   ...all.slice(0, by % all.length),
 ];
 
-async function prepare(cluster: Cluster, only: Instance): Promise<void> {
-  const letsIn = (): Promise<boolean> =>
-    connectApp(only.host, 10_000).then(
+async function prepareDatabase(cluster: LoopbackCluster, primary: LoopbackInstance): Promise<void> {
+  const canLogIn = (): Promise<boolean> =>
+    connectAsApplication(primary.host, 10_000).then(
       (client) => (client.destroy(), true),
       () => false,
     );
-  await waitUntil("the application account to accept logins", letsIn);
-  await letExporterIn(cluster, GRANTS);
-  await only.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
-  await only.sql(
+  await waitUntil("the application account to accept logins", canLogIn);
+  await createExporterAccount(cluster, GRANTS);
+  await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
+  await primary.sql(
     `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT i, i FROM n`,
   );
 }
 
-async function makeTables(only: Instance, count: number): Promise<void> {
+async function createTables(primary: LoopbackInstance, count: number): Promise<void> {
   // The tables need not survive a crash, so flushing is disabled while they are created.
   const durable = "SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1";
-  await only.sql("SET GLOBAL sync_binlog = 0, GLOBAL innodb_flush_log_at_trx_commit = 0");
-  const makers = await Promise.all(Array.from({ length: MAKERS }, () => connectApp(only.host, 10_000)));
+  await primary.sql("SET GLOBAL sync_binlog = 0, GLOBAL innodb_flush_log_at_trx_commit = 0");
+  const connections = await Promise.all(
+    Array.from({ length: DDL_CONNECTIONS }, () => connectAsApplication(primary.host, 10_000)),
+  );
   let next = 0;
-  const make = async (maker: Connection): Promise<void> => {
+  const make = async (connection: Connection): Promise<void> => {
     for (let at = next++; at < count; at = next++)
-      await maker.query(
+      await connection.query(
         `CREATE TABLE t${at} (id INT PRIMARY KEY, name VARCHAR(50), at DATETIME, KEY (name))`,
       );
   };
-  await Promise.all(makers.map(make));
-  for (const maker of makers) maker.destroy();
-  await only.sql(durable);
+  await Promise.all(connections.map(make));
+  for (const connection of connections) connection.destroy();
+  await primary.sql(durable);
 }
 
 /** Creates `count` accounts and returns an open connection for each. */
-async function makePeople(only: Instance, count: number): Promise<readonly Connection[]> {
-  const people: Connection[] = [];
+async function createConnectedUsers(
+  primary: LoopbackInstance,
+  count: number,
+): Promise<readonly Connection[]> {
+  const userConnections: Connection[] = [];
   for (let at = 0; at < count; at += 1) {
     const [user, password] = [`person${at}`, `pw-${at}`];
-    await only.sql(`CREATE USER ${user} IDENTIFIED BY '${password}'`);
+    await primary.sql(`CREATE USER ${user} IDENTIFIED BY '${password}'`);
     const ssl = { rejectUnauthorized: false };
-    people.push(await createConnection({ host: only.host, port: PORTS.mysql, user, password, ssl }));
+    userConnections.push(
+      await createConnection({ host: primary.host, port: LOOPBACK_PORTS.mysql, user, password, ssl }),
+    );
   }
-  return people;
+  return userConnections;
 }
 
 /** Measures the cost of a scrape on an otherwise idle server. */
-async function lookAt(
-  only: Instance,
-  { name, pod, looks }: { readonly name: string; readonly pod: Pod; readonly looks: number },
-): Promise<Row[]> {
+async function measureScrapes(
+  primary: LoopbackInstance,
+  { name, pod, looks }: { readonly name: string; readonly pod: LoopbackMetricsPod; readonly looks: number },
+): Promise<BenchmarkResultRow[]> {
   await pod.metrics();
   const pids = {
-    mysqld: await only.mysqldPid(),
+    mysqld: await primary.mysqldPid(),
     mysqld_exporter: pod.exporter.pid ?? 0,
     "Porpoise's program": pod.program.pid ?? 0,
   };
-  const before = Object.values(pids).map((pid) => readUsage(pid).cpuMs);
+  const before = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
   const times: number[] = [];
   let bytes = 0;
-  for (let look = 0; look < looks; look += 1) {
+  for (let scrape = 0; scrape < looks; scrape += 1) {
     const from = performance.now();
     bytes = (await pod.metrics()).length;
     times.push(performance.now() - from);
   }
-  const after = Object.values(pids).map((pid) => readUsage(pid).cpuMs);
+  const after = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
   return [
-    ...row(`a look, ${name}`, "ms", times),
-    ...row(`its answer, ${name}`, "KiB", [bytes / 1024]),
+    ...summariseMeasurements(`a look, ${name}`, "ms", times),
+    ...summariseMeasurements(`its answer, ${name}`, "KiB", [bytes / 1024]),
     ...Object.keys(pids).flatMap((who, at) =>
-      row(`CPU of ${who} for a look, ${name}`, "ms", [((after[at] ?? 0) - (before[at] ?? 0)) / looks]),
+      summariseMeasurements(`CPU of ${who} for a look, ${name}`, "ms", [
+        ((after[at] ?? 0) - (before[at] ?? 0)) / looks,
+      ]),
     ),
   ];
 }
 
 /** Runs point queries on all clients and returns the statements per second. */
-async function load(clients: readonly Connection[], ms: number): Promise<number> {
+async function measureReadThroughput(clients: readonly Connection[], ms: number): Promise<number> {
   const until = performance.now() + ms;
   const each = clients.map(async (client, at) => {
     let count = 0;
@@ -172,12 +229,12 @@ async function load(clients: readonly Connection[], ms: number): Promise<number>
   return (1_000 * counts.reduce((sum, count) => sum + count, 0)) / ms;
 }
 
-function ratios(perSecond: ReadonlyMap<string, readonly number[]>): Row[] {
+function buildThroughputRows(perSecond: ReadonlyMap<string, readonly number[]>): BenchmarkResultRow[] {
   const [[bare, without = []] = ["", []], ...others] = [...perSecond];
   return [
-    ...row(`statements, ${bare}`, "1/s", without),
+    ...summariseMeasurements(`statements, ${bare}`, "1/s", without),
     ...others.flatMap(([name, rates]) =>
-      row(
+      summariseMeasurements(
         `statements, ${name} / ${bare}`,
         "",
         rates.map((rate, round) => rate / (without[round] ?? NaN)),
@@ -187,5 +244,5 @@ function ratios(perSecond: ReadonlyMap<string, readonly number[]>): Row[] {
 }
 
 main()
-  .catch((cause: unknown) => fail(cause, LOOK))
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
   .finally(() => process.exit());

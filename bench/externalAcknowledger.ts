@@ -3,19 +3,19 @@
  * connected to a primary with one writer: from its binary log request until its stream ends.
  */
 import { loadavg } from "node:os";
-import { BinlogClient, createBinlogAccount } from "../testkit/clients/binlogClient";
-import { setting } from "../testkit/command/setting";
-import { fail } from "../testkit/command/terminal";
-import { Cluster, PORTS, type Instance } from "../testkit/process/cluster";
-import { PATIENT } from "../testkit/process/options";
+import { BinlogClient, buildBinlogAccountStatements } from "../testkit/clients/binlogClient";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import { reportCommandFailure } from "../testkit/command/terminal";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../testkit/process/options";
 import { sleep, waitUntil } from "../testkit/waits";
-import { prepareTable, Writer } from "../test/process/writers";
+import { createWriterTable, UniqueIdWriter } from "../test/process/writers";
 
-async function measureWindowMs(primary: Instance, user: string): Promise<number> {
-  for (const statement of createBinlogAccount(user)) await primary.sql(statement);
+async function measureWindowMs(primary: LoopbackInstance, user: string): Promise<number> {
+  for (const statement of buildBinlogAccountStatements(user)) await primary.sql(statement);
   // Spreads the connections over the agent's polling interval.
   await sleep(100 + Math.random() * 100);
-  const client = new BinlogClient({ host: primary.host, port: PORTS.mysql, user, semiSync: true });
+  const client = new BinlogClient({ host: primary.host, port: LOOPBACK_PORTS.mysql, user, semiSync: true });
   const hasEnded = (): boolean => client.streams[0]?.endedAtMs !== undefined;
   await waitUntil("the external replica to be disconnected", hasEnded).finally(() => client.close());
   const { requestedAtMs = NaN, endedAtMs = NaN } = client.streams[0] ?? {};
@@ -24,12 +24,17 @@ async function measureWindowMs(primary: Instance, user: string): Promise<number>
 
 async function measure(performanceSchema: string, count: number): Promise<void> {
   const config = { performance_schema: performanceSchema };
-  const cluster = await Cluster.start({ ...PATIENT, net: 141, template: true, config });
-  let writer: Writer | undefined;
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 141,
+    template: true,
+    config,
+  });
+  let writer: UniqueIdWriter | undefined;
   try {
-    const primary = await cluster.settled();
-    await prepareTable(cluster);
-    writer = new Writer(cluster, "window");
+    const primary = await cluster.waitForPrimary();
+    await createWriterTable(cluster);
+    writer = new UniqueIdWriter(cluster, "window");
     const windows: number[] = [];
     for (let run = 0; run < count; run += 1) windows.push(await measureWindowMs(primary, `external${run}`));
     windows.sort((a, b) => a - b);
@@ -42,7 +47,8 @@ async function measure(performanceSchema: string, count: number): Promise<void> 
 }
 
 async function main(): Promise<void> {
-  for (const performanceSchema of ["ON", "OFF"]) await measure(performanceSchema, setting("N", 50));
+  for (const performanceSchema of ["ON", "OFF"])
+    await measure(performanceSchema, readPositiveNumberFromEnv("N", 50));
 }
 
-main().catch((cause: unknown) => fail(cause, []));
+main().catch((cause: unknown) => reportCommandFailure(cause, []));

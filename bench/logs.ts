@@ -4,16 +4,26 @@
  * no sandbox. Writes out/logs.json and docs/figures/logs.json.
  */
 import type { Connection } from "mysql2/promise";
-import { StatementKeeper } from "../agent/statements/keeper";
-import { publishResult, row, writeResult, type Row } from "../testkit/command/result";
-import { setting } from "../testkit/command/setting";
-import { done, fail, LOOK, step } from "../testkit/command/terminal";
-import { Cluster, connectApp, type Instance } from "../testkit/process/cluster";
-import { PATIENT } from "../testkit/process/options";
-import { printLogs, type Logs } from "../testkit/process/spokenLogs";
+import { StatementCostHistory } from "../agent/statements/keeper";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  runTimedStep,
+} from "../testkit/command/terminal";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../testkit/process/options";
+import { applyLogsSpec, type ClusterLogsSpec } from "../testkit/process/spokenLogs";
 import { sleep, waitUntil } from "../testkit/waits";
 
-const FORMS: Readonly<Record<string, Logs>> = {
+const LOG_VARIANTS: Readonly<Record<string, ClusterLogsSpec>> = {
   none: undefined,
   "slow statements": { slow: {} },
   audit: { audit: true },
@@ -23,50 +33,61 @@ const CLIENTS = 8;
 const DIGESTS = 10_000;
 
 async function main(): Promise<void> {
-  const rounds = setting("ROUNDS", 20);
-  const ms = setting("MS", 2_000);
-  const cluster = await Cluster.start({ net: 58, members: 1, template: true, ...PATIENT });
+  const rounds = readPositiveNumberFromEnv("ROUNDS", 20);
+  const ms = readPositiveNumberFromEnv("MS", 2_000);
+  const cluster = await LoopbackCluster.start({
+    net: 58,
+    members: 1,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   try {
-    const only = await cluster.settled();
-    const letsIn = (): Promise<boolean> =>
-      connectApp(only.host, 10_000).then(
+    const primary = await cluster.waitForPrimary();
+    const canLogIn = (): Promise<boolean> =>
+      connectAsApplication(primary.host, 10_000).then(
         (client) => (client.destroy(), true),
         () => false,
       );
-    await waitUntil("the application account to accept logins", letsIn);
-    await only.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
-    await only.sql(
+    await waitUntil("the application account to accept logins", canLogIn);
+    await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
+    await primary.sql(
       `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i, i FROM n`,
     );
-    const clients = await Promise.all(Array.from({ length: CLIENTS }, () => connectApp(only.host, 10_000)));
-    const perSecond = new Map(Object.keys(FORMS).map((name) => [name, [] as number[]]));
+    const clients = await Promise.all(
+      Array.from({ length: CLIENTS }, () => connectAsApplication(primary.host, 10_000)),
+    );
+    const perSecond = new Map(Object.keys(LOG_VARIANTS).map((name) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
-      for (const [name, logs] of turned(Object.entries(FORMS), round)) {
-        await printLogs(cluster, logs);
+      for (const [name, logs] of rotate(Object.entries(LOG_VARIANTS), round)) {
+        await applyLogsSpec(cluster, logs);
         await sleep(1_000);
-        const rate = await step(`round ${round + 1}: ${name}`, () => load(clients, ms));
+        const rate = await runTimedStep(`round ${round + 1}: ${name}`, () =>
+          measureReadThroughput(clients, ms),
+        );
         perSecond.get(name)?.push(rate);
       }
     const rows = [
-      ...ratios(perSecond),
-      ...(await step(`polling ${DIGESTS} digests`, () => looks(only, clients[0]))),
+      ...buildThroughputRows(perSecond),
+      ...(await runTimedStep(`polling ${DIGESTS} digests`, () => measureDigestPolls(primary, clients[0]))),
     ];
     const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-    const path = writeResult({ name: "logs", seed: null, rows, ...none });
-    publishResult("logs");
-    done(`${rows.map(({ row: name, p50, unit }) => `${name}: ${p50} ${unit}`).join("; ")}; results: ${path}`);
+    const path = writeBenchmarkResult({ name: "logs", seed: null, rows, ...none });
+    publishBenchmarkResult("logs");
+    printCompletedStep(
+      `${rows.map(({ row: name, p50, unit }) => `${name}: ${p50} ${unit}`).join("; ")}; results: ${path}`,
+    );
   } finally {
     await cluster.close();
   }
 }
 
-const turned = <T>(all: readonly T[], by: number): T[] => [
+const rotate = <T>(all: readonly T[], by: number): T[] => [
   ...all.slice(by % all.length),
   ...all.slice(0, by % all.length),
 ];
 
 /** Runs point queries on all clients and returns the statements per second. */
-async function load(clients: readonly Connection[], ms: number): Promise<number> {
+async function measureReadThroughput(clients: readonly Connection[], ms: number): Promise<number> {
   const until = performance.now() + ms;
   const each = clients.map(async (client, at) => {
     let count = 0;
@@ -80,36 +101,39 @@ async function load(clients: readonly Connection[], ms: number): Promise<number>
   return (1_000 * counts.reduce((sum, count) => sum + count, 0)) / ms;
 }
 
-function ratios(perSecond: ReadonlyMap<string, readonly number[]>): Row[] {
-  const bare = perSecond.get("none") ?? [];
+function buildThroughputRows(perSecond: ReadonlyMap<string, readonly number[]>): BenchmarkResultRow[] {
+  const baseline = perSecond.get("none") ?? [];
   return [...perSecond].flatMap(([name, rates]) =>
     name === "none"
-      ? row("statements with no log", "1/s", rates)
-      : row(
+      ? summariseMeasurements("statements with no log", "1/s", rates)
+      : summariseMeasurements(
           `${name} / no log`,
           "",
-          rates.map((rate, round) => rate / (bare[round] ?? NaN)),
+          rates.map((rate, round) => rate / (baseline[round] ?? NaN)),
         ),
   );
 }
 
 /** Times the poll that the agent runs every five minutes, against a full digest table. */
-async function looks(only: Instance, client: Connection | undefined): Promise<Row[]> {
+async function measureDigestPolls(
+  primary: LoopbackInstance,
+  client: Connection | undefined,
+): Promise<BenchmarkResultRow[]> {
   for (let at = 0; at < DIGESTS; at += 1)
     await client?.query(`SELECT left_over AS c${at} FROM stock WHERE id = 1`);
   const ask = async (statements: readonly string[]) =>
-    Promise.all(statements.map((statement) => only.sql(statement)));
-  const keeper = new StatementKeeper({ about: { ask }, explain: async () => ({}) });
+    Promise.all(statements.map((statement) => primary.sql(statement)));
+  const keeper = new StatementCostHistory({ about: { runBatch: ask }, explain: async () => ({}) });
   await keeper.now();
   const times: number[] = [];
-  for (let look = 0; look < 10; look += 1) {
+  for (let poll = 0; poll < 10; poll += 1) {
     const from = performance.now();
     await keeper.now();
     times.push(performance.now() - from);
   }
-  return row("a look at what statements cost", "ms", times);
+  return summariseMeasurements("a look at what statements cost", "ms", times);
 }
 
 main()
-  .catch((cause: unknown) => fail(cause, LOOK))
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
   .finally(() => process.exit());

@@ -4,26 +4,37 @@
  */
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import { API_VERSION } from "../api/kinds/names";
-import type { Declared } from "../capabilities/users/kind";
-import { podProcesses } from "../sandbox/faults";
+import type { AccountResource } from "../capabilities/users/kind";
+import { listPodProcesses } from "../sandbox/faults";
 import { applyManifests, kubectl } from "../sandbox/kube";
-import { connectTo } from "../testkit/clients/member";
-import { applyExample, deleteNamespace, ensureNamespace } from "../testkit/cluster/create";
-import { install } from "../testkit/cluster/install";
-import { awaitHealthy, kube, readPods, readSecret, type ClusterRef } from "../testkit/cluster/read";
-import { readUsage } from "../testkit/cluster/usage";
-import { primaryOf } from "../testkit/cluster/view";
-import { row, writeResult } from "../testkit/command/result";
-import { setting } from "../testkit/command/setting";
-import { done, fail, LOOK, step } from "../testkit/command/terminal";
+import { connectWithCredentials } from "../testkit/clients/member";
+import { applyExampleCluster, deleteNamespace, ensureNamespace } from "../testkit/cluster/create";
+import { ensureInstalledInSandbox } from "../testkit/cluster/install";
+import {
+  waitForHealthyCluster,
+  getSandboxKubeClient,
+  readInstancePods,
+  readSecret,
+  type ClusterRef,
+} from "../testkit/cluster/read";
+import { readProcessUsage } from "../testkit/cluster/usage";
+import { findWritablePrimary } from "../testkit/cluster/view";
+import { summariseMeasurements, writeBenchmarkResult } from "../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  runTimedStep,
+} from "../testkit/command/terminal";
 import { sleep, waitFor } from "../testkit/waits";
 
 const SHOP: ClusterRef = { namespace: "many-users", name: "shop" };
 const OBSERVER = "observer";
-const LIMIT_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 /** Cumulative counters of mysqld and the controller, and the controller's current memory. */
-interface Reading {
+interface UsageSnapshot {
   readonly at: number;
   readonly statements: number;
   readonly statementsMs: number;
@@ -31,16 +42,16 @@ interface Reading {
   readonly controllerBytes: number;
 }
 
-const user = (name: string, spec: object): object => ({
+const buildUser = (name: string, spec: object): object => ({
   apiVersion: API_VERSION,
   kind: "MySQLUser",
   metadata: { name, namespace: SHOP.namespace },
   spec: { cluster: SHOP.name, ...spec },
 });
 
-async function untilReady(count: number): Promise<void> {
-  await waitFor("all MySQLUsers to become Ready", { deadlineMs: LIMIT_MS, everyMs: 250 }, async () => {
-    const all = await kube().list<Declared>({
+async function waitForReadyUsers(count: number): Promise<void> {
+  await waitFor("all MySQLUsers to become Ready", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
+    const all = await getSandboxKubeClient().list<AccountResource>({
       apiVersion: API_VERSION,
       kind: "MySQLUser",
       namespace: SHOP.namespace,
@@ -51,23 +62,23 @@ async function untilReady(count: number): Promise<void> {
 }
 
 /** Connects to the primary with an account that has monitoring privileges. */
-async function observe(): Promise<Connection> {
-  await applyManifests([user(OBSERVER, { grants: [{ scope: "*.*", preset: "monitor" }] })]);
-  await untilReady(1);
-  const primary = primaryOf(await awaitHealthy(SHOP, { deadlineMs: LIMIT_MS }));
-  const pod = (await readPods(SHOP)).find(({ instance }) => instance === primary?.name);
+async function connectObserver(): Promise<Connection> {
+  await applyManifests([buildUser(OBSERVER, { grants: [{ scope: "*.*", preset: "monitor" }] })]);
+  await waitForReadyUsers(1);
+  const primary = findWritablePrimary(await waitForHealthyCluster(SHOP, { deadlineMs: TIMEOUT_MS }));
+  const pod = (await readInstancePods(SHOP)).find(({ instance }) => instance === primary?.name);
   const { password = "", "ca.crt": ca = "" } = await readSecret(SHOP.namespace, `${OBSERVER}-mysql`);
-  return connectTo({ user: OBSERVER, password, ca, database: "" }, pod?.ip ?? "", 5_000);
+  return connectWithCredentials({ user: OBSERVER, password, ca, database: "" }, pod?.ip ?? "", 5_000);
 }
 
-async function read(connection: Connection): Promise<Reading> {
+async function readUsageSnapshot(connection: Connection): Promise<UsageSnapshot> {
   const [[found]] = await connection.query<RowDataPacket[]>(
     `SELECT SUM(count_star) AS n, SUM(sum_timer_wait) / 1e9 AS ms
        FROM performance_schema.events_statements_summary_global_by_event_name WHERE event_name LIKE 'statement/sql/%'`,
   );
   const app = ["-l", "app=pepr-porpoise-watcher", "-o", "jsonpath={.items[0].metadata.name}"];
   const pod = await kubectl(["-n", "pepr-system", "get", "pods", ...app]);
-  const usages = (await podProcesses(`pepr-system/${pod}`)).map(({ pid }) => readUsage(pid));
+  const usages = (await listPodProcesses(`pepr-system/${pod}`)).map(({ pid }) => readProcessUsage(pid));
   return {
     at: Date.now(),
     statements: Number(found?.["n"]),
@@ -79,15 +90,15 @@ async function read(connection: Connection): Promise<Reading> {
 
 interface Phase {
   readonly name: string;
-  readonly from: Reading;
-  readonly to: Reading;
+  readonly from: UsageSnapshot;
+  readonly to: UsageSnapshot;
 }
 
-async function rest(name: string, connection: Connection, minutes: number): Promise<Phase> {
+async function measureIdlePhase(name: string, connection: Connection, minutes: number): Promise<Phase> {
   await sleep(10_000); // Lets the controller process the watch events of its own writes.
-  const from = await read(connection);
+  const from = await readUsageSnapshot(connection);
   await sleep(minutes * 60_000);
-  return { name, from, to: await read(connection) };
+  return { name, from, to: await readUsageSnapshot(connection) };
 }
 
 const MIB = 2 ** 20;
@@ -95,26 +106,31 @@ const perMinute = ({ from, to }: Phase, what: "statements" | "statementsMs" | "c
   ((to[what] - from[what]) * 60_000) / (to.at - from.at);
 
 async function main(): Promise<void> {
-  const [count, minutes] = [setting("N", 500), setting("MINUTES", 2)];
-  await install(step);
+  const [count, minutes] = [readPositiveNumberFromEnv("N", 500), readPositiveNumberFromEnv("MINUTES", 2)];
+  await ensureInstalledInSandbox(runTimedStep);
   await deleteNamespace(SHOP.namespace);
   await ensureNamespace(SHOP.namespace);
   try {
-    await applyExample(SHOP.namespace);
-    const connection = await step("waiting for the cluster and the monitoring account", observe);
-    const without = await step("measuring idle load without users", () =>
-      rest("without users", connection, minutes),
+    await applyExampleCluster(SHOP.namespace);
+    const connection = await runTimedStep(
+      "waiting for the cluster and the monitoring account",
+      connectObserver,
+    );
+    const without = await runTimedStep("measuring idle load without users", () =>
+      measureIdlePhase("without users", connection, minutes),
     );
     const grants = [{ scope: "orders.*", preset: "readWrite" }];
-    const objects = Array.from({ length: count }, (_, at) => user(`u${at}`, { grants }));
-    const from = await read(connection);
-    await step("kubectl apply", () => applyManifests(objects, { timeoutMs: LIMIT_MS }));
+    const objects = Array.from({ length: count }, (_, at) => buildUser(`u${at}`, { grants }));
+    const from = await readUsageSnapshot(connection);
+    await runTimedStep("kubectl apply", () => applyManifests(objects, { timeoutMs: TIMEOUT_MS }));
     const appliedMs = Date.now() - from.at;
-    await step("waiting for all users to become Ready", () => untilReady(count + 1));
-    const making = { name: "until Ready", from, to: await read(connection) };
-    const quiet = await step("measuring idle load with users", () => rest("with users", connection, minutes));
+    await runTimedStep("waiting for all users to become Ready", () => waitForReadyUsers(count + 1));
+    const making = { name: "until Ready", from, to: await readUsageSnapshot(connection) };
+    const quiet = await runTimedStep("measuring idle load with users", () =>
+      measureIdlePhase("with users", connection, minutes),
+    );
     connection.destroy();
-    report(count, appliedMs, { making, without, quiet });
+    reportResults(count, appliedMs, { making, without, quiet });
   } finally {
     await kubectl(["-n", SHOP.namespace, "delete", "mysqluser", "--all", "--timeout=300s"], {
       timeoutMs: 310_000,
@@ -123,13 +139,13 @@ async function main(): Promise<void> {
   }
 }
 
-function report(
+function reportResults(
   count: number,
   appliedMs: number,
   { making, without, quiet }: Readonly<Record<"making" | "without" | "quiet", Phase>>,
 ): void {
   const { from, to } = making;
-  const figures: readonly (readonly [string, string, number])[] = [
+  const results: readonly (readonly [string, string, number])[] = [
     ["kubectl apply", "s", appliedMs / 1_000],
     ["kubectl apply to Ready", "s", (to.at - from.at) / 1_000],
     ["statements until Ready", "", to.statements - from.statements],
@@ -143,10 +159,10 @@ function report(
     ]),
   ];
   console.log(`${count} users`);
-  for (const [what, unit, value] of figures) console.log(`  ${what}: ${value.toFixed(1)} ${unit}`.trimEnd());
+  for (const [what, unit, value] of results) console.log(`  ${what}: ${value.toFixed(1)} ${unit}`.trimEnd());
   const none = { seed: null, lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-  const rows = figures.flatMap(([what, unit, value]) => row(what, unit, [value]));
-  done(`results: ${writeResult({ name: "many-users", ...none, rows })}`);
+  const rows = results.flatMap(([what, unit, value]) => summariseMeasurements(what, unit, [value]));
+  printCompletedStep(`results: ${writeBenchmarkResult({ name: "many-users", ...none, rows })}`);
 }
 
-main().catch((cause: unknown) => fail(cause, LOOK));
+main().catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS));

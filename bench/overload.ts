@@ -3,13 +3,19 @@
  * instances; LOAD=large-commits commits two transactions of 400 MB. Eight writers run throughout.
  */
 import { applyCluster, deleteCluster } from "../testkit/cluster/create";
-import { install } from "../testkit/cluster/install";
-import { awaitHealthy, type ClusterRef } from "../testkit/cluster/read";
-import { isGood, verdict, verdictText } from "../testkit/clients/verdict";
-import { Writers } from "../testkit/clients/writers";
-import { choice, setting } from "../testkit/command/setting";
-import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
-import { leadershipOf } from "../testkit/faults/incident";
+import { ensureInstalledInSandbox } from "../testkit/cluster/install";
+import { waitForHealthyCluster, type ClusterRef } from "../testkit/cluster/read";
+import { isDataConsistent, checkDataConsistency, formatConsistencyReport } from "../testkit/clients/verdict";
+import { WriteLoadGenerator } from "../testkit/clients/writers";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../testkit/command/terminal";
+import { getPrimaryAndTerm } from "../testkit/faults/incident";
 import { sleep } from "../testkit/waits";
 import { kubectl } from "../sandbox/kube";
 
@@ -35,7 +41,7 @@ async function scaleOutAndIn(): Promise<void> {
       CLUSTER.name,
       `--replicas=${instances}`,
     ]);
-    await awaitHealthy(CLUSTER, { deadlineMs: DEADLINE_MS, instances });
+    await waitForHealthyCluster(CLUSTER, { deadlineMs: DEADLINE_MS, instances });
   }
 }
 
@@ -49,18 +55,19 @@ async function commitLargeTransactions(primary: string): Promise<void> {
   await kubectl(["-n", CLUSTER.namespace, "exec", "-i", `${primary}-0`, "--", "sh", "-c", ROOT_CLIENT], {
     input: sql,
     timeoutMs: DEADLINE_MS,
-  }).catch((error: unknown) => note(String(error)));
+  }).catch((error: unknown) => printProgressLine(String(error)));
   await sleep(WRITE_BACK_MS);
 }
 
 async function main(): Promise<void> {
-  const runs = setting("N", 20);
-  const load = choice("LOAD", "scale-out", LOADS);
-  const readLeadership = async () => leadershipOf(await awaitHealthy(CLUSTER, { deadlineMs: DEADLINE_MS }));
-  await install(step);
+  const runs = readPositiveNumberFromEnv("N", 20);
+  const load = readChoiceFromEnv("LOAD", "scale-out", LOADS);
+  const readLeadership = async () =>
+    getPrimaryAndTerm(await waitForHealthyCluster(CLUSTER, { deadlineMs: DEADLINE_MS }));
+  await ensureInstalledInSandbox(runTimedStep);
   await applyCluster(CLUSTER, { instances: 3, storage: { scaleIn: "delete" } });
   await readLeadership();
-  const writers = await Writers.start(CLUSTER, { maxMs: runs * 2 * DEADLINE_MS });
+  const writers = await WriteLoadGenerator.start(CLUSTER, { maxMs: runs * 2 * DEADLINE_MS });
   let disruptedRuns = 0;
   try {
     for (let run = 1; run <= runs; run++) {
@@ -68,18 +75,20 @@ async function main(): Promise<void> {
       await LOADS[load](before.primary);
       const after = await readLeadership();
       if (after.term !== before.term) disruptedRuns += 1;
-      note(
+      printProgressLine(
         `${run}/${runs}: ${before.primary} in term ${before.term} -> ${after.primary} in term ${after.term}`,
       );
     }
   } finally {
     await writers.stop();
   }
-  const result = await verdict(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
-  if (!isGood(result)) throw new Error(verdictText(result));
-  done(`${load}: ${disruptedRuns} of ${runs} runs had an election; ${verdictText(result)}`);
-  writers.forget();
+  const result = await checkDataConsistency(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
+  if (!isDataConsistent(result)) throw new Error(formatConsistencyReport(result));
+  printCompletedStep(
+    `${load}: ${disruptedRuns} of ${runs} runs had an election; ${formatConsistencyReport(result)}`,
+  );
+  writers.deleteLog();
   await deleteCluster(CLUSTER);
 }
 
-main().catch((cause: unknown) => fail(cause, LOOK));
+main().catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS));

@@ -1,8 +1,8 @@
 /** Watches how a cluster's proxy pods are replaced, for `make test-upgrade`. */
-import { podLabels } from "../capabilities/proxy/deployment";
+import { buildProxyPodLabels } from "../capabilities/proxy/deployment";
 import type { Pod } from "../kube/objects";
 import { kubectl } from "../sandbox/kube";
-import { kube, type ClusterRef } from "../testkit/cluster/read";
+import { getSandboxKubeClient, type ClusterRef } from "../testkit/cluster/read";
 import { sleep, waitFor } from "../testkit/waits";
 
 const SAMPLE_MS = 500;
@@ -10,7 +10,12 @@ const SAMPLE_MS = 500;
 const DRAIN_LOG_MESSAGES = ["draining client connections", "lets the clients go"];
 
 const listProxies = ({ namespace, name }: ClusterRef): Promise<readonly Pod[]> =>
-  kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels: podLabels(name) });
+  getSandboxKubeClient().list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    labels: buildProxyPodLabels(name),
+  });
 
 const isTerminating = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined;
 
@@ -19,7 +24,7 @@ const isServing = (pod: Pod): boolean =>
   pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
 
 /** Waits until exactly `count` proxy pods exist, all ready and of one revision. */
-export const awaitProxies = (ref: ClusterRef, count: number, deadlineMs: number): Promise<void> =>
+export const waitForReadyProxyPods = (ref: ClusterRef, count: number, deadlineMs: number): Promise<void> =>
   waitFor(`${count} ready proxy pods`, { deadlineMs, everyMs: SAMPLE_MS }, async () => {
     const pods = await listProxies(ref);
     const revisions = new Set(pods.map(({ metadata }) => metadata.labels?.["pod-template-hash"]));
@@ -27,7 +32,7 @@ export const awaitProxies = (ref: ClusterRef, count: number, deadlineMs: number)
     return isSettled ? { value: undefined } : `${pods.filter(isServing).length} of ${pods.length} are ready`;
   });
 
-export interface ProxyRollout {
+export interface ProxyRolloutStats {
   readonly replaced: number;
   /** Replaced pods that logged that they were draining their connections. */
   readonly drained: number;
@@ -36,7 +41,10 @@ export interface ProxyRollout {
 }
 
 /** Samples the proxy pods while `work` runs. */
-export async function watchProxies(ref: ClusterRef, work: () => Promise<void>): Promise<ProxyRollout> {
+export async function observeProxyRollout(
+  ref: ClusterRef,
+  work: () => Promise<void>,
+): Promise<ProxyRolloutStats> {
   const before = await listProxies(ref);
   const drained = new Set<string>();
   let fewestServing = before.length;

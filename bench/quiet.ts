@@ -3,32 +3,38 @@
  * memory usage. Writes out/quiet.json.
  */
 import { formatCount } from "../lib/formatCount";
-import { awaitHealthy, type ClusterRef } from "../testkit/cluster/read";
-import { applyExample } from "../testkit/cluster/create";
-import { leadershipOf } from "../testkit/faults/incident";
-import { install } from "../testkit/cluster/install";
-import { writeResult } from "../testkit/command/result";
-import { setting } from "../testkit/command/setting";
-import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
-import { figures, usageTable, watchIdle } from "./watch";
+import { waitForHealthyCluster, type ClusterRef } from "../testkit/cluster/read";
+import { applyExampleCluster } from "../testkit/cluster/create";
+import { getPrimaryAndTerm } from "../testkit/faults/incident";
+import { ensureInstalledInSandbox } from "../testkit/cluster/install";
+import { writeBenchmarkResult } from "../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../testkit/command/terminal";
+import { buildUsageRows, formatUsageTable, sampleClusterUsage } from "./watch";
 
 const CLUSTER: ClusterRef = { namespace: "default", name: "shop" };
 async function main(): Promise<void> {
-  const minutes = setting("MINUTES", 30);
-  await install(step);
-  await applyExample(CLUSTER.namespace);
-  const start = await step("waiting for cluster shop to become healthy", () =>
-    awaitHealthy(CLUSTER, { deadlineMs: 180_000 }),
+  const minutes = readPositiveNumberFromEnv("MINUTES", 30);
+  await ensureInstalledInSandbox(runTimedStep);
+  await applyExampleCluster(CLUSTER.namespace);
+  const start = await runTimedStep("waiting for cluster shop to become healthy", () =>
+    waitForHealthyCluster(CLUSTER, { deadlineMs: 180_000 }),
   );
-  const series = await watchIdle(
-    { ...CLUSTER, pods: start.pods, term: leadershipOf(start).term },
+  const series = await sampleClusterUsage(
+    { ...CLUSTER, pods: start.pods, term: getPrimaryAndTerm(start).term },
     minutes * 60_000,
   );
-  const end = await awaitHealthy(CLUSTER, { deadlineMs: 60_000 });
-  const falseFailovers = leadershipOf(end).term - leadershipOf(start).term;
-  const rows = figures(series);
-  usageTable(rows).forEach(note);
-  const path = writeResult({
+  const end = await waitForHealthyCluster(CLUSTER, { deadlineMs: 60_000 });
+  const falseFailovers = getPrimaryAndTerm(end).term - getPrimaryAndTerm(start).term;
+  const rows = buildUsageRows(series);
+  formatUsageTable(rows).forEach(printProgressLine);
+  const path = writeBenchmarkResult({
     name: "quiet",
     seed: null,
     rows,
@@ -37,9 +43,9 @@ async function main(): Promise<void> {
     falseFailovers,
     faults: 0,
   });
-  done(`term changes in ${minutes} min without load: ${falseFailovers}; results: ${path}`);
+  printCompletedStep(`term changes in ${minutes} min without load: ${falseFailovers}; results: ${path}`);
   if (falseFailovers > 0)
     throw new Error(`the idle cluster held ${formatCount(falseFailovers, "election")}; check the agent logs`);
 }
 
-main().catch((cause: unknown) => fail(cause, LOOK));
+main().catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS));

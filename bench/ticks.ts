@@ -2,13 +2,13 @@
 import { readFileSync } from "node:fs";
 
 /** Total CPU time of all cores, in kernel ticks. */
-export interface Ticks {
+export interface CpuTicks {
   readonly idle: number;
   readonly total: number;
 }
 
 /** Parses /proc/stat (proc(5)). Guest time is skipped because user time includes it. */
-export function parseTicks(stat: string): Ticks {
+export function parseCpuTicks(stat: string): CpuTicks {
   const fields = /^cpu +(.*)$/m.exec(stat)?.[1]?.split(" ").map(Number) ?? [];
   const [, , , idle = 0, iowait = 0] = fields;
   const total = fields.slice(0, 8).reduce((sum, one) => sum + one, 0);
@@ -16,9 +16,9 @@ export function parseTicks(stat: string): Ticks {
 }
 
 /** Returns the CPU utilisation between two readings, from 0 to 1. */
-export function busyShare(before: Ticks, after: Ticks): number {
+export function computeCpuUtilisation(before: CpuTicks, after: CpuTicks): number {
   const total = after.total - before.total;
   return total <= 0 ? 0 : 1 - (after.idle - before.idle) / total;
 }
 
-export const readTicks = (): Ticks => parseTicks(readFileSync("/proc/stat", "utf8"));
+export const readCpuTicks = (): CpuTicks => parseCpuTicks(readFileSync("/proc/stat", "utf8"));

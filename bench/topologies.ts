@@ -9,71 +9,94 @@
  * Writes topologies-failover.json and topologies-cost.json to out/ and docs/figures.
  */
 import { MYSQL_PORT } from "../api/wire/agent";
-import { install } from "../testkit/cluster/install";
-import { commit, publishResult, row, writeResult, type Measured } from "../testkit/command/result";
-import { setting } from "../testkit/command/setting";
-import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
-import { errorLine } from "../testkit/errors";
-import { random } from "../testkit/random";
+import { ensureInstalledInSandbox } from "../testkit/cluster/install";
+import {
+  describeCurrentCommit,
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkMeasurements,
+} from "../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../testkit/command/terminal";
+import { getFirstErrorLine } from "../testkit/errors";
+import { createSeededRandom } from "../testkit/random";
 import { sleep } from "../testkit/waits";
-import { Loader } from "./cost/loader";
-import { FORMS, Forms, type Door, type Form } from "./forms";
-import { chosenRows, type TrialName } from "./trials/rows";
-import { trial } from "./trials/trial";
+import { WriteLoadProcess } from "./cost/loader";
+import {
+  TOPOLOGY_VARIANTS,
+  TopologyVariantClusters,
+  type ClusterWithClients,
+  type TopologyVariant,
+} from "./forms";
+import { parseScenarioSelection, type FailoverScenarioName } from "./trials/rows";
+import { runFailoverTrial } from "./trials/trial";
 
 const WRITERS = 8;
-const USUAL = "mysqld-sigkill-8-writers,node-lost,partition,switchover";
+const DEFAULT_SCENARIOS = "mysqld-sigkill-8-writers,node-lost,partition,switchover";
 
-interface Figures {
+interface FailoverResults {
   readonly gaps: Map<string, number[]>;
   readonly lost: Map<string, number[]>;
   readonly wrong: { divergent: number; falseFailovers: number };
 }
 
 async function main(): Promise<void> {
-  const [, , half] = process.argv;
-  const rows = chosenRows(process.env["FORM_ROWS"] ?? USUAL);
-  const [n, rounds, ms] = [setting("FORM_N", 5), setting("ROUNDS", 5), setting("MS", 4_000)];
-  const draw = random(setting("SEED", Date.now() % 100_000));
-  await install(step);
-  const forms = await Forms.start();
-  const found: Figures = {
+  const [, , benchmark] = process.argv;
+  const rows = parseScenarioSelection(process.env["FORM_ROWS"] ?? DEFAULT_SCENARIOS);
+  const [n, rounds, ms] = [
+    readPositiveNumberFromEnv("FORM_N", 5),
+    readPositiveNumberFromEnv("ROUNDS", 5),
+    readPositiveNumberFromEnv("MS", 4_000),
+  ];
+  const draw = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
+  await ensureInstalledInSandbox(runTimedStep);
+  const clusters = await TopologyVariantClusters.start();
+  const found: FailoverResults = {
     gaps: new Map(),
     lost: new Map(),
     wrong: { divergent: 0, falseFailovers: 0 },
   };
   try {
-    if (half !== "failover") publishCost(await measureLoad(forms, { rounds, ms }));
-    for (const [at, [round, form]] of turns(half === "cost" ? 0 : n).entries()) {
-      note(`round ${round + 1}: ${form}`);
-      const door = await forms.become(form);
-      for (const name of rows) await strike(form, name, { door, draw, found });
+    if (benchmark !== "failover") publishCost(await measureLoad(clusters, { rounds, ms }));
+    for (const [at, [round, variant]] of scheduleRounds(benchmark === "cost" ? 0 : n).entries()) {
+      printProgressLine(`round ${round + 1}: ${variant}`);
+      const door = await clusters.applyVariant(variant);
+      for (const name of rows) await runAndRecordTrial(variant, name, { door, draw, found });
       // Publishes after each complete round, so that an interrupted run keeps its results.
-      if ((at + 1) % FORMS.length === 0) publishGaps(found, rows);
+      if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(found, rows);
     }
   } finally {
-    await step("deleting the clusters", () => forms.remove());
+    await runTimedStep("deleting the clusters", () => clusters.remove());
   }
 }
 
 /** Each round includes every variant and starts with a different one. */
-const turns = (rounds: number): readonly (readonly [number, Form])[] =>
+const scheduleRounds = (rounds: number): readonly (readonly [number, TopologyVariant])[] =>
   Array.from({ length: rounds }, (_, round) =>
-    FORMS.map((_form, at) => [round, FORMS[(at + round) % FORMS.length] ?? "raft"] as const),
+    TOPOLOGY_VARIANTS.map(
+      (_form, at) => [round, TOPOLOGY_VARIANTS[(at + round) % TOPOLOGY_VARIANTS.length] ?? "raft"] as const,
+    ),
   ).flat();
 
 async function measureLoad(
-  forms: Forms,
+  clusters: TopologyVariantClusters,
   { rounds, ms }: { readonly rounds: number; readonly ms: number },
-): Promise<Map<Form, number[]>> {
-  const perSecond = new Map<Form, number[]>();
-  const loader = new Loader();
+): Promise<Map<TopologyVariant, number[]>> {
+  const perSecond = new Map<TopologyVariant, number[]>();
+  const loader = new WriteLoadProcess();
   try {
-    for (const [round, form] of turns(rounds)) {
-      const { target } = (await forms.become(form)).subject;
+    for (const [round, variant] of scheduleRounds(rounds)) {
+      const { target } = (await clusters.applyVariant(variant)).subject;
       const found = await loader.load({ ...target, port: MYSQL_PORT, writers: WRITERS, warmMs: 1_000, ms });
-      note(`round ${round + 1}: ${form}: ${found.perSecond} commits per second`);
-      add(perSecond, form, found.perSecond);
+      printProgressLine(`round ${round + 1}: ${variant}: ${found.perSecond} commits per second`);
+      appendValue(perSecond, variant, found.perSecond);
       await sleep(1_500);
     }
   } finally {
@@ -82,67 +105,77 @@ async function measureLoad(
   return perSecond;
 }
 
-function add<K>(to: Map<K, number[]>, key: K, value: number): void {
+function appendValue<K>(to: Map<K, number[]>, key: K, value: number): void {
   to.set(key, [...(to.get(key) ?? []), value]);
 }
 
-async function strike(
-  form: Form,
-  name: TrialName,
-  { door, draw, found }: { readonly door: Door; readonly draw: () => number; readonly found: Figures },
+async function runAndRecordTrial(
+  variant: TopologyVariant,
+  name: FailoverScenarioName,
+  {
+    door,
+    draw,
+    found,
+  }: { readonly door: ClusterWithClients; readonly draw: () => number; readonly found: FailoverResults },
 ): Promise<void> {
-  const key = `${form}, ${name}`;
+  const key = `${variant}, ${name}`;
   try {
-    const { raw } = await trial({ row: name, ...door, draw, commit: commit() });
-    note(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
-    if (raw.outageMs !== undefined) add(found.gaps, key, raw.outageMs);
-    add(found.lost, key, raw.lost);
+    const { raw } = await runFailoverTrial({ row: name, ...door, draw, commit: describeCurrentCommit() });
+    printProgressLine(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
+    if (raw.outageMs !== undefined) appendValue(found.gaps, key, raw.outageMs);
+    appendValue(found.lost, key, raw.lost);
     found.wrong.divergent += raw.divergent;
     found.wrong.falseFailovers += raw.falseFailovers;
   } catch (cause) {
-    note(`${key}: failed: ${errorLine(cause)}`);
+    printProgressLine(`${key}: failed: ${getFirstErrorLine(cause)}`);
     await door.subject.repair();
   }
 }
 
-function publishCost(perSecond: ReadonlyMap<Form, readonly number[]>): void {
-  const usual = perSecond.get("raft") ?? [];
-  const rows = FORMS.flatMap((form) => {
-    const rates = perSecond.get(form) ?? [];
-    const ratios = rates.map((rate, round) => rate / (usual[round] ?? NaN));
-    return [...row(`${form}: commits`, "1/s", rates), ...row(`${form}: commits / raft`, "ratio", ratios)];
+function publishCost(perSecond: ReadonlyMap<TopologyVariant, readonly number[]>): void {
+  const baseline = perSecond.get("raft") ?? [];
+  const rows = TOPOLOGY_VARIANTS.flatMap((variant) => {
+    const rates = perSecond.get(variant) ?? [];
+    const ratios = rates.map((rate, round) => rate / (baseline[round] ?? NaN));
+    return [
+      ...summariseMeasurements(`${variant}: commits`, "1/s", rates),
+      ...summariseMeasurements(`${variant}: commits / raft`, "ratio", ratios),
+    ];
   });
   publish({ name: "topologies-cost", rows, faults: 0, lost: 0, divergent: 0, falseFailovers: 0 });
 }
 
-function publishGaps({ gaps, lost, wrong }: Figures, names: readonly TrialName[]): void {
-  const keysOf = (form: Form): string[] => names.map((name) => `${form}, ${name}`);
-  const rows = FORMS.flatMap(keysOf).flatMap((key) => [
-    ...row(key, "ms", gaps.get(key) ?? []),
-    ...row(`${key}: acknowledged and lost`, "rows", lost.get(key) ?? []),
+function publishDowntime(
+  { gaps, lost, wrong }: FailoverResults,
+  names: readonly FailoverScenarioName[],
+): void {
+  const listKeys = (variant: TopologyVariant): string[] => names.map((name) => `${variant}, ${name}`);
+  const rows = TOPOLOGY_VARIANTS.flatMap(listKeys).flatMap((key) => [
+    ...summariseMeasurements(key, "ms", gaps.get(key) ?? []),
+    ...summariseMeasurements(`${key}: acknowledged and lost`, "rows", lost.get(key) ?? []),
   ]);
-  const promised = FORMS.filter((form) => form !== "async").flatMap(keysOf);
-  const safe = promised.flatMap((key) => lost.get(key) ?? []).reduce((a, b) => a + b, 0);
+  const losslessKeys = TOPOLOGY_VARIANTS.filter((variant) => variant !== "async").flatMap(listKeys);
+  const unexpectedlyLost = losslessKeys.flatMap((key) => lost.get(key) ?? []).reduce((a, b) => a + b, 0);
   publish({
     name: "topologies-failover",
     rows,
     faults: [...lost.values()].flat().length,
-    lost: safe,
+    lost: unexpectedlyLost,
     ...wrong,
   });
-  if (safe > 0)
+  if (unexpectedlyLost > 0)
     throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");
 }
 
-function publish(result: Omit<Measured, "seed">): void {
-  const path = writeResult({ ...result, seed: null });
+function publish(result: Omit<BenchmarkMeasurements, "seed">): void {
+  const path = writeBenchmarkResult({ ...result, seed: null });
   // A run of selected scenarios must not replace the published results of a full run.
-  if (process.env["FORM_ROWS"] === undefined) publishResult(result.name);
+  if (process.env["FORM_ROWS"] === undefined) publishBenchmarkResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)
-    note(`${name}: ${p50} ${unit} (max ${max}, n=${n})`);
-  done(`results: ${path}`);
+    printProgressLine(`${name}: ${p50} ${unit} (max ${max}, n=${n})`);
+  printCompletedStep(`results: ${path}`);
 }
 
 main()
-  .catch((cause: unknown) => fail(cause, LOOK))
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
   .finally(() => process.exit());

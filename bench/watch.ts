@@ -1,81 +1,94 @@
 /** Samples the resource usage of a cluster's processes and reports term changes. */
-import { readMembers } from "../testkit/cluster/read";
-import { row, type Row } from "../testkit/command/result";
-import { note, table } from "../testkit/command/terminal";
-import { cpuPercent, podUsage, type Usage } from "../testkit/cluster/usage";
-import { PROCESSES, type ProcessKind } from "../sandbox/faults";
-import type { PodView } from "../testkit/cluster/view";
+import { readMemberStatuses } from "../testkit/cluster/read";
+import { summariseMeasurements, type BenchmarkResultRow } from "../testkit/command/result";
+import { printProgressLine, formatTextTable } from "../testkit/command/terminal";
+import { computeCpuPercent, readPodProcessUsage, type ProcessResourceUsage } from "../testkit/cluster/usage";
+import { MYSQL_POD_PROCESSES, type MysqlPodProcess } from "../sandbox/faults";
+import type { InstancePodSnapshot } from "../testkit/cluster/view";
 import { sleep } from "../testkit/waits";
 
 const SAMPLE_MS = 10_000;
 const MIB = 1024 ** 2;
 
-export type Sample = Map<string, Partial<Record<ProcessKind, Usage>>>;
+export type ClusterUsageSample = Map<string, Partial<Record<MysqlPodProcess, ProcessResourceUsage>>>;
 
-export interface Watched {
+export interface SampledCluster {
   readonly namespace: string;
-  readonly pods: readonly PodView[];
+  readonly pods: readonly InstancePodSnapshot[];
   /** The term when sampling starts. */
   readonly term: number;
 }
 
 /** Takes samples for `forMs`, and prints each term change when it is detected. */
-export async function watchIdle({ namespace, pods, term: first }: Watched, forMs: number): Promise<Sample[]> {
+export async function sampleClusterUsage(
+  { namespace, pods, term: first }: SampledCluster,
+  forMs: number,
+): Promise<ClusterUsageSample[]> {
   const end = Date.now() + forMs;
-  const series: Sample[] = [await sample(namespace, pods)];
+  const series: ClusterUsageSample[] = [await takeSample(namespace, pods)];
   let term = first;
   while (Date.now() < end) {
     await sleep(Math.min(SAMPLE_MS, end - Date.now()));
-    series.push(await sample(namespace, pods));
-    const now = Math.max(term, ...[...(await readMembers(pods)).values()].map((member) => member.term));
-    if (now > term) note(`${new Date().toISOString()}  term ${term} -> ${now}`);
+    series.push(await takeSample(namespace, pods));
+    const now = Math.max(
+      term,
+      ...[...(await readMemberStatuses(pods)).values()].map((member) => member.term),
+    );
+    if (now > term) printProgressLine(`${new Date().toISOString()}  term ${term} -> ${now}`);
     term = now;
   }
   return series;
 }
 
-async function sample(namespace: string, pods: readonly PodView[]): Promise<Sample> {
-  const readings = pods.map(async ({ name }) => [name, await podUsage(`${namespace}/${name}`)] as const);
+async function takeSample(
+  namespace: string,
+  pods: readonly InstancePodSnapshot[],
+): Promise<ClusterUsageSample> {
+  const readings = pods.map(
+    async ({ name }) => [name, await readPodProcessUsage(`${namespace}/${name}`)] as const,
+  );
   return new Map(await Promise.all(readings));
 }
 
 /** Summarises the memory and CPU usage per pod, and the total CPU usage of all pods. */
-export function figures(series: readonly Sample[]): Row[] {
+export function buildUsageRows(series: readonly ClusterUsageSample[]): BenchmarkResultRow[] {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   const together = series
     .slice(1)
-    .map((_, i) => sum(PROCESSES.flatMap((kind) => shares(series.slice(i, i + 2), kind))));
-  return [...row("whole cluster CPU", "% of a core", together), ...perPod(series)];
+    .map((_, i) =>
+      sum(MYSQL_POD_PROCESSES.flatMap((kind) => computeCpuPercentages(series.slice(i, i + 2), kind))),
+    );
+  return [...summariseMeasurements("whole cluster CPU", "% of a core", together), ...buildPerPodRows(series)];
 }
 
-function perPod(series: readonly Sample[]): Row[] {
-  return PROCESSES.flatMap((kind) => {
+function buildPerPodRows(series: readonly ClusterUsageSample[]): BenchmarkResultRow[] {
+  return MYSQL_POD_PROCESSES.flatMap((kind) => {
     const memory = series.flatMap((one) => [...one.values()].flatMap((usage) => usage[kind]?.rssBytes ?? []));
     return [
-      ...row(
+      ...summariseMeasurements(
         `${kind} memory`,
         "MiB",
         memory.map((bytes) => bytes / MIB),
       ),
-      ...row(`${kind} CPU`, "% of a core", shares(series, kind)),
+      ...summariseMeasurements(`${kind} CPU`, "% of a core", computeCpuPercentages(series, kind)),
     ];
   });
 }
 
-function shares(series: readonly Sample[], kind: ProcessKind): number[] {
+function computeCpuPercentages(series: readonly ClusterUsageSample[], kind: MysqlPodProcess): number[] {
   return series.slice(1).flatMap((sampleNow, i) =>
     [...sampleNow].flatMap(([pod, usage]) => {
       const before = series[i]?.get(pod)?.[kind];
-      return cpuPercent(before, usage[kind], SAMPLE_MS) ?? [];
+      return computeCpuPercent(before, usage[kind], SAMPLE_MS) ?? [];
     }),
   );
 }
 
-export function usageTable(rows: readonly Row[]): readonly string[] {
+export function formatUsageTable(rows: readonly BenchmarkResultRow[]): readonly string[] {
   const cells = rows.map((one) => [
     one.row,
     one.unit,
     ...[one.n, one.p50, one.p95, one.max].map((x) => x.toFixed(1)),
   ]);
-  return table(["per pod", "unit", "n", "p50", "p95", "max"], cells, [2, 3, 4, 5]);
+  return formatTextTable(["per pod", "unit", "n", "p50", "p95", "max"], cells, [2, 3, 4, 5]);
 }

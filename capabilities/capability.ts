@@ -1,14 +1,14 @@
 /** The contract between a capability's index.ts and the process that runs it (ADR 0048). */
-import type { Agents } from "../agentClient/agents";
+import type { AgentClient } from "../agentClient/agents";
 import type { PorpoiseKindName } from "../kinds";
-import type { Log } from "../kube/log";
+import type { ControllerLogger } from "../kube/log";
 import type { KubeObject } from "../kube/objects";
-import type { Kube } from "../kube/port";
-import type { Admission } from "../webhooks/common/admission";
-import type { Settings } from "./cluster/settings";
-import type { PackageMaps } from "./programs/packageMaps";
+import type { KubeClient } from "../kube/port";
+import type { AdmissionHandlers } from "../webhooks/common/admission";
+import type { ControllerSettings } from "./cluster/settings";
+import type { PackageConfigMapManager } from "./programs/packageMaps";
 import type { CacheReader, ClusterLookup } from "./run/clusterLookup";
-import type { Metrics, Sources } from "./run/metrics";
+import type { ControllerMetrics, ControllerMetricSources } from "./run/metrics";
 import type { Reconciler } from "./run/reconciler";
 import type { Watch } from "./watching";
 
@@ -16,7 +16,7 @@ export interface CapabilityDefinition {
   readonly name: string;
   readonly description: string;
   /** The admission rules of the kinds that it owns. Each entry becomes Pepr Mutate and Validate bindings. */
-  readonly admits?: Readonly<Partial<Record<PorpoiseKindName, Admission>>>;
+  readonly admits?: Readonly<Partial<Record<PorpoiseKindName, AdmissionHandlers>>>;
   /**
    * Creates the capability's part of the controller. It must not start anything or call its dependencies,
    * because RBAC generation also calls it, without an API server.
@@ -29,7 +29,7 @@ export interface CapabilityRuntime {
   /** Its steps in each cluster's reconcile. Their position in this list does not affect their order. */
   readonly reconcilers: readonly Reconciler[];
   readonly background?: readonly BackgroundReconciler[];
-  readonly gauges?: Pick<Sources, "backups" | "archives">;
+  readonly gauges?: Pick<ControllerMetricSources, "backups" | "archives">;
 }
 
 /** Work that runs outside the per-cluster queue. It must never disrupt an instance. */
@@ -47,14 +47,14 @@ export interface BackgroundReconciler {
 }
 
 export interface CapabilityDependencies {
-  readonly kube: Kube;
-  readonly agents: Agents;
+  readonly kube: KubeClient;
+  readonly agents: AgentClient;
   readonly cache: CacheReader;
   readonly clusters: ClusterLookup;
-  readonly bundles: PackageMaps;
-  readonly settings: Settings;
-  readonly metrics: Metrics;
-  readonly log: Log;
+  readonly bundles: PackageConfigMapManager;
+  readonly settings: ControllerSettings;
+  readonly metrics: ControllerMetrics;
+  readonly log: ControllerLogger;
   readonly now: () => Date;
   /** Adds a cluster, given as "namespace/name", to the work queue. */
   readonly enqueue: (clusterKey: string) => void;

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LABEL } from "../api/kinds/labels";
-import type { Watchable, WatchListener } from "../kube/port";
-import { WatchBoard } from "../kube/watches";
+import type { KubeWatchSource, KubeWatchListener } from "../kube/port";
+import { WatchHealthTracker } from "../kube/watches";
 import * as capabilities from "./index";
 import { createPeprCapability } from "./installation/peprCapability";
-import { CONTROLLER_RIGHTS, describeWatches } from "./rights";
+import { CONTROLLER_PERMISSIONS, describeWatches } from "./rights";
 import { createWatchCache } from "./watching";
 
 test("each kind has one mutating and two validating Pepr bindings, in the capability that owns it", () => {
@@ -34,7 +34,7 @@ test("each kind has one mutating and two validating Pepr bindings, in the capabi
 });
 
 test("the capabilities watch exactly the kinds that the controller has permission to watch", () => {
-  const permitted = CONTROLLER_RIGHTS.filter(({ verbs }) => verbs.includes("watch")).flatMap(
+  const permitted = CONTROLLER_PERMISSIONS.filter(({ verbs }) => verbs.includes("watch")).flatMap(
     ({ apiVersion, kinds }) => kinds.map((kind) => `${apiVersion} ${kind}`),
   );
   const watched = describeWatches().map(({ query }) => `${query.apiVersion} ${query.kind}`);
@@ -42,8 +42,8 @@ test("the capabilities watch exactly the kinds that the controller has permissio
 });
 
 test("a kind that several capabilities watch has one informer, and an event enqueues its cluster once", async () => {
-  const listeners: WatchListener[] = [];
-  const source: Watchable = {
+  const listeners: KubeWatchListener[] = [];
+  const source: KubeWatchSource = {
     page: async () => ({ items: [], resourceVersion: "1" }),
     watch(query, _from, listener) {
       if (query.kind === "Deployment") listeners.push(listener);
@@ -57,7 +57,7 @@ test("a kind that several capabilities watch has one informer, and an event enqu
     namespaces: [],
     refusals: { refused: vi.fn(), granted: vi.fn() },
     log: { info: vi.fn(), warn: vi.fn(), error: vi.fn() },
-    board: new WatchBoard(() => 0),
+    board: new WatchHealthTracker(() => 0),
     enqueue,
   });
   cache.start();

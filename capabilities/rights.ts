@@ -1,13 +1,13 @@
 /** Collects the capabilities' declarations without running a controller, to generate and check its RBAC rules. */
-import type { Right } from "../api/kinds/rights";
-import { EVENT_RIGHTS } from "../kube/events";
+import type { RbacPermission } from "../api/kinds/rights";
+import { EVENT_PERMISSIONS } from "../kube/events";
 import type { CapabilityDependencies, CapabilityRuntime } from "./capability";
 import * as capabilities from "./index";
-import { RENEWAL_RIGHTS } from "./installation/renewal";
-import { PACKAGE_RIGHTS } from "./programs/packageMaps";
+import { WEBHOOK_RENEWAL_PERMISSIONS } from "./installation/renewal";
+import { PACKAGE_CONFIGMAP_PERMISSIONS } from "./programs/packageMaps";
 import type { Reconciler } from "./run/reconciler";
 import { sortReconcilers } from "./run/reconcilerOrder";
-import { CLUSTER_RIGHTS } from "./run/rights";
+import { MYSQLCLUSTER_PERMISSIONS } from "./run/rights";
 import type { Watch } from "./watching";
 
 /** `setUp` only stores its dependencies and reads the clock, so the clients can be left out. */
@@ -24,12 +24,12 @@ export const describeReconcilers = (): readonly Reconciler[] =>
 export const describeWatches = (): readonly Watch[] => setUpOffline().flatMap(({ watches }) => watches);
 
 /** A permission that several reconcilers share is listed once. */
-export const CONTROLLER_RIGHTS: readonly Right[] = [
+export const CONTROLLER_PERMISSIONS: readonly RbacPermission[] = [
   ...new Set([
-    ...CLUSTER_RIGHTS,
+    ...MYSQLCLUSTER_PERMISSIONS,
     ...describeReconcilers().flatMap(({ rights = [] }) => rights),
-    EVENT_RIGHTS,
-    ...RENEWAL_RIGHTS,
-    ...PACKAGE_RIGHTS,
+    EVENT_PERMISSIONS,
+    ...WEBHOOK_RENEWAL_PERMISSIONS,
+    ...PACKAGE_CONFIGMAP_PERMISSIONS,
   ]),
 ];

@@ -1,15 +1,15 @@
 /** Delivers the events of the bounded informers (kube/cache.ts) to the capabilities' watch handlers. */
-import { errorText } from "../api/kinds/errorText";
+import { getErrorMessage } from "../api/kinds/errorText";
 import { API_VERSION } from "../api/kinds/names";
-import { Cache } from "../kube/cache";
-import { isAbsentKind, isRefusal } from "../kube/errors";
+import { KubeObjectCache } from "../kube/cache";
+import { isUnknownKindError, isForbiddenError } from "../kube/errors";
 import type { InformerHooks } from "../kube/informer";
-import type { Log } from "../kube/log";
+import type { ControllerLogger } from "../kube/log";
 import type { KubeObject } from "../kube/objects";
-import type { Query, Watchable } from "../kube/port";
-import type { Namespaces, RefusalListener } from "../kube/scope";
-import { clusterOf, hasteOf, type Haste } from "../kube/watchEvents";
-import type { WatchBoard, WatchSigns } from "../kube/watches";
+import type { KubeListQuery, KubeWatchSource } from "../kube/port";
+import type { WatchedNamespaces, NamespaceAccessListener } from "../kube/scope";
+import { getClusterKeyForObject, getReconcileUrgency, type ReconcileUrgency } from "../kube/watchEvents";
+import type { WatchHealthTracker, WatchHealthReporter } from "../kube/watches";
 
 /** `enqueue` takes a cluster's "namespace/name" and ignores undefined. Call it before the handler returns. */
 export type WatchHandler<T = KubeObject> = (
@@ -19,7 +19,7 @@ export type WatchHandler<T = KubeObject> = (
 
 /** Handlers receive every event of their kind, including those that another watch's query selected. */
 export interface Watch {
-  readonly query: Query;
+  readonly query: KubeListQuery;
   /** Selects the objects that have a cluster's label, and serves the reconcilers' reads from the cache. */
   readonly isOwned?: true;
   /** Called for each object in the informer's initial list. */
@@ -30,7 +30,7 @@ export interface Watch {
   readonly onDeleted?: WatchHandler;
 }
 
-const enqueueOwner: WatchHandler = (object, enqueue) => enqueue(clusterOf(object));
+const enqueueOwner: WatchHandler = (object, enqueue) => enqueue(getClusterKeyForObject(object));
 
 /** Watches the Kubernetes objects that belong to clusters. By default, a change enqueues the owning cluster. */
 export function watchOwned(apiVersion: string, kind: string, onChanged = enqueueOwner): Watch {
@@ -48,7 +48,7 @@ export function watchResource<T = KubeObject>(
 }
 
 /** Lists each owned kind once, so that the capabilities that watch it share an informer. */
-export function listCachedKinds(watches: readonly Watch[]): readonly Query[] {
+export function listCachedKinds(watches: readonly Watch[]): readonly KubeListQuery[] {
   const queries = watches.filter(({ isOwned }) => isOwned).map(({ query }) => query);
   return [...new Map(queries.map((query) => [`${query.apiVersion} ${query.kind}`, query])).values()];
 }
@@ -56,25 +56,25 @@ export function listCachedKinds(watches: readonly Watch[]): readonly Query[] {
 export interface WatchCacheOptions {
   readonly watches: readonly Watch[];
   /** An empty list means all namespaces. */
-  readonly namespaces: Namespaces;
-  readonly refusals: RefusalListener;
-  readonly log: Log;
+  readonly namespaces: WatchedNamespaces;
+  readonly refusals: NamespaceAccessListener;
+  readonly log: ControllerLogger;
   /** Tracks the health of the watches for the liveness probe. */
-  readonly board: WatchBoard;
+  readonly board: WatchHealthTracker;
   /** Called after the cache has been updated, at most once per event and cluster. */
-  enqueue(clusterKey: string, urgency: Haste): void;
+  enqueue(clusterKey: string, urgency: ReconcileUrgency): void;
 }
 
 /** Creates the controller's cache. No watch opens until its `start` is called. */
-export function createWatchCache(source: Watchable, options: WatchCacheOptions): Cache {
+export function createWatchCache(source: KubeWatchSource, options: WatchCacheOptions): KubeObjectCache {
   const { watches, namespaces, enqueue } = options;
   const dispatch = (event: "onListed" | "onChanged" | "onDeleted") => (object: KubeObject) => {
     const keys = new Set<string | undefined>();
     for (const watch of watches)
       if (watch.query.kind === object.kind) watch[event]?.(object, (key) => keys.add(key));
-    for (const key of keys) if (key !== undefined) enqueue(key, hasteOf(object));
+    for (const key of keys) if (key !== undefined) enqueue(key, getReconcileUrgency(object));
   };
-  return new Cache(source, namespaces, {
+  return new KubeObjectCache(source, namespaces, {
     hooks: {
       ...createHealthHooks(options),
       listed: dispatch("onListed"),
@@ -92,10 +92,10 @@ function createHealthHooks({
   refusals,
   log,
 }: WatchCacheOptions): Pick<InformerHooks, "alive" | "failed" | "missed"> {
-  const healthByWatch = new Map<string, WatchSigns>();
-  const track = (query: Query): WatchSigns => {
+  const healthByWatch = new Map<string, WatchHealthReporter>();
+  const track = (query: KubeListQuery): WatchHealthReporter => {
     const name = formatWatchName(query);
-    const health = healthByWatch.get(name) ?? board.begin(name);
+    const health = healthByWatch.get(name) ?? board.register(name);
     healthByWatch.set(name, health);
     return health;
   };
@@ -108,14 +108,15 @@ function createHealthHooks({
       // Tracking also starts on a failure, so that the probe notices a watch that has never opened.
       const health = track(query);
       const watch = formatWatchName(query);
-      if (isRefusal(error) || isAbsentKind(error)) health.refused();
-      if (isRefusal(error) && query.namespace !== undefined) refusals.refused(query.namespace, watch, error);
-      else log.warn({ watch, error: errorText(error) }, "watch lost; reconnecting");
+      if (isForbiddenError(error) || isUnknownKindError(error)) health.refused();
+      if (isForbiddenError(error) && query.namespace !== undefined)
+        refusals.refused(query.namespace, watch, error);
+      else log.warn({ watch, error: getErrorMessage(error) }, "watch lost; reconnecting");
     },
     missed: (query) => track(query).missed(),
   };
 }
 
 /** The name is also a metric label value. */
-const formatWatchName = ({ kind, namespace }: Query): string =>
+const formatWatchName = ({ kind, namespace }: KubeListQuery): string =>
   namespace === undefined ? `cache of ${kind}` : `cache of ${kind} in ${namespace}`;

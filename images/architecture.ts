@@ -1,5 +1,5 @@
 /** The CPU architectures that images are built for, as OCI and Debian name them. */
-export type Architecture = "amd64" | "arm64";
+export type CpuArchitecture = "amd64" | "arm64";
 
 interface ArchitectureFacts {
   /** Debian's library directory under /usr/lib. */
@@ -10,9 +10,10 @@ interface ArchitectureFacts {
   readonly node: string;
 }
 
-export const ARCHITECTURES: Readonly<Record<Architecture, ArchitectureFacts>> = {
+export const CPU_ARCHITECTURES: Readonly<Record<CpuArchitecture, ArchitectureFacts>> = {
   amd64: { libraries: "x86_64-linux-gnu", loader: "lib64/ld-linux-x86-64.so.2", node: "x64" },
   arm64: { libraries: "aarch64-linux-gnu", loader: "lib/ld-linux-aarch64.so.1", node: "arm64" },
 };
 
-export const isArchitecture = (text: string): text is Architecture => Object.hasOwn(ARCHITECTURES, text);
+export const isCpuArchitecture = (text: string): text is CpuArchitecture =>
+  Object.hasOwn(CPU_ARCHITECTURES, text);

@@ -1,14 +1,14 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../sandbox/run";
+import { runHostCommand } from "../sandbox/run";
 
 /**
  * Downloads and unpacks single packages from a Debian release other than the host's, without installing them.
  */
 
-export const RELEASE = "trixie";
+export const DEBIAN_RELEASE = "trixie";
 
-export interface Package {
+export interface DebianPackage {
   readonly name: string;
   /** The version that was last tested. */
   readonly version: string;
@@ -18,55 +18,59 @@ export interface Package {
  * Downloads a package, unpacks it into `dir`/files and returns that directory. apt keeps its package lists in
  * `aptStateDir`.
  */
-export async function unpackPackage(dir: string, { name, version }: Package, state: string): Promise<string> {
+export async function unpackDebianPackage(
+  dir: string,
+  { name, version }: DebianPackage,
+  aptStateDir: string,
+): Promise<string> {
   mkdirSync(dir, { recursive: true });
-  const apt = await optionsOfRelease(state);
+  const apt = await getAptOptions(aptStateDir);
   const download = (what: string): Promise<string> =>
-    run("apt-get", [...apt, "download", what], { cwd: dir, timeoutMs: 600_000 });
+    runHostCommand("apt-get", [...apt, "download", what], { cwd: dir, timeoutMs: 600_000 });
   // The Debian archive keeps only the newest version in each release.
   await download(`${name}=${version}`).catch(() => download(name));
   const files = join(dir, "files");
-  await run("dpkg-deb", ["-x", join(dir, packageFile(dir) ?? ""), files]);
+  await runHostCommand("dpkg-deb", ["-x", join(dir, findDebFile(dir) ?? ""), files]);
   return files;
 }
 
-export const packageFile = (dir: string): string | undefined =>
+export const findDebFile = (dir: string): string | undefined =>
   readdirSync(dir).find((file) => file.endsWith(".deb"));
 
-const asked = new Map<string, Promise<string[]>>();
+const aptOptionsByStateDir = new Map<string, Promise<string[]>>();
 
 /** Returns the apt options that select DEBIAN_RELEASE, regardless of the host's release. */
-function optionsOfRelease(state: string): Promise<string[]> {
-  const known = asked.get(state) ?? openArchive(state);
-  asked.set(state, known);
+function getAptOptions(aptStateDir: string): Promise<string[]> {
+  const known = aptOptionsByStateDir.get(aptStateDir) ?? downloadPackageLists(aptStateDir);
+  aptOptionsByStateDir.set(aptStateDir, known);
   return known;
 }
 
 /** Returns the mirror that the host's apt uses. @throws if none is configured. */
-async function debianArchive(): Promise<string> {
-  const sites = (await run("apt-get", ["indextargets", "--format", "$(SITE)"])).split("\n");
+async function findDebianMirror(): Promise<string> {
+  const sites = (await runHostCommand("apt-get", ["indextargets", "--format", "$(SITE)"])).split("\n");
   const archive = sites.find((site) => site !== "" && !site.includes("security"));
   if (archive === undefined)
     throw new Error("no Debian mirror is configured on this machine; add one to apt's sources");
   return archive;
 }
 
-async function openArchive(state: string): Promise<string[]> {
+async function downloadPackageLists(aptStateDir: string): Promise<string[]> {
   for (const folder of ["lists/partial", "archives/partial"])
-    mkdirSync(join(state, folder), { recursive: true });
-  const sources = join(state, "sources.list");
+    mkdirSync(join(aptStateDir, folder), { recursive: true });
+  const sources = join(aptStateDir, "sources.list");
   const key = "/usr/share/keyrings/debian-archive-keyring.gpg";
-  writeFileSync(sources, `deb [signed-by=${key}] ${await debianArchive()} ${RELEASE} main\n`);
+  writeFileSync(sources, `deb [signed-by=${key}] ${await findDebianMirror()} ${DEBIAN_RELEASE} main\n`);
   const options = {
     "Dir::Etc::SourceList": sources,
     "Dir::Etc::SourceParts": "/dev/null",
-    "Dir::State::Lists": join(state, "lists"),
-    "Dir::Cache": state,
+    "Dir::State::Lists": join(aptStateDir, "lists"),
+    "Dir::Cache": aptStateDir,
     "Acquire::Check-Valid-Until": "false",
     "Acquire::Languages": "none",
     "APT::Sandbox::User": "root",
   };
   const apt = Object.entries(options).flatMap(([name, value]) => ["-o", `${name}=${value}`]);
-  await run("apt-get", [...apt, "update"], { timeoutMs: 300_000 });
+  await runHostCommand("apt-get", [...apt, "update"], { timeoutMs: 300_000 });
   return apt;
 }

@@ -2,14 +2,14 @@ import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { copyFile, readFile, writeFile } from "node:fs/promises";
 import { build, type BuildOptions, type Plugin } from "esbuild";
-import { withoutTables } from "./standalone";
+import { omitEncodingTablesPlugin } from "./standalone";
 
 /** Bundles each program that runs in a cluster's pods into one file that needs no node_modules. */
 
 const ROOT = join(__dirname, "..");
 
 /** Maps each entry point to its bundle. Paths are relative to the checkout. */
-export const ENTRIES = {
+export const POD_BUNDLE_ENTRY_POINTS = {
   "agent/main.ts": "dist/agent/agent.js",
   "agent/supervisor/main.ts": "dist/agent/supervisor.js",
   "images/install.ts": "dist/agent/install.js",
@@ -21,21 +21,21 @@ export const ENTRIES = {
 /**
  * The sed script that adapts dumps from other servers. Users (docs/dumps.md) and the import Job both run it.
  */
-const FILTER = "examples/import.sed";
+const IMPORT_FILTER = "examples/import.sed";
 
-type Form = Pick<BuildOptions, "plugins" | "minify" | "define" | "keepNames">;
+type BundleOptions = Pick<BuildOptions, "plugins" | "minify" | "define" | "keepNames">;
 
 /**
  * Escapes the non-ASCII characters that esbuild leaves. V8 keeps the source in memory, and uses two bytes for
  * every character if any character needs them.
  */
-const inAscii: Plugin = {
+const escapeNonAsciiPlugin: Plugin = {
   name: "in ASCII",
-  setup(made) {
-    const { absWorkingDir = "", outfile = "" } = made.initialOptions;
+  setup(pluginBuild) {
+    const { absWorkingDir = "", outfile = "" } = pluginBuild.initialOptions;
     const file = resolve(absWorkingDir, outfile);
     const escaped = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
-    made.onEnd(async ({ errors }) => {
+    pluginBuild.onEnd(async ({ errors }) => {
       if (errors.length > 0) return;
       await writeFile(file, (await readFile(file, "utf8")).replace(/[\u0080-\uffff]/g, escaped));
     });
@@ -43,7 +43,7 @@ const inAscii: Plugin = {
 };
 
 /** Omits Express's table of 2,500 MIME types and mysql2's Amazon RDS CA certificates. */
-const withoutLists: Plugin = {
+const omitUnusedDataPlugin: Plugin = {
   name: "without lists",
   setup({ onLoad }) {
     const types = { "application/json": { charset: "UTF-8" }, "text/plain": {} };
@@ -53,32 +53,35 @@ const withoutLists: Plugin = {
 };
 
 /** Bundles are optimised for size, to fit into ConfigMaps. The agent is optimised for memory use. */
-const FORMS: Readonly<Record<string, Form>> = {
-  "agent/main.ts": { plugins: [withoutTables, withoutLists, inAscii], keepNames: false },
+const OPTIONS_BY_ENTRY_POINT: Readonly<Record<string, BundleOptions>> = {
+  "agent/main.ts": {
+    plugins: [omitEncodingTablesPlugin, omitUnusedDataPlugin, escapeNonAsciiPlugin],
+    keepNames: false,
+  },
   "backup/main.ts": { minify: true },
-  "proxy/main.ts": { minify: true, plugins: [withoutTables] },
+  "proxy/main.ts": { minify: true, plugins: [omitEncodingTablesPlugin] },
 };
 
 /** Writes every bundle and returns the entry points that do not exist. @throws if a bundle fails to build. */
-export async function bundle(): Promise<string[]> {
+export async function bundlePodPrograms(): Promise<string[]> {
   const missing: string[] = [];
-  for (const [source, target] of Object.entries(ENTRIES)) {
+  for (const [source, target] of Object.entries(POD_BUNDLE_ENTRY_POINTS)) {
     if (!existsSync(join(ROOT, source))) {
       missing.push(source);
       continue;
     }
-    await bundleOne(ROOT, source, target, FORMS[source]);
+    await bundleEntryPoint(ROOT, source, target, OPTIONS_BY_ENTRY_POINT[source]);
   }
-  await copyFile(join(ROOT, FILTER), join(ROOT, "dist/agent", basename(FILTER)));
+  await copyFile(join(ROOT, IMPORT_FILTER), join(ROOT, "dist/agent", basename(IMPORT_FILTER)));
   return missing;
 }
 
 /** Bundles `source`, relative to the checkout `root`, into the file `target`. @throws if the build fails. */
-export async function bundleOne(
+export async function bundleEntryPoint(
   root: string,
   source: string,
   target: string,
-  form: Form = {},
+  options: BundleOptions = {},
 ): Promise<void> {
   await build({
     absWorkingDir: root,
@@ -92,12 +95,12 @@ export async function bundleOne(
     keepNames: true,
     logLevel: "warning",
     legalComments: "none",
-    ...form,
+    ...options,
   });
 }
 
 if (require.main === module) {
-  void bundle().then((missing) => {
+  void bundlePodPrograms().then((missing) => {
     for (const source of missing) console.error(`entry point ${source} does not exist`);
     process.exitCode = missing.length > 0 ? 1 : 0;
   });

@@ -9,12 +9,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { run, trySync } from "../sandbox/run";
-import { ARCHITECTURES, type Architecture } from "./architecture";
+import { runHostCommand, tryHostCommandSync } from "../sandbox/run";
+import { CPU_ARCHITECTURES, type CpuArchitecture } from "./architecture";
 
 /** Builds root file systems from Debian packages without running their maintainer scripts. */
 
-export interface Debian {
+export interface DebianRootSpec {
   readonly suite: "sid" | "trixie" | "bookworm";
   readonly packages: readonly string[];
   /** Paths to delete after extraction, relative to the root. */
@@ -23,7 +23,7 @@ export interface Debian {
 }
 
 /** Documentation and other files that Porpoise's containers never read. */
-export const DOCUMENTATION = [
+export const UNUSED_DEBIAN_PATHS = [
   "usr/share/doc",
   "usr/share/man",
   "usr/share/info",
@@ -41,38 +41,38 @@ export const DOCUMENTATION = [
 ];
 
 /** The values that apt treats as false (see apt.conf(5)). */
-const NO = /^(no|false|without|off|disable|0)$/;
+const APT_FALSE = /^(no|false|without|off|disable|0)$/;
 
 /**
  * Accepts expired package lists only if the host's apt does, as it must with a frozen mirror. Elsewhere,
  * expired lists could hide security fixes. `checkValidUntil` is the host's Acquire::Check-Valid-Until
  * setting.
  */
-export const validityOptions = (told = ""): string[] =>
-  NO.test(told.trim()) ? [`--aptopt=Acquire::Check-Valid-Until "false"`] : [];
+export const buildAptValidityOptions = (checkValidUntil = ""): string[] =>
+  APT_FALSE.test(checkValidUntil.trim()) ? [`--aptopt=Acquire::Check-Valid-Until "false"`] : [];
 
-const told = (): string | undefined =>
-  trySync("apt-config", ["dump", "--format", "%v", "Acquire::Check-Valid-Until"]);
+const readCheckValidUntil = (): string | undefined =>
+  tryHostCommandSync("apt-config", ["dump", "--format", "%v", "Acquire::Check-Valid-Until"]);
 
 /**
  * Extracts packages and their dependencies, and returns `name version` for each. Needs the network and takes
  * about a minute.
  */
-export async function extractDebian(
+export async function extractDebianRoot(
   dir: string,
-  debian: Debian,
-  architecture: Architecture = "amd64",
+  debian: DebianRootSpec,
+  architecture: CpuArchitecture = "amd64",
 ): Promise<string[]> {
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(dirname(dir), { recursive: true });
   const list = `${dir}.packages`;
-  await run(
+  await runHostCommand(
     "mmdebstrap",
     [
       "--quiet",
       "--variant=extract",
       `--architectures=${architecture}`,
-      ...validityOptions(told()),
+      ...buildAptValidityOptions(readCheckValidUntil()),
       `--extract-hook=ls "$1/var/cache/apt/archives" > ${list}`,
       `--include=${debian.packages.join(",")}`,
       debian.suite,
@@ -80,9 +80,9 @@ export async function extractDebian(
     ],
     { timeoutMs: 1_200_000 },
   );
-  const versions = parsePackages(readFileSync(list, "utf8"));
+  const versions = parseDebFileNames(readFileSync(list, "utf8"));
   for (const path of debian.prune) rmSync(join(dir, path), { recursive: true, force: true });
-  linkUsr(dir, ARCHITECTURES[architecture].loader);
+  linkUsr(dir, CPU_ARCHITECTURES[architecture].loader);
   writeUsers(dir, debian.users);
   bundleCertificates(dir);
   const record = join(dir, "usr/share/porpoise/packages.txt");
@@ -94,7 +94,7 @@ export async function extractDebian(
 /**
  * Parses file names such as `libc6_2.36-9_amd64.deb` into `name version`. `%3a` is the colon after an epoch.
  */
-export function parsePackages(listing: string): string[] {
+export function parseDebFileNames(listing: string): string[] {
   return listing
     .split("\n")
     .filter((file) => file.endsWith(".deb"))
@@ -122,7 +122,7 @@ function exists(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-function writeUsers(dir: string, users: Debian["users"]): void {
+function writeUsers(dir: string, users: DebianRootSpec["users"]): void {
   const all = [{ name: "root", id: 0 }, ...users, { name: "nobody", id: 65534 }];
   const passwd = all.map(({ name, id }) => `${name}:x:${id}:${id}:${name}:/:/usr/sbin/nologin\n`).join("");
   writeFileSync(join(dir, "etc/passwd"), passwd);

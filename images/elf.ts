@@ -1,6 +1,6 @@
 /** Reads the system requirements of an executable or library from its ELF file. */
 
-export interface ElfNeeds {
+export interface ElfRequirements {
   /** A value of `process.arch`. */
   readonly architecture: string;
   /** Shared libraries, such as `libstdc++.so.6`. */
@@ -22,25 +22,27 @@ interface Section {
 }
 
 /** @throws Error unless the file is a 64-bit little-endian ELF file. */
-export function elfNeeds(file: Buffer): ElfNeeds {
+export function readElfRequirements(file: Buffer): ElfRequirements {
   if (file.readUInt32BE(0) !== 0x7f454c46 || file.readUInt16BE(4) !== 0x0201)
     throw new Error("the file is not a 64-bit little-endian ELF file");
-  const sections = sectionsOf(file);
-  const textOf = ({ texts }: Section, at: number): string => {
+  const sections = readSections(file);
+  const readString = ({ texts }: Section, at: number): string => {
     const content = sections[texts]?.content ?? Buffer.alloc(0);
     return content.toString("latin1", at, content.indexOf(0, at));
   };
   const ofType = (wanted: number): readonly Section[] => sections.filter(({ type }) => type === wanted);
   return {
     architecture: MACHINES[file.readUInt16LE(18)] ?? "unknown",
-    libraries: ofType(DYNAMIC).flatMap((one) => neededLibraries(one.content).map((at) => textOf(one, at))),
+    libraries: ofType(DYNAMIC).flatMap((one) =>
+      readLibraryNameOffsets(one.content).map((at) => readString(one, at)),
+    ),
     versions: ofType(VERSIONS_NEEDED).flatMap((one) =>
-      neededVersions(one.content).map((at) => textOf(one, at)),
+      readVersionNameOffsets(one.content).map((at) => readString(one, at)),
     ),
   };
 }
 
-function sectionsOf(file: Buffer): readonly Section[] {
+function readSections(file: Buffer): readonly Section[] {
   const [start, size, count] = [
     Number(file.readBigUInt64LE(40)),
     file.readUInt16LE(58),
@@ -55,7 +57,7 @@ function sectionsOf(file: Buffer): readonly Section[] {
 }
 
 /** The dynamic section consists of tag and value pairs, with 8 bytes for each half. */
-function neededLibraries(dynamic: Buffer): number[] {
+function readLibraryNameOffsets(dynamic: Buffer): number[] {
   const found: number[] = [];
   for (let at = 0; at < dynamic.length; at += 16)
     if (dynamic.readBigUInt64LE(at) === NEEDED) found.push(Number(dynamic.readBigUInt64LE(at + 8)));
@@ -66,7 +68,7 @@ function neededLibraries(dynamic: Buffer): number[] {
  * The table has a list of versions per library. Each entry holds the offset to the next, or 0 if it is the
  * last.
  */
-function neededVersions(table: Buffer): number[] {
+function readVersionNameOffsets(table: Buffer): number[] {
   const found: number[] = [];
   for (let library = 0, next = -1; next !== 0; library += next) {
     next = table.readUInt32LE(library + 12);
@@ -80,19 +82,22 @@ function neededVersions(table: Buffer): number[] {
 }
 
 /** The libraries of Oracle Linux 9 slim, the oldest system that Porpoise's binaries must run on. */
-export const ORACLE_LINUX_9 = {
+export const ORACLE_LINUX_9_LIBRARIES = {
   libraries: /^(lib(c|m|dl|pthread|rt)\.so\.\d|libstdc\+\+\.so\.6|libgcc_s\.so\.1|ld-linux-.*)$/,
   /** glibc 2.34, and libstdc++ and libgcc of GCC 11. */
   newest: { GLIBC: "2.34", GLIBCXX: "3.4.29", CXXABI: "1.3.13", GCC: "7.0.0" },
 } as const;
 
 /** Lists the required libraries and symbol versions that Oracle Linux 9 does not provide. */
-export function lacking({ libraries, versions }: ElfNeeds): string[] {
-  const newest: Readonly<Record<string, string>> = ORACLE_LINUX_9.newest;
+export function findUnmetElfRequirements({ libraries, versions }: ElfRequirements): string[] {
+  const newest: Readonly<Record<string, string>> = ORACLE_LINUX_9_LIBRARIES.newest;
   const isNewer = (version: string): boolean => {
     const [, name = "", number = ""] = /^([A-Z]+)_([\d.]+)$/.exec(version) ?? [];
-    const most = newest[name];
-    return most === undefined || most.localeCompare(number, "en", { numeric: true }) < 0;
+    const newestVersion = newest[name];
+    return newestVersion === undefined || newestVersion.localeCompare(number, "en", { numeric: true }) < 0;
   };
-  return [...libraries.filter((name) => !ORACLE_LINUX_9.libraries.test(name)), ...versions.filter(isNewer)];
+  return [
+    ...libraries.filter((name) => !ORACLE_LINUX_9_LIBRARIES.libraries.test(name)),
+    ...versions.filter(isNewer),
+  ];
 }

@@ -1,9 +1,9 @@
 import { chownSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { IMAGES } from "./names";
-import type { Architecture } from "./architecture";
-import { DOCUMENTATION, extractDebian } from "./debian";
-import { packLayer, writeImage } from "./pack";
+import { LOCAL_IMAGE_NAMES } from "./names";
+import type { CpuArchitecture } from "./architecture";
+import { UNUSED_DEBIAN_PATHS, extractDebianRoot } from "./debian";
+import { packImageLayer, writeOciLayout } from "./pack";
 
 const MYSQL_ID = 999;
 
@@ -11,7 +11,7 @@ const MYSQL_ID = 999;
  * The MySQL image contains MySQL 9.7 LTS from Debian sid. Sid keeps no old versions, so the packages cannot
  * be pinned. The image records their versions in /usr/share/porpoise/packages.txt.
  */
-export const ENGINE = {
+export const MYSQL_IMAGE_CONTENTS = {
   suite: "sid",
   packages: [
     "mysql-server-core",
@@ -34,7 +34,7 @@ export const ENGINE = {
     "util-linux",
   ],
   prune: [
-    ...DOCUMENTATION,
+    ...UNUSED_DEBIAN_PATHS,
     "usr/share/perl",
     "usr/share/perl5",
     "usr/lib/x86_64-linux-gnu/perl",
@@ -47,7 +47,7 @@ export const ENGINE = {
 const SERIES = "9.7.";
 
 /** The agent needs all of these files, so the build fails if one is missing. */
-const REQUIRED = [
+const REQUIRED_FILES = [
   "usr/sbin/mysqld",
   "usr/bin/mysql",
   "usr/bin/mysqlbinlog",
@@ -58,37 +58,38 @@ const REQUIRED = [
 ];
 
 /** Builds the MySQL image in `dir` and returns its OCI layout. Needs the network and takes about a minute. */
-export async function buildEngine(dir: string, architecture: Architecture = "amd64"): Promise<string> {
+export async function buildMysqlImage(dir: string, architecture: CpuArchitecture = "amd64"): Promise<string> {
   const root = join(dir, "root");
-  const versions = await extractDebian(root, ENGINE, architecture);
-  const missing = REQUIRED.filter((file) => !existsSync(join(root, file)));
+  const versions = await extractDebianRoot(root, MYSQL_IMAGE_CONTENTS, architecture);
+  const missing = REQUIRED_FILES.filter((file) => !existsSync(join(root, file)));
   if (missing.length > 0) throw new Error(`the MySQL image is missing ${missing.join(", ")}`);
-  const version = mysqlVersion(versions);
+  const version = findMysqlPackageVersion(versions);
   if (!version.startsWith(SERIES))
     throw new Error(`Debian now ships MySQL ${version}, but the image needs ${SERIES}x`);
   mkdirSync(join(root, "porpoise"), { recursive: true });
-  for (const place of ["run/mysqld", "var/lib/mysql", "var/lib/mysql-files"]) own(join(root, place));
-  const layer = await packLayer(root, join(dir, "layer.tar"));
+  for (const place of ["run/mysqld", "var/lib/mysql", "var/lib/mysql-files"])
+    createMysqlOwnedDir(join(root, place));
+  const layer = await packImageLayer(root, join(dir, "layer.tar"));
   rmSync(root, { recursive: true, force: true });
   const config = {
-    name: IMAGES.mysql,
+    name: LOCAL_IMAGE_NAMES.mysql,
     architecture,
     user: "999:999",
     env: ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"],
     cmd: ["mysqld"],
     labels: { "porpoise.dev/mysql-version": version },
   };
-  return writeImage(join(dir, "oci"), config, { ship: [layer] });
+  return writeOciLayout(join(dir, "oci"), config, { ship: [layer] });
 }
 
 /** Replaces the package's maintainer script. mysqld does not start without its secure_file_priv directory. */
-function own(dir: string): void {
+function createMysqlOwnedDir(dir: string): void {
   mkdirSync(dir, { recursive: true, mode: 0o750 });
   chownSync(dir, MYSQL_ID, MYSQL_ID);
 }
 
 /** Extracts `9.7.4` from `mysql-server-core 9.7.4-2`. @throws if the package is not in the list. */
-export function mysqlVersion(versions: readonly string[]): string {
+export function findMysqlPackageVersion(versions: readonly string[]): string {
   const entry = versions.find((line) => line.startsWith("mysql-server-core "));
   const version = /^mysql-server-core (?:\d+:)?(\d+\.\d+\.\d+)/.exec(entry ?? "")?.[1];
   if (version === undefined) throw new Error("no mysql-server-core among the extracted packages");

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { run } from "../sandbox/run";
+import { runHostCommand } from "../sandbox/run";
 
 /**
  * Compiles holder.c for each architecture and stores the results in holder.json for the supervisor, so that
@@ -21,7 +21,7 @@ const TARGETS = {
 } as const;
 
 /** The contents of agent/supervisor/holder.json. */
-export interface CompiledHolder {
+export interface CompiledHolderLibrary {
   /** SHA-256 of holder.c. */
   readonly source: string;
   /** The gcc version. Another version may produce different bytes. */
@@ -34,7 +34,7 @@ export interface CompiledHolder {
  * Compiles `holder.so` into `directory`. It links to no library, because it must load into any mysqld.
  * @throws with gcc's error output.
  */
-export async function compileHolder(
+export async function compileHolderLibrary(
   root: string,
   directory: string,
   architecture: keyof typeof TARGETS = "x64",
@@ -46,25 +46,26 @@ export async function compileHolder(
   const strict = ["-O2", "-Wall", "-Wextra", "-Werror", "-s"];
   const small = ["-Wl,-z,noexecstack,-z,noseparate-code,-z,norelro,--build-id=none", "-fno-ident"];
   const output = ["-shared", "-fPIC", "-o", file];
-  await run(compiler, [...strict, ...bare, ...own, ...small, ...output, join(root, SOURCE_FILE)]);
+  await runHostCommand(compiler, [...strict, ...bare, ...own, ...small, ...output, join(root, SOURCE_FILE)]);
   return readFileSync(file);
 }
 
-export const gccVersion = async (): Promise<string> => (await run("gcc", ["-dumpfullversion"])).trim();
+export const readGccVersion = async (): Promise<string> =>
+  (await runHostCommand("gcc", ["-dumpfullversion"])).trim();
 
-export const sourceDigest = (): string =>
+export const hashHolderSource = (): string =>
   createHash("sha256")
     .update(readFileSync(join(ROOT, SOURCE_FILE)))
     .digest("hex");
 
 async function main(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "holder-"));
-  const made = async (architecture: keyof typeof TARGETS): Promise<string> =>
-    (await compileHolder(ROOT, directory, architecture)).toString("base64");
-  const compiled: CompiledHolder = {
-    source: sourceDigest(),
-    gcc: await gccVersion(),
-    libraries: { x64: await made("x64"), arm64: await made("arm64") },
+  const compileToBase64 = async (architecture: keyof typeof TARGETS): Promise<string> =>
+    (await compileHolderLibrary(ROOT, directory, architecture)).toString("base64");
+  const compiled: CompiledHolderLibrary = {
+    source: hashHolderSource(),
+    gcc: await readGccVersion(),
+    libraries: { x64: await compileToBase64("x64"), arm64: await compileToBase64("arm64") },
   };
   rmSync(directory, { recursive: true });
   writeFileSync(join(ROOT, OUTPUT_FILE), `${JSON.stringify(compiled, undefined, 2)}\n`);

@@ -15,31 +15,35 @@ import { join } from "node:path";
  * MySQL container mounts, because that container runs the upstream image. Each file is replaced atomically,
  * because an older agent may be running. A backup Job passes its own file list: node and backup.js.
  */
-const FILES = ["node", "supervisor.js", "agent.js"];
+const DEFAULT_FILES = ["node", "supervisor.js", "agent.js"];
 
 /** Copies the files from `source` into `target`. Node.js goes first, because nothing can start without it. */
-export function install(source: string, target: string, files: readonly string[] = FILES): void {
+export function installPodPrograms(
+  source: string,
+  target: string,
+  files: readonly string[] = DEFAULT_FILES,
+): void {
   mkdirSync(target, { recursive: true });
   for (const file of files) {
     const temporary = join(target, `.${file}.${process.pid}`);
-    copyInPieces(join(source, file), temporary);
+    copyInSyncedChunks(join(source, file), temporary);
     chmodSync(temporary, 0o755);
     renameSync(temporary, join(target, file));
   }
 }
 
-const PIECE_BYTES = 4 * 2 ** 20;
+const CHUNK_BYTES = 4 * 2 ** 20;
 
 /**
  * Syncs each chunk before writing the next. A container's exit flushes the node's file system, so commits on
  * the same disk would otherwise wait for the whole Node.js binary to be written.
  */
-function copyInPieces(source: string, target: string): void {
+function copyInSyncedChunks(source: string, target: string): void {
   const [from, to] = [openSync(source, "r"), openSync(target, "w")];
-  const piece = Buffer.alloc(PIECE_BYTES);
+  const chunk = Buffer.alloc(CHUNK_BYTES);
   try {
-    for (let bytes = readSync(from, piece); bytes > 0; bytes = readSync(from, piece)) {
-      writeFileSync(to, piece.subarray(0, bytes));
+    for (let bytes = readSync(from, chunk); bytes > 0; bytes = readSync(from, chunk)) {
+      writeFileSync(to, chunk.subarray(0, bytes));
       fdatasyncSync(to);
     }
   } finally {
@@ -53,5 +57,5 @@ if (require.main === module) {
     console.error("usage: node install.js <target directory> [file...]");
     process.exit(2);
   }
-  install(__dirname, target, files.length > 0 ? files : undefined);
+  installPodPrograms(__dirname, target, files.length > 0 ? files : undefined);
 }

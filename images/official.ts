@@ -9,9 +9,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { IMAGES } from "./names";
-import { run } from "../sandbox/run";
-import { packLayer, writeImage, type ImageConfig } from "./pack";
+import { LOCAL_IMAGE_NAMES } from "./names";
+import { runHostCommand } from "../sandbox/run";
+import { packImageLayer, writeOciLayout, type OciImageConfig } from "./pack";
 
 /**
  * A stand-in for the official `mysql:9.7` image, for machines that cannot pull it. It has the binaries of
@@ -64,8 +64,8 @@ socket=/var/run/mysqld/mysqld.sock
 /** Porpoise's pods must never run the image's entrypoint. */
 const ENTRYPOINT = "#!/usr/bin/env bash\necho 'the entrypoint of the image was run' >&2\nexit 1\n";
 
-const CONFIG: ImageConfig = {
-  name: IMAGES.official,
+const CONFIG: OciImageConfig = {
+  name: LOCAL_IMAGE_NAMES.official,
   env: [
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "MYSQL_MAJOR=9.7",
@@ -77,23 +77,23 @@ const CONFIG: ImageConfig = {
 };
 
 /** Builds the stand-in in `dir` from the MySQL image's layer, and returns its OCI layout. */
-export async function buildOfficial(dir: string, engineLayer: string): Promise<string> {
+export async function buildOfficialMysqlStandIn(dir: string, engineLayer: string): Promise<string> {
   const root = join(dir, "root");
-  await unpackLayer(engineLayer, root);
-  layOutAsOfficial(root);
-  const layer = await packLayer(root, join(dir, "layer.tar"));
+  await unpackImageLayer(engineLayer, root);
+  applyOfficialImageLayout(root);
+  const layer = await packImageLayer(root, join(dir, "layer.tar"));
   rmSync(root, { recursive: true, force: true });
-  return writeImage(join(dir, "oci"), CONFIG, { ship: [layer] });
+  return writeOciLayout(join(dir, "oci"), CONFIG, { ship: [layer] });
 }
 
 /** Unpacks the layer of a single-layer image as a root file system. */
-export async function unpackLayer(layer: string, root: string): Promise<void> {
+export async function unpackImageLayer(layer: string, root: string): Promise<void> {
   mkdirSync(root, { recursive: true });
-  await run("tar", ["-C", root, "-xf", layer], { timeoutMs: 300_000 });
+  await runHostCommand("tar", ["-C", root, "-xf", layer], { timeoutMs: 300_000 });
 }
 
 /** Rearranges the MySQL image's root file system to match the official image. */
-export function layOutAsOfficial(root: string): void {
+export function applyOfficialImageLayout(root: string): void {
   const at = (path: string): string => join(root, path);
   const write = (path: string, text: string, mode = 0o644): void => {
     mkdirSync(dirname(at(path)), { recursive: true });
@@ -111,7 +111,10 @@ export function layOutAsOfficial(root: string): void {
   renameSync(at("usr/lib/mysql/plugin"), at("usr/lib64/mysql/plugin"));
   rmSync(at("usr/lib/mysql"), { recursive: true });
   for (const program of ["usr/sbin/mysqld", "usr/bin/mysql", "usr/bin/mysqldump", "usr/bin/mysqladmin"])
-    writeFileSync(at(program), replaceText(readFileSync(at(program)), PLUGINS.debian, PLUGINS.official));
+    writeFileSync(
+      at(program),
+      replaceStringInBinary(readFileSync(at(program)), PLUGINS.debian, PLUGINS.official),
+    );
   write("etc/my.cnf", MY_CNF);
   write("usr/local/bin/docker-entrypoint.sh", ENTRYPOINT, 0o755);
   for (const folder of ["etc/mysql/conf.d", "docker-entrypoint-initdb.d"])
@@ -125,7 +128,7 @@ export function layOutAsOfficial(root: string): void {
  * Replaces every NUL-terminated occurrence of a string in a binary.
  * @throws if the string is not found, or the replacement is longer.
  */
-export function replaceText(program: Buffer, from: string, to: string): Buffer {
+export function replaceStringInBinary(program: Buffer, from: string, to: string): Buffer {
   const [old, fresh] = [Buffer.from(`${from}\0`), Buffer.alloc(from.length + 1)];
   if (to.length > from.length) throw new Error(`the replacement ${to} is longer than ${from}`);
   fresh.write(to);

@@ -11,24 +11,24 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { run } from "../sandbox/run";
-import type { Architecture } from "./architecture";
+import { runHostCommand } from "../sandbox/run";
+import type { CpuArchitecture } from "./architecture";
 
 /**
  * Packs directories into an OCI image without a container engine. Layers are uncompressed, because they are
  * only copied locally. Timestamps and file order are fixed, so the same files produce the same digest.
  */
 
-export interface Layer {
+export interface OciLayer {
   readonly digest: string;
   readonly size: number;
   readonly file: string;
 }
 
-export interface ImageConfig {
+export interface OciImageConfig {
   readonly name: string;
   /** Defaults to amd64. */
-  readonly architecture?: Architecture;
+  readonly architecture?: CpuArchitecture;
   readonly env?: readonly string[];
   readonly user?: string;
   readonly entrypoint?: readonly string[];
@@ -38,7 +38,7 @@ export interface ImageConfig {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-export const MEDIA = {
+export const OCI_MEDIA_TYPES = {
   index: "application/vnd.oci.image.index.v1+json",
   manifest: "application/vnd.oci.image.manifest.v1+json",
   config: "application/vnd.oci.image.config.v1+json",
@@ -52,14 +52,17 @@ interface Blob {
   readonly content: string;
 }
 
-export function blob(content: string): Blob {
+export function createOciBlob(content: string): Blob {
   const digest = `sha256:${createHash("sha256").update(content).digest("hex")}`;
   return { digest, size: Buffer.byteLength(content), content };
 }
 
 /** Builds an image's configuration, manifest and index. Layers keep the given order. */
-export function describeImage(config: ImageConfig, layers: readonly Pick<Layer, "digest" | "size">[]) {
-  const image = blob(
+export function buildOciDocuments(
+  config: OciImageConfig,
+  layers: readonly Pick<OciLayer, "digest" | "size">[],
+) {
+  const image = createOciBlob(
     JSON.stringify({
       architecture: config.architecture ?? "amd64",
       os: "linux",
@@ -76,12 +79,12 @@ export function describeImage(config: ImageConfig, layers: readonly Pick<Layer, 
       rootfs: { type: "layers", diff_ids: layers.map((layer) => layer.digest) },
     }),
   );
-  const manifest = blob(
+  const manifest = createOciBlob(
     JSON.stringify({
       schemaVersion: 2,
-      mediaType: MEDIA.manifest,
-      config: { mediaType: MEDIA.config, digest: image.digest, size: image.size },
-      layers: layers.map(({ digest, size }) => ({ mediaType: MEDIA.layer, digest, size })),
+      mediaType: OCI_MEDIA_TYPES.manifest,
+      config: { mediaType: OCI_MEDIA_TYPES.config, digest: image.digest, size: image.size },
+      layers: layers.map(({ digest, size }) => ({ mediaType: OCI_MEDIA_TYPES.layer, digest, size })),
     }),
   );
   const annotations = {
@@ -90,24 +93,28 @@ export function describeImage(config: ImageConfig, layers: readonly Pick<Layer, 
   };
   const index = JSON.stringify({
     schemaVersion: 2,
-    mediaType: MEDIA.index,
-    manifests: [{ mediaType: MEDIA.manifest, digest: manifest.digest, size: manifest.size, annotations }],
+    mediaType: OCI_MEDIA_TYPES.index,
+    manifests: [
+      { mediaType: OCI_MEDIA_TYPES.manifest, digest: manifest.digest, size: manifest.size, annotations },
+    ],
   });
   return { image, manifest, index };
 }
 
 /** Flags that make `tar` produce the same bytes from the same files. */
-export const REPRODUCIBLE = [
+export const REPRODUCIBLE_TAR_FLAGS = [
   ...["--sort=name", "--mtime=@0", "--numeric-owner", "--format=posix"],
   "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime",
 ] as const;
 
 /** Packs a directory into a layer file, unless that file already exists. */
-export async function packLayer(dir: string, file: string): Promise<Layer> {
+export async function packImageLayer(dir: string, file: string): Promise<OciLayer> {
   if (!existsSync(`${file}.json`)) {
     mkdirSync(dirname(file), { recursive: true });
     const temporary = `${file}.tmp`;
-    await run("tar", [...REPRODUCIBLE, "-C", dir, "-cf", temporary, "."], { timeoutMs: 600_000 });
+    await runHostCommand("tar", [...REPRODUCIBLE_TAR_FLAGS, "-C", dir, "-cf", temporary, "."], {
+      timeoutMs: 600_000,
+    });
     const hash = createHash("sha256");
     let size = 0;
     await pipeline(createReadStream(temporary), async (chunks: AsyncIterable<Buffer>) => {
@@ -123,26 +130,26 @@ export async function packLayer(dir: string, file: string): Promise<Layer> {
 }
 
 /** Writes an OCI layout directory with hard links to the layers in `ship`. */
-export async function writeImage(
+export async function writeOciLayout(
   dir: string,
-  config: ImageConfig,
-  { ship }: { readonly ship: readonly Layer[] },
+  config: OciImageConfig,
+  { ship }: { readonly ship: readonly OciLayer[] },
 ): Promise<string> {
-  const { image, manifest, index } = describeImage(config, ship);
+  const { image, manifest, index } = buildOciDocuments(config, ship);
   const blobs = join(dir, "blobs", "sha256");
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(blobs, { recursive: true });
-  const place = (digest: string) => join(blobs, digest.replace("sha256:", ""));
+  const blobPath = (digest: string) => join(blobs, digest.replace("sha256:", ""));
   for (const layer of ship) {
-    if (!existsSync(place(layer.digest))) await linkOrCopy(layer.file, place(layer.digest));
+    if (!existsSync(blobPath(layer.digest))) await linkOrCopy(layer.file, blobPath(layer.digest));
   }
-  for (const { digest, content } of [image, manifest]) writeFileSync(place(digest), content);
+  for (const { digest, content } of [image, manifest]) writeFileSync(blobPath(digest), content);
   writeFileSync(join(dir, "oci-layout"), JSON.stringify({ imageLayoutVersion: "1.0.0" }));
   writeFileSync(join(dir, "index.json"), index);
   return dir;
 }
 
-export function labelsOf(layout: string): Readonly<Record<string, string>> {
+export function readImageLabels(layout: string): Readonly<Record<string, string>> {
   const read = <T>(file: string): T => JSON.parse(readFileSync(join(layout, file), "utf8")) as T;
   const blobOf = <T>(digest = ""): T => read(`blobs/sha256/${digest.replace("sha256:", "")}`);
   const { manifests } = read<{ manifests: readonly { digest: string }[] }>("index.json");
@@ -155,12 +162,14 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     linkSync(from, to);
   } catch {
-    await run("cp", [from, to], { timeoutMs: 300_000 }); // Hard links cannot cross file systems.
+    await runHostCommand("cp", [from, to], { timeoutMs: 300_000 }); // Hard links cannot cross file systems.
   }
 }
 
 /** Writes a layout as a reproducible tar archive for `ctr images import`. */
-export async function writeTar(layout: string, file: string): Promise<string> {
-  await run("tar", [...REPRODUCIBLE, "-C", layout, "-cf", file, "."], { timeoutMs: 600_000 });
+export async function writeOciArchive(layout: string, file: string): Promise<string> {
+  await runHostCommand("tar", [...REPRODUCIBLE_TAR_FLAGS, "-C", layout, "-cf", file, "."], {
+    timeoutMs: 600_000,
+  });
   return file;
 }

@@ -3,9 +3,14 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { PACKAGES_FOLDER, packageConfigMap, piecesOf, unpackCommand } from "../api/wire/packages";
-import { packed } from "./packages";
-import type { PackedPrograms } from "../scripts/install/program";
+import {
+  BUNDLE_CHUNKS_FOLDER,
+  buildBundleConfigMap,
+  listBundleChunks,
+  buildUnpackCommand,
+} from "../api/wire/packages";
+import { packBundlesForConfigMaps } from "./packages";
+import type { PackedBundles } from "../scripts/install/program";
 
 let dir = "";
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "porpoise-packages-"))));
@@ -14,20 +19,20 @@ afterEach(() => rmSync(dir, { recursive: true }));
 const files = { "agent.js": Buffer.from("run()\n"), "library.so": Buffer.from([0, 10, 255, 0]) };
 
 /** Lays out the ConfigMaps as the kubelet would mount them, and runs the init container's command. */
-function unpack(all: PackedPrograms, withNode = false) {
+function unpack(all: PackedBundles, withNode = false) {
   const [from, to] = [join(dir, "packages"), join(dir, "bin")];
   [from, to].forEach((folder) => mkdirSync(folder, { recursive: true }));
-  piecesOf(all).forEach(({ file }, at) =>
+  listBundleChunks(all).forEach(({ file }, at) =>
     writeFileSync(join(from, file), Buffer.from(all.contents[at] ?? "", "base64")),
   );
-  const [, ...args] = unpackCommand(to, [all], { withNode }).map((arg) =>
-    arg === PACKAGES_FOLDER ? from : arg,
+  const [, ...args] = buildUnpackCommand(to, [all], { withNode }).map((arg) =>
+    arg === BUNDLE_CHUNKS_FOLDER ? from : arg,
   );
   return { ...spawnSync(process.execPath, args, { encoding: "utf8" }), to };
 }
 
 test("a package that spans several ConfigMaps unpacks to identical, executable files", () => {
-  const all = packed("agent", files, 20);
+  const all = packBundlesForConfigMaps("agent", files, 20);
   expect(all.pieces).toBeGreaterThan(2);
   const { to, stderr } = unpack(all);
   expect(stderr).toBe("");
@@ -37,13 +42,13 @@ test("a package that spans several ConfigMaps unpacks to identical, executable f
 });
 
 test("unpacking also copies the image's Node.js binary when requested", () => {
-  const { to } = unpack(packed("agent", files), true);
+  const { to } = unpack(packBundlesForConfigMaps("agent", files), true);
   expect(readFileSync(join(to, "node")).equals(readFileSync(process.execPath))).toBe(true);
 });
 
 test("unpacking rejects a modified ConfigMap and writes no files", () => {
-  const all = packed("agent", files);
-  const other = packed("agent", { ...files, "agent.js": Buffer.from("steal()\n") });
+  const all = packBundlesForConfigMaps("agent", files);
+  const other = packBundlesForConfigMaps("agent", { ...files, "agent.js": Buffer.from("steal()\n") });
   const { to, status, stderr } = unpack({ ...all, contents: other.contents });
   expect(status).not.toBe(0);
   expect(stderr).toContain(`package agent is not as it was made: its SHA-256 is ${other.digest}`);
@@ -52,19 +57,21 @@ test("unpacking rejects a modified ConfigMap and writes no files", () => {
 
 test("a package's ConfigMap names change only when its content changes", () => {
   const names = (content: string) =>
-    piecesOf(packed("agent", { a: Buffer.from(content) })).map(({ configMap }) => configMap);
+    listBundleChunks(packBundlesForConfigMaps("agent", { a: Buffer.from(content) })).map(
+      ({ configMap }) => configMap,
+    );
   expect(names("1")).toEqual(names("1"));
   expect(names("1")).not.toEqual(names("2"));
-  expect(piecesOf({ name: "backup", digest: "ab".repeat(32), pieces: 2 })).toEqual([
+  expect(listBundleChunks({ name: "backup", digest: "ab".repeat(32), pieces: 2 })).toEqual([
     { configMap: "porpoise-backup-abababababababab-0", file: "backup-0" },
     { configMap: "porpoise-backup-abababababababab-1", file: "backup-1" },
   ]);
 });
 
 test("a package's ConfigMaps are immutable and labelled", () => {
-  const [piece] = piecesOf({ name: "agent", digest: "ab".repeat(32), pieces: 1 });
+  const [piece] = listBundleChunks({ name: "agent", digest: "ab".repeat(32), pieces: 1 });
   if (!piece) throw new Error("the package has no ConfigMap");
-  expect(packageConfigMap(piece, { data: "eA==", namespace: "retail" })).toEqual({
+  expect(buildBundleConfigMap(piece, { data: "eA==", namespace: "retail" })).toEqual({
     apiVersion: "v1",
     kind: "ConfigMap",
     immutable: true,

@@ -5,17 +5,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { packLayer, writeImage, type Layer } from "./pack";
-import { writePlatforms } from "./platforms";
+import { packImageLayer, writeOciLayout, type OciLayer } from "./pack";
+import { writeMultiPlatformImage } from "./platforms";
 
 let dir = "";
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "porpoise-platforms-"))));
 afterEach(() => rmSync(dir, { recursive: true }));
 
-async function layer(text: string): Promise<Layer> {
+async function layer(text: string): Promise<OciLayer> {
   mkdirSync(join(dir, text));
   writeFileSync(join(dir, text, "file"), text);
-  return packLayer(join(dir, text), join(dir, `${text}.tar`));
+  return packImageLayer(join(dir, text), join(dir, `${text}.tar`));
 }
 
 interface Entry {
@@ -28,10 +28,10 @@ test("a multi-platform archive has one image per architecture and stores shared 
   const layouts: string[] = [];
   for (const architecture of ["amd64", "arm64"] as const) {
     const ship = { ship: [await layer(architecture), shared] };
-    layouts.push(await writeImage(join(dir, `${architecture}-oci`), { name: "x:1", architecture }, ship));
+    layouts.push(await writeOciLayout(join(dir, `${architecture}-oci`), { name: "x:1", architecture }, ship));
   }
   const archives = ["one.tar", "two.tar"].map((name) => join(dir, name));
-  for (const archive of archives) await writePlatforms(archive, "localhost/x:1", layouts);
+  for (const archive of archives) await writeMultiPlatformImage(archive, "localhost/x:1", layouts);
   const [one = "", two = ""] = archives;
   expect(readFileSync(one).equals(readFileSync(two))).toBe(true);
 

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { blob, MEDIA, writeTar } from "./pack";
+import { createOciBlob, OCI_MEDIA_TYPES, writeOciArchive } from "./pack";
 
 /**
  * Writes a multi-platform image as an OCI archive, with an index that lists one image per architecture.
@@ -30,17 +30,21 @@ interface ImageManifest {
   readonly layers: readonly Descriptor[];
 }
 
-const pathOf = (layout: string, digest: string): string =>
+const getBlobPath = (layout: string, digest: string): string =>
   join(layout, "blobs", "sha256", digest.replace("sha256:", ""));
 
 /** Writes `file` from one OCI layout per architecture. Temporarily needs twice the archive's size on disk. */
-export async function writePlatforms(file: string, name: string, layouts: readonly string[]): Promise<void> {
+export async function writeMultiPlatformImage(
+  file: string,
+  name: string,
+  layouts: readonly string[],
+): Promise<void> {
   const target = `${file}.layout`;
   rmSync(target, { recursive: true, force: true });
   mkdirSync(join(target, "blobs", "sha256"), { recursive: true });
   const put = (mediaType: string, content: string): Descriptor => {
-    const { digest, size } = blob(content);
-    writeFileSync(pathOf(target, digest), content);
+    const { digest, size } = createOciBlob(content);
+    writeFileSync(getBlobPath(target, digest), content);
     return { mediaType, digest, size };
   };
   const compressed = new Map<string, Descriptor>();
@@ -48,28 +52,35 @@ export async function writePlatforms(file: string, name: string, layouts: readon
   for (const layout of layouts) {
     const read = <T>(path: string): T => JSON.parse(readFileSync(path, "utf8")) as T;
     const [only] = read<{ manifests: readonly Descriptor[] }>(join(layout, "index.json")).manifests;
-    const { config, layers } = read<ImageManifest>(pathOf(layout, only?.digest ?? ""));
-    const text = readFileSync(pathOf(layout, config.digest), "utf8");
+    const { config, layers } = read<ImageManifest>(getBlobPath(layout, only?.digest ?? ""));
+    const text = readFileSync(getBlobPath(layout, config.digest), "utf8");
     for (const { digest } of layers)
-      if (!compressed.has(digest)) compressed.set(digest, await compress(pathOf(layout, digest), target));
+      if (!compressed.has(digest))
+        compressed.set(digest, await compress(getBlobPath(layout, digest), target));
     const manifest = {
       schemaVersion: 2,
-      mediaType: MEDIA.manifest,
-      config: put(MEDIA.config, text),
+      mediaType: OCI_MEDIA_TYPES.manifest,
+      config: put(OCI_MEDIA_TYPES.config, text),
       layers: layers.map(({ digest }) => compressed.get(digest)),
     };
     const { architecture, os } = JSON.parse(text) as { architecture: string; os: string };
-    manifests.push({ ...put(MEDIA.manifest, JSON.stringify(manifest)), platform: { architecture, os } });
+    manifests.push({
+      ...put(OCI_MEDIA_TYPES.manifest, JSON.stringify(manifest)),
+      platform: { architecture, os },
+    });
   }
-  const index = put(MEDIA.index, JSON.stringify({ schemaVersion: 2, mediaType: MEDIA.index, manifests }));
+  const index = put(
+    OCI_MEDIA_TYPES.index,
+    JSON.stringify({ schemaVersion: 2, mediaType: OCI_MEDIA_TYPES.index, manifests }),
+  );
   const annotations = {
     "io.containerd.image.name": name,
     "org.opencontainers.image.ref.name": name.slice(name.lastIndexOf(":") + 1),
   };
-  const top = { schemaVersion: 2, mediaType: MEDIA.index, manifests: [{ ...index, annotations }] };
+  const top = { schemaVersion: 2, mediaType: OCI_MEDIA_TYPES.index, manifests: [{ ...index, annotations }] };
   writeFileSync(join(target, "index.json"), JSON.stringify(top));
   writeFileSync(join(target, "oci-layout"), JSON.stringify({ imageLayoutVersion: "1.0.0" }));
-  await writeTar(target, file);
+  await writeOciArchive(target, file);
   rmSync(target, { recursive: true });
 }
 
@@ -86,6 +97,6 @@ async function compress(layer: string, target: string): Promise<Descriptor> {
   });
   await pipeline(createReadStream(layer), createGzip(), counted, createWriteStream(temporary));
   const digest = `sha256:${hash.digest("hex")}`;
-  renameSync(temporary, pathOf(target, digest));
-  return { mediaType: `${MEDIA.layer}+gzip`, digest, size };
+  renameSync(temporary, getBlobPath(target, digest));
+  return { mediaType: `${OCI_MEDIA_TYPES.layer}+gzip`, digest, size };
 }

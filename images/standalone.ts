@@ -9,23 +9,25 @@ import { build, type Plugin } from "esbuild";
 /**
  * The module uses little of these packages. Their files have no side effects, so unused ones can be dropped.
  */
-const SPARING = /node_modules\/(@kubernetes\/client-node|kubernetes-fluent-client)\//;
-const FOLLOWED = "followed";
+const SIDE_EFFECT_FREE_PACKAGES = /node_modules\/(@kubernetes\/client-node|kubernetes-fluent-client)\//;
+const ALREADY_RESOLVING = "followed";
 
-const withoutUnused: Plugin = {
+const dropUnusedFilesPlugin: Plugin = {
   name: "without unused",
   setup({ onResolve, resolve }) {
-    onResolve({ filter: /^\.|^@kubernetes\/client-node|^kubernetes-fluent-client/ }, async (asked) => {
-      const { path, importer, resolveDir, kind, pluginData } = asked;
-      if (pluginData === FOLLOWED) return undefined;
-      const found = await resolve(path, { importer, resolveDir, kind, pluginData: FOLLOWED });
-      return SPARING.test(found.path) ? { ...found, pluginData: undefined, sideEffects: false } : found;
+    onResolve({ filter: /^\.|^@kubernetes\/client-node|^kubernetes-fluent-client/ }, async (request) => {
+      const { path, importer, resolveDir, kind, pluginData } = request;
+      if (pluginData === ALREADY_RESOLVING) return undefined;
+      const found = await resolve(path, { importer, resolveDir, kind, pluginData: ALREADY_RESOLVING });
+      return SIDE_EFFECT_FREE_PACKAGES.test(found.path)
+        ? { ...found, pluginData: undefined, sideEffects: false }
+        : found;
     });
   },
 };
 
 /** Bundles the files that kube/fluentClient.ts otherwise loads from node_modules at run time. */
-const withFluentClient: Plugin = {
+const inlineFluentClientPlugin: Plugin = {
   name: "inline the fluent client",
   setup({ onLoad }) {
     onLoad({ filter: /kube\/fluentClient\.ts$/ }, ({ path }) => {
@@ -43,7 +45,7 @@ const withFluentClient: Plugin = {
  * Omits the Chinese, Japanese and Korean encoding tables, which make up a quarter of a bundle. Programs that
  * use only UTF-8 with the API server and mysqld never read them.
  */
-export const withoutTables: Plugin = {
+export const omitEncodingTablesPlugin: Plugin = {
   name: "without tables",
   setup({ onLoad }) {
     const filter = /iconv-lite\/encodings\/tables\/.*\.json$/;
@@ -55,10 +57,10 @@ export const withoutTables: Plugin = {
  * A container's first process ignores signals for which it has no handler. This handler exits on SIGTERM
  * before the module has added its own handler, and after the module has removed it.
  */
-const ENDS = `process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1 && process.exit(143));`;
+const SIGTERM_FALLBACK = `process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1 && process.exit(143));`;
 
 /** Bundles the checkout's module into the file `target`. @throws if the build fails. */
-export async function bundleStandalone(root: string, target: string): Promise<void> {
+export async function bundleStandaloneModule(root: string, target: string): Promise<void> {
   await build({
     absWorkingDir: root,
     entryPoints: ["pepr.ts"],
@@ -72,7 +74,7 @@ export async function bundleStandalone(root: string, target: string): Promise<vo
     logLevel: "warning",
     legalComments: "none",
     lineLimit: 200,
-    banner: { js: ENDS },
-    plugins: [withFluentClient, withoutUnused, withoutTables],
+    banner: { js: SIGTERM_FALLBACK },
+    plugins: [inlineFluentClientPlugin, dropUnusedFilesPlugin, omitEncodingTablesPlugin],
   });
 }

@@ -5,38 +5,58 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { KeyringStatus } from "../api/wire/memberStatus";
-import type { JobEncryption } from "../api/wire/backups";
-import { errorText } from "../api/kinds/errorText";
+import type { KeyringSecretConfig } from "../api/wire/backups";
+import { getErrorMessage } from "../api/kinds/errorText";
 import {
   formatKeyring,
-  keyNamed,
-  NO_KEYS,
+  findMasterKey,
+  EMPTY_KEYRING,
   parseKeyring,
-  readyFor,
-  withLogKeysOf,
-  withNextKeys,
+  ensureServerKeys,
+  mergeBinlogKeys,
+  addRotationKeys,
   type Keyring,
 } from "./keys";
-import { keyedProgram, keysIn, placesOf, writeKeys, type KeyedProgram } from "./program";
-import { digestOf, fingerprintOf, KeyringClosed, seal, unseal, userKey, type SealedKeyring } from "./sealed";
-import { identityOf, isEncrypted, readSealed, SEALED, writeSealed } from "./volume";
+import {
+  prepareKeyringCommand,
+  getPlaintextKeyringPath,
+  readMysqldDirectories,
+  writePlaintextKeyring,
+  type KeyringMysqldCommand,
+} from "./program";
+import {
+  computeKeyringDigest,
+  computeKeyFingerprint,
+  KeyringUnavailableError,
+  sealKeyring,
+  unsealKeyring,
+  parseEncryptionKey,
+  type SealedKeyring,
+} from "./sealed";
+import {
+  ensureServerUuid,
+  isDatadirEncrypted,
+  readSealedKeyring,
+  SEALED_KEYRING_FILE,
+  writeSealedKeyring,
+} from "./volume";
 
-export interface Encryption extends JobEncryption {
+export interface MemberEncryptionConfig extends KeyringSecretConfig {
   /** Returns when a master key rotation was last requested, if ever. */
   rotation?(): string | undefined;
   /** Other data directories on the volume, which need not exist. */
   readonly beside?: readonly string[];
 }
 
-export interface KeeperOptions {
+export interface KeyringManagerOptions {
   readonly datadir: string;
   /** Program and leading arguments of mysqld. */
   readonly command: readonly string[];
-  readonly encryption: Encryption;
+  readonly encryption: MemberEncryptionConfig;
   log?(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-interface Opened {
+interface OpenedKeyring {
   readonly keyring: Keyring;
   readonly sealed?: SealedKeyring;
   /** Whether the keyring is sealed with the user's current key. */
@@ -45,19 +65,19 @@ interface Opened {
   readonly by?: Buffer;
 }
 
-export class KeyringKeeper {
-  private program: KeyedProgram | undefined;
+export class KeyringManager {
+  private program: KeyringMysqldCommand | undefined;
   /** Operations run one at a time, because each replaces the whole file. */
-  private working: Promise<unknown> = Promise.resolve();
-  private known: KeyringStatus = {};
+  private queue: Promise<unknown> = Promise.resolve();
+  private status: KeyringStatus = {};
   /** The user key with which the keyring is sealed. */
-  private closedBy: Buffer | undefined;
+  private sealingKey: Buffer | undefined;
 
-  constructor(private readonly options: KeeperOptions) {}
+  constructor(private readonly options: KeyringManagerOptions) {}
 
   get state(): KeyringStatus {
     const asked = this.options.encryption.rotation?.();
-    return { ...this.known, ...(asked !== undefined && { asked }) };
+    return { ...this.status, ...(asked !== undefined && { asked }) };
   }
 
   /**
@@ -65,25 +85,33 @@ export class KeyringKeeper {
    * @returns the command to start
    * @throws KeyringUnavailableError if the keys cannot be obtained, in which case nothing has changed
    */
-  prepare(): Promise<KeyedProgram> {
-    return this.alone(async () => {
+  prepare(): Promise<KeyringMysqldCommand> {
+    return this.runExclusively(async () => {
       const { datadir, command, encryption } = this.options;
       const opened = await this.open();
-      const server = await identityOf(datadir);
-      const wanted = (this.isAsked(opened.sealed) ? withNextKeys : readyFor)(opened.keyring, server);
-      if (wanted !== opened.keyring) await this.store(wanted, opened);
-      else if (!opened.isCurrent) await this.store(wanted, opened).catch((error) => this.note(error));
-      await writeKeys(encryption.folder, formatKeyring(wanted));
-      this.program ??= await keyedProgram(encryption.folder, command, await placesOf(command));
+      const server = await ensureServerUuid(datadir);
+      const desired = (this.needsRotation(opened.sealed) ? addRotationKeys : ensureServerKeys)(
+        opened.keyring,
+        server,
+      );
+      if (desired !== opened.keyring) await this.store(desired, opened);
+      else if (!opened.isCurrent)
+        await this.store(desired, opened).catch((error) => this.reportProblem(error));
+      await writePlaintextKeyring(encryption.folder, formatKeyring(desired));
+      this.program ??= await prepareKeyringCommand(
+        encryption.folder,
+        command,
+        await readMysqldDirectories(command),
+      );
       return this.program;
     });
   }
 
   /** Returns a lookup for binary log master keys. @throws KeyringUnavailableError */
-  logKeys(): Promise<(name: string) => Buffer | undefined> {
-    return this.alone(async () => {
+  loadBinlogKeys(): Promise<(name: string) => Buffer | undefined> {
+    return this.runExclusively(async () => {
       const { keyring } = await this.open();
-      return (name) => keyNamed(keyring, name);
+      return (name) => findMasterKey(keyring, name);
     });
   }
 
@@ -91,29 +119,29 @@ export class KeyringKeeper {
    * Imports the binary log keys of a data directory that is being discarded, so that its saved logs stay
    * readable. Never rejects, because nothing else depends on it.
    */
-  keepLogKeysOf(datadir: string): Promise<void> {
-    return this.alone(async () => {
+  importBinlogKeys(datadir: string): Promise<void> {
+    return this.runExclusively(async () => {
       const former = await this.open(datadir);
       const opened = await this.open();
-      const wanted = withLogKeysOf(opened.keyring, former.keyring);
-      if (wanted !== opened.keyring) await this.store(wanted, opened);
+      const desired = mergeBinlogKeys(opened.keyring, former.keyring);
+      if (desired !== opened.keyring) await this.store(desired, opened);
     }).catch((error: unknown) =>
       this.options.log?.(
         "failed to import the previous binary log keys; logs saved from the previous data cannot be decrypted",
-        { error: errorText(error) },
+        { error: getErrorMessage(error) },
       ),
     );
   }
 
   /** Records that mysqld now uses the requested keys. */
-  rotated(): Promise<void> {
-    return this.alone(async () => {
+  markRotated(): Promise<void> {
+    return this.runExclusively(async () => {
       const { datadir, encryption } = this.options;
-      const sealed = await readSealed(datadir);
+      const sealed = await readSealedKeyring(datadir);
       if (sealed === undefined) return;
       const rotation = encryption.rotation?.();
-      await writeSealed(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
-      this.known = { ...this.known, ...(rotation !== undefined && { rotation }) };
+      await writeSealedKeyring(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
+      this.status = { ...this.status, ...(rotation !== undefined && { rotation }) };
     });
   }
 
@@ -121,12 +149,12 @@ export class KeyringKeeper {
    * Returns true if mysqld does not yet use the requested new keys. @throws KeyringUnavailableError if the
    * file is corrupt.
    */
-  async isToRotate(): Promise<boolean> {
-    return this.isAsked(await readSealed(this.options.datadir));
+  async isRotationPending(): Promise<boolean> {
+    return this.needsRotation(await readSealedKeyring(this.options.datadir));
   }
 
   /** Restored data may record a later rotation request than its new cluster. */
-  private isAsked(sealed: SealedKeyring | undefined): boolean {
+  private needsRotation(sealed: SealedKeyring | undefined): boolean {
     const asked = this.options.encryption.rotation?.() ?? "";
     return sealed !== undefined && asked > (sealed.rotation ?? "");
   }
@@ -135,100 +163,106 @@ export class KeyringKeeper {
    * Reseals a running mysqld's keyring after the user replaces the key. Never rejects: problems are reported
    * in `state`.
    */
-  followSecret(): Promise<void> {
-    return this.alone(async () => {
-      if (this.closedBy === undefined) return; // The keyring has not been opened yet.
-      if (!this.closedBy.equals(await this.current())) {
+  resealIfKeyChanged(): Promise<void> {
+    return this.runExclusively(async () => {
+      if (this.sealingKey === undefined) return; // The keyring has not been opened yet.
+      if (!this.sealingKey.equals(await this.readCurrentKey())) {
         const opened = await this.open();
         if (!opened.isCurrent) await this.store(opened.keyring, opened);
-        this.options.log?.("re-encrypted the keyring with the new key from the Secret", { ...this.known });
+        this.options.log?.("re-encrypted the keyring with the new key from the Secret", { ...this.status });
       }
-      const { problem: _, ...known } = this.known;
-      this.known = known;
-    }).catch((error: unknown) => this.note(error));
+      const { problem: _, ...known } = this.status;
+      this.status = known;
+    }).catch((error: unknown) => this.reportProblem(error));
   }
 
-  private note(error: unknown): void {
-    const problem = errorText(error);
-    if (this.known.problem !== problem)
+  private reportProblem(error: unknown): void {
+    const problem = getErrorMessage(error);
+    if (this.status.problem !== problem)
       this.options.log?.("cannot use the encryption key from the Secret", { problem });
-    this.known = { ...this.known, problem };
+    this.status = { ...this.status, problem };
   }
 
-  private alone<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.working.then(work);
-    this.working = done.catch(() => undefined);
+  private runExclusively<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.queue.then(work);
+    this.queue = done.catch(() => undefined);
     return done;
   }
 
   /** @throws KeyringUnavailableError, or Error if a file cannot be read. */
-  private async open(datadir = this.options.datadir): Promise<Opened> {
+  private async open(datadir = this.options.datadir): Promise<OpenedKeyring> {
     const { encryption } = this.options;
     const { secretName, key } = encryption;
-    const sealed = await readSealed(datadir);
+    const sealed = await readSealedKeyring(datadir);
     if (sealed === undefined) {
-      if (await isEncrypted(datadir))
-        throw new KeyringClosed(
-          `keyring ${join(datadir, SEALED)} is missing, and the data cannot be decrypted without it`,
+      if (await isDatadirEncrypted(datadir))
+        throw new KeyringUnavailableError(
+          `keyring ${join(datadir, SEALED_KEYRING_FILE)} is missing, and the data cannot be decrypted without it`,
         );
-      return { keyring: NO_KEYS, isCurrent: false };
+      return { keyring: EMPTY_KEYRING, isCurrent: false };
     }
     const problems: string[] = [];
     for (const [name, read] of Object.entries({
-      current: () => this.current(),
-      former: () => this.given("former"),
+      current: () => this.readCurrentKey(),
+      former: () => this.readUserKey("former"),
     })) {
-      const given = await read().catch((error: unknown) => void problems.push(errorText(error)));
-      const text = given && (await unseal(sealed, given));
-      if (given === undefined || text === undefined) continue;
-      if (name === "current") await this.isClosedBy(given, sealed.rotation);
-      return { keyring: parseKeyring(text), sealed, isCurrent: name === "current", by: given };
+      const secretKey = await read().catch((error: unknown) => void problems.push(getErrorMessage(error)));
+      const text = secretKey && (await unsealKeyring(sealed, secretKey));
+      if (secretKey === undefined || text === undefined) continue;
+      if (name === "current") await this.recordSealingKey(secretKey, sealed.rotation);
+      return { keyring: parseKeyring(text), sealed, isCurrent: name === "current", by: secretKey };
     }
     // After a container restart, the keyring is still in the memory-backed folder.
-    const held = await readFile(keysIn(encryption.folder), "utf8").catch(() => "");
-    if (digestOf(held) === sealed.sha256) return { keyring: parseKeyring(held), sealed, isCurrent: false };
+    const held = await readFile(getPlaintextKeyringPath(encryption.folder), "utf8").catch(() => "");
+    if (computeKeyringDigest(held) === sealed.sha256)
+      return { keyring: parseKeyring(held), sealed, isCurrent: false };
     const why =
       problems[0] ?? `${key} of Secret ${secretName} is not the key that this data was encrypted with`;
-    throw new KeyringClosed(`${why}. Restore the original key, or add it to the Secret as ${key}.former`);
+    throw new KeyringUnavailableError(
+      `${why}. Restore the original key, or add it to the Secret as ${key}.former`,
+    );
   }
 
   /**
    * Returns the mounted key, or undefined if there is none. @throws KeyringUnavailableError if it is too
    * short.
    */
-  private async given(name: "current" | "former"): Promise<Buffer | undefined> {
+  private async readUserKey(name: "current" | "former"): Promise<Buffer | undefined> {
     const { secret, secretName, key } = this.options.encryption;
     const file = await readFile(join(secret, name)).catch(() => undefined);
-    return file && userKey(file, `${key} of Secret ${secretName}`);
+    return file && parseEncryptionKey(file, `${key} of Secret ${secretName}`);
   }
 
   /** @throws KeyringUnavailableError */
-  private async current(): Promise<Buffer> {
+  private async readCurrentKey(): Promise<Buffer> {
     const { secretName, key } = this.options.encryption;
-    const given = await this.given("current");
-    if (given === undefined)
-      throw new KeyringClosed(`Secret ${secretName} is missing or has no entry named ${key}`);
-    return given;
+    const secretKey = await this.readUserKey("current");
+    if (secretKey === undefined)
+      throw new KeyringUnavailableError(`Secret ${secretName} is missing or has no entry named ${key}`);
+    return secretKey;
   }
 
   private async store(
     keyring: Keyring,
-    { sealed: before, isCurrent, by = this.closedBy }: Opened,
+    { sealed: before, isCurrent, by = this.sealingKey }: OpenedKeyring,
   ): Promise<void> {
     const { datadir, encryption } = this.options;
-    const given = await this.current();
+    const secretKey = await this.readCurrentKey();
     // Reseal the other keyrings first, so that this step is repeated after a crash.
-    if (!isCurrent && by !== undefined) await resealKeyrings(encryption.beside ?? [], by, given);
+    if (!isCurrent && by !== undefined) await resealKeyrings(encryption.beside ?? [], by, secretKey);
     // A new data directory has new keys, which satisfies any pending rotation.
     const rotation = before === undefined ? encryption.rotation?.() : before.rotation;
-    const sealed = await seal(formatKeyring(keyring), given);
-    await writeSealed(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
-    await this.isClosedBy(given, rotation);
+    const sealed = await sealKeyring(formatKeyring(keyring), secretKey);
+    await writeSealedKeyring(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
+    await this.recordSealingKey(secretKey, rotation);
   }
 
-  private async isClosedBy(given: Buffer, rotation: string | undefined): Promise<void> {
-    this.closedBy = given;
-    this.known = { closedBy: await fingerprintOf(given), ...(rotation !== undefined && { rotation }) };
+  private async recordSealingKey(secretKey: Buffer, rotation: string | undefined): Promise<void> {
+    this.sealingKey = secretKey;
+    this.status = {
+      closedBy: await computeKeyFingerprint(secretKey),
+      ...(rotation !== undefined && { rotation }),
+    };
   }
 }
 
@@ -239,12 +273,12 @@ export class KeyringKeeper {
  */
 async function resealKeyrings(datadirs: readonly string[], former: Buffer, present: Buffer): Promise<void> {
   for (const datadir of datadirs) {
-    const sealed = await readSealed(datadir);
-    const text = sealed && (await unseal(sealed, former));
+    const sealed = await readSealedKeyring(datadir);
+    const text = sealed && (await unsealKeyring(sealed, former));
     if (text === undefined) continue;
     const { rotation } = sealed ?? {};
-    await writeSealed(datadir, {
-      ...(await seal(text, present)),
+    await writeSealedKeyring(datadir, {
+      ...(await sealKeyring(text, present)),
       ...(rotation !== undefined && { rotation }),
     });
   }

@@ -19,7 +19,7 @@ export interface Keyring {
   readonly elements: readonly Element[];
 }
 
-export const NO_KEYS: Keyring = { version: "1.0", elements: [] };
+export const EMPTY_KEYRING: Keyring = { version: "1.0", elements: [] };
 
 /** @throws Error if the text is not a keyring. */
 export function parseKeyring(text: string): Keyring {
@@ -46,12 +46,13 @@ const isElement = (value: Partial<Element> | null): boolean =>
 export const formatKeyring = (keyring: Keyring): string => JSON.stringify(keyring);
 
 /** Names of the keys that mysqld looks for. */
-const tables = (server: string, number: number): string => `INNODBKey-${server}-${number}`;
-const logs = (server: string, suffix: number | string): string => `MySQLReplicationKey_${server}_${suffix}`;
-const newestLogs = (server: string): RegExp => new RegExp(`^${logs(server, "(\\d+)")}$`);
-const logsNow = (server: string): string => `MySQLReplicationKey_${server}`;
+const tablespaceKeyName = (server: string, number: number): string => `INNODBKey-${server}-${number}`;
+const binlogKeyName = (server: string, suffix: number | string): string =>
+  `MySQLReplicationKey_${server}_${suffix}`;
+const binlogKeyPattern = (server: string): RegExp => new RegExp(`^${binlogKeyName(server, "(\\d+)")}$`);
+const currentKeyPointerName = (server: string): string => `MySQLReplicationKey_${server}`;
 
-const element = (data_id: string, data: Buffer): Element => ({
+const buildElement = (data_id: string, data: Buffer): Element => ({
   user: "",
   data_id,
   data_type: "AES",
@@ -60,51 +61,53 @@ const element = (data_id: string, data: Buffer): Element => ({
 });
 
 const KEY_BYTES = 32;
-const newKey = (data_id: string): Element => element(data_id, randomBytes(KEY_BYTES));
+const generateKey = (data_id: string): Element => buildElement(data_id, randomBytes(KEY_BYTES));
 
 /** Encodes a number in the way that mysqld stores it in the keyring. */
-function numbered(data_id: string, number: number): Element {
+function encodeNumber(data_id: string, number: number): Element {
   const data = Buffer.alloc(16);
   data.writeUInt32LE(number);
-  return element(data_id, data);
+  return buildElement(data_id, data);
 }
 
-const numberIn = (found: Element | undefined): number =>
+const decodeNumber = (found: Element | undefined): number =>
   found === undefined ? 0 : Buffer.from(found.data, "hex").readUInt32LE(0);
 
 const find = ({ elements }: Keyring, name: string): Element | undefined =>
   elements.find(({ data_id }) => data_id === name);
 
-export function keyNamed(keyring: Keyring, name: string): Buffer | undefined {
+export function findMasterKey(keyring: Keyring, name: string): Buffer | undefined {
   const found = find(keyring, name);
   return found && Buffer.from(found.data, "hex");
 }
 
-function having({ version, elements }: Keyring, more: readonly Element[]): Keyring {
+function upsertElements({ version, elements }: Keyring, more: readonly Element[]): Keyring {
   const names = new Set(more.map(({ data_id }) => data_id));
   return { version, elements: [...elements.filter(({ data_id }) => !names.has(data_id)), ...more] };
 }
 
 /** Adds the other keyring's binary log keys. Returns the same object if none are missing. */
-export function withLogKeysOf(keyring: Keyring, other: Keyring): Keyring {
+export function mergeBinlogKeys(keyring: Keyring, other: Keyring): Keyring {
   const isMissing = ({ data_id }: Element): boolean =>
-    newestLogs(".*").test(data_id) && find(keyring, data_id) === undefined;
+    binlogKeyPattern(".*").test(data_id) && find(keyring, data_id) === undefined;
   const missing = other.elements.filter(isMissing);
-  return missing.length === 0 ? keyring : having(keyring, missing);
+  return missing.length === 0 ? keyring : upsertElements(keyring, missing);
 }
 
 /** Returns the highest number among the matching keys, which can include keys of earlier server UUIDs. */
-const highest = ({ elements }: Keyring, name: RegExp): number =>
+const findHighestKeyNumber = ({ elements }: Keyring, name: RegExp): number =>
   Math.max(0, ...elements.map(({ data_id }) => Number(name.exec(data_id)?.[1] ?? 0)));
 
 /**
  * Adds the keys that a server with this UUID needs in order to start and write. Returns the same object if
  * none are missing.
  */
-export function readyFor(keyring: Keyring, server: string): Keyring {
+export function ensureServerKeys(keyring: Keyring, server: string): Keyring {
   const withTables =
-    find(keyring, tables(server, 1)) === undefined ? having(keyring, [newKey(tables(server, 1))]) : keyring;
-  return readyForLogs(withTables, server);
+    find(keyring, tablespaceKeyName(server, 1)) === undefined
+      ? upsertElements(keyring, [generateKey(tablespaceKeyName(server, 1))])
+      : keyring;
+  return ensureBinlogKey(withTables, server);
 }
 
 /**
@@ -112,18 +115,18 @@ export function readyFor(keyring: Keyring, server: string): Keyring {
  * resume, but it cannot write to the keyring, so the markers are removed. Logs stay readable whichever key
  * they use.
  */
-function readyForLogs(keyring: Keyring, server: string): Keyring {
-  const newest = highest(keyring, newestLogs(server));
-  const notes = [logs(server, "old"), logs(server, "new")];
-  const isWhole =
+function ensureBinlogKey(keyring: Keyring, server: string): Keyring {
+  const newest = findHighestKeyNumber(keyring, binlogKeyPattern(server));
+  const rotationMarkers = [binlogKeyName(server, "old"), binlogKeyName(server, "new")];
+  const isComplete =
     newest > 0 &&
-    numberIn(find(keyring, logsNow(server))) === newest &&
-    notes.every((name) => find(keyring, name) === undefined);
-  if (isWhole) return keyring;
+    decodeNumber(find(keyring, currentKeyPointerName(server))) === newest &&
+    rotationMarkers.every((name) => find(keyring, name) === undefined);
+  if (isComplete) return keyring;
   const { version, elements } = keyring;
-  const rest = { version, elements: elements.filter(({ data_id }) => !notes.includes(data_id)) };
-  const first = newest === 0 ? [newKey(logs(server, 1))] : [];
-  return having(rest, [...first, numbered(logsNow(server), Math.max(newest, 1))]);
+  const rest = { version, elements: elements.filter(({ data_id }) => !rotationMarkers.includes(data_id)) };
+  const first = newest === 0 ? [generateKey(binlogKeyName(server, 1))] : [];
+  return upsertElements(rest, [...first, encodeNumber(currentKeyPointerName(server), Math.max(newest, 1))]);
 }
 
 /**
@@ -131,11 +134,11 @@ function readyForLogs(keyring: Keyring, server: string): Keyring {
  * mysqld knows InnoDB's current key number, because each failed rotation leaves an unused one, and a new
  * server UUID has none of them. Every missing number is therefore filled in.
  */
-export function withNextKeys(keyring: Keyring, server: string): Keyring {
-  const next = 1 + highest(keyring, /^INNODBKey-.*-(\d+)$/);
-  const forTables = Array.from({ length: next }, (_, before) => tables(server, before + 1)).filter(
+export function addRotationKeys(keyring: Keyring, server: string): Keyring {
+  const next = 1 + findHighestKeyNumber(keyring, /^INNODBKey-.*-(\d+)$/);
+  const forTables = Array.from({ length: next }, (_, before) => tablespaceKeyName(server, before + 1)).filter(
     (name) => find(keyring, name) === undefined,
   );
-  const forLogs = logs(server, 1 + highest(keyring, newestLogs(server)));
-  return readyFor(having(keyring, [...forTables, forLogs].map(newKey)), server);
+  const forLogs = binlogKeyName(server, 1 + findHighestKeyNumber(keyring, binlogKeyPattern(server)));
+  return ensureServerKeys(upsertElements(keyring, [...forTables, forLogs].map(generateKey)), server);
 }

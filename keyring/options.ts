@@ -4,7 +4,7 @@
  * Encrypts all tables, the redo and undo logs, and optionally the binary and relay logs. The server needs a
  * keyring.
  */
-export const encryptionOptions = (binlog: boolean): Readonly<Record<string, string>> => ({
+export const buildEncryptionOptions = (binlog: boolean): Readonly<Record<string, string>> => ({
   default_table_encryption: "ON",
   // Otherwise any account that may create a table could create an unencrypted one.
   table_encryption_privilege_check: "ON",

@@ -15,66 +15,69 @@ import { promisify } from "node:util";
 
 const COMPONENT = "component_keyring_file";
 
-export interface KeyedProgram {
+export interface KeyringMysqldCommand {
   readonly command: readonly string[];
   /** Without these options, mysqld would look for its files next to the symlink. */
   readonly options: Readonly<Record<string, string>>;
 }
 
-export interface Places {
+export interface MysqldDirectories {
   readonly basedir: string;
   readonly plugins: string;
 }
 
 /** Reads the directories from mysqld's help output. @throws Error if that fails. */
-export async function placesOf([file = "", ...leading]: readonly string[]): Promise<Places> {
+export async function readMysqldDirectories([
+  file = "",
+  ...leading
+]: readonly string[]): Promise<MysqldDirectories> {
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--verbose", "--help"], {
     maxBuffer: 16 * 2 ** 20,
   });
   const value = (name: string): string =>
-    new RegExp(`^${name}\\s+(/\\S*)`, "m").exec(stdout)?.[1] ?? unknownPlace(file, name);
+    new RegExp(`^${name}\\s+(/\\S*)`, "m").exec(stdout)?.[1] ?? throwMissingDirectory(file, name);
   return { basedir: value("basedir"), plugins: value("plugin-dir") };
 }
 
-function unknownPlace(file: string, name: string): never {
+function throwMissingDirectory(file: string, name: string): never {
   throw new Error(`${file} --verbose --help did not report ${name}`);
 }
 
 /** Creates the folder unless it exists. @throws Error if the image has no keyring component. */
-export async function keyedProgram(
+export async function prepareKeyringCommand(
   folder: string,
   [file = "", ...leading]: readonly string[],
-  { basedir, plugins }: Places,
-): Promise<KeyedProgram> {
-  const own = { bin: join(folder, "bin"), plugins: join(folder, "plugins") };
-  const program = join(own.bin, "mysqld");
+  { basedir, plugins }: MysqldDirectories,
+): Promise<KeyringMysqldCommand> {
+  const folders = { bin: join(folder, "bin"), plugins: join(folder, "plugins") };
+  const program = join(folders.bin, "mysqld");
   const manifest = `${program}.my`;
   if (!existsSync(manifest)) {
     const names = await readdir(plugins);
     if (!names.includes(`${COMPONENT}.so`))
       throw new Error(`${plugins} has no ${COMPONENT}.so: this MySQL image cannot encrypt data`);
-    for (const path of Object.values(own)) {
+    for (const path of Object.values(folders)) {
       await rm(path, { recursive: true, force: true });
       await mkdir(path, { recursive: true, mode: 0o750 });
     }
-    await symlink(await pathOf(file), program);
-    for (const name of names) await symlink(join(plugins, name), join(own.plugins, name));
-    const settings = { path: keysIn(folder), read_only: true };
-    await writeFile(join(own.plugins, `${COMPONENT}.cnf`), JSON.stringify(settings), { mode: 0o440 });
+    await symlink(await resolveExecutable(file), program);
+    for (const name of names) await symlink(join(plugins, name), join(folders.plugins, name));
+    const settings = { path: getPlaintextKeyringPath(folder), read_only: true };
+    await writeFile(join(folders.plugins, `${COMPONENT}.cnf`), JSON.stringify(settings), { mode: 0o440 });
     // The manifest is written last, because it marks the folder as complete.
     await writeFile(manifest, JSON.stringify({ components: `file://${COMPONENT}` }), { mode: 0o440 });
   }
-  return { command: [program, ...leading], options: { basedir, plugin_dir: own.plugins } };
+  return { command: [program, ...leading], options: { basedir, plugin_dir: folders.plugins } };
 }
 
-export const keysIn = (folder: string): string => join(folder, "keyring");
+export const getPlaintextKeyringPath = (folder: string): string => join(folder, "keyring");
 
 /**
  * Writes the keys for mysqld's next start or keyring reload. `read_only` does not stop mysqld from writing
  * (measured on 9.7.4). However, mysqld writes a `.backup` file first, and a dangling symlink makes that fail.
  */
-export async function writeKeys(folder: string, text: string): Promise<void> {
-  const file = keysIn(folder);
+export async function writePlaintextKeyring(folder: string, text: string): Promise<void> {
+  const file = getPlaintextKeyringPath(folder);
   await mkdir(folder, { recursive: true, mode: 0o750 });
   await rm(`${file}.backup`, { recursive: true, force: true });
   await symlink("nowhere/closed", `${file}.backup`);
@@ -82,7 +85,7 @@ export async function writeKeys(folder: string, text: string): Promise<void> {
   await rename(`${file}.new`, file);
 }
 
-async function pathOf(file: string): Promise<string> {
+async function resolveExecutable(file: string): Promise<string> {
   if (isAbsolute(file)) return file;
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const found = folders.map((folder) => join(folder, file)).find((path) => existsSync(path));

@@ -22,27 +22,27 @@ export interface SealedKeyring {
 }
 
 /** The user's key is missing, wrong or too short. Nothing was changed, and mysqld must not start. */
-export class KeyringClosed extends Error {}
+export class KeyringUnavailableError extends Error {}
 
-const LEAST_BYTES = 16;
+const MIN_KEY_BYTES = 16;
 const CIPHER = "aes-256-gcm";
 /** Without a fixed length, a short tag that is easy to guess would be accepted. */
 const TAG_BYTES = 16;
 /**
  * Each attempt takes 16 MiB and about 50 ms, which makes brute force impractical for a 16-character password.
  */
-const COST = { N: 16_384, r: 8, p: 1 } as const;
+const SCRYPT_COST = { N: 16_384, r: 8, p: 1 } as const;
 
 /**
  * Returns the key in a file, without the trailing line break that `echo` adds.
  * @throws KeyringUnavailableError if it is too short.
  */
-export function userKey(file: Buffer, whose: string): Buffer {
+export function parseEncryptionKey(file: Buffer, keyDescription: string): Buffer {
   let end = file.length;
   while (end > 0 && (file[end - 1] === 0x0a || file[end - 1] === 0x0d)) end -= 1;
-  if (end < LEAST_BYTES)
-    throw new KeyringClosed(
-      `${whose} has ${formatCount(end, "byte")}, but needs at least ${LEAST_BYTES}. Use a longer key`,
+  if (end < MIN_KEY_BYTES)
+    throw new KeyringUnavailableError(
+      `${keyDescription} has ${formatCount(end, "byte")}, but needs at least ${MIN_KEY_BYTES}. Use a longer key`,
     );
   return file.subarray(0, end);
 }
@@ -53,7 +53,12 @@ interface Derived {
 }
 
 async function derive(userKey: Buffer, salt: Buffer): Promise<Derived> {
-  const derived = await promisify<Buffer, Buffer, number, object, Buffer>(scrypt)(userKey, salt, 40, COST);
+  const derived = await promisify<Buffer, Buffer, number, object, Buffer>(scrypt)(
+    userKey,
+    salt,
+    40,
+    SCRYPT_COST,
+  );
   return { key: derived.subarray(0, 32), keyId: derived.subarray(32).toString("hex") };
 }
 
@@ -61,12 +66,12 @@ async function derive(userKey: Buffer, salt: Buffer): Promise<Derived> {
  * Lets the controller check that members use the same key. Only the controller may see the fingerprint,
  * because its fixed salt allows offline guessing.
  */
-export const fingerprintOf = async (userKey: Buffer): Promise<string> =>
+export const computeKeyFingerprint = async (userKey: Buffer): Promise<string> =>
   (await derive(userKey, Buffer.from("porpoise: which key"))).keyId.slice(0, 8);
 
-export const digestOf = (text: string): string => createHash("sha256").update(text).digest("hex");
+export const computeKeyringDigest = (text: string): string => createHash("sha256").update(text).digest("hex");
 
-export async function seal(text: string, userKey: Buffer): Promise<SealedKeyring> {
+export async function sealKeyring(text: string, userKey: Buffer): Promise<SealedKeyring> {
   const [salt, iv] = [randomBytes(16), randomBytes(12)];
   const { key, keyId } = await derive(userKey, salt);
   const cipher = createCipheriv(CIPHER, key, iv);
@@ -78,17 +83,17 @@ export async function seal(text: string, userKey: Buffer): Promise<SealedKeyring
     iv: iv.toString("hex"),
     tag: cipher.getAuthTag().toString("hex"),
     data: data.toString("hex"),
-    sha256: digestOf(text),
+    sha256: computeKeyringDigest(text),
   };
 }
 
-export const isOf = async (
+export const isSealedWithKey = async (
   { salt, keyId }: Pick<SealedKeyring, "salt" | "keyId">,
   userKey: Buffer,
 ): Promise<boolean> => (await derive(userKey, Buffer.from(salt, "hex"))).keyId === keyId;
 
 /** Returns undefined if the keyring was sealed with a different key. @throws Error if the file is corrupt. */
-export async function unseal(sealed: SealedKeyring, userKey: Buffer): Promise<string | undefined> {
+export async function unsealKeyring(sealed: SealedKeyring, userKey: Buffer): Promise<string | undefined> {
   const bytes = (field: "salt" | "iv" | "tag" | "data"): Buffer => Buffer.from(sealed[field], "hex");
   const { key, keyId } = await derive(userKey, bytes("salt"));
   if (keyId !== sealed.keyId) return undefined;
@@ -100,7 +105,7 @@ export async function unseal(sealed: SealedKeyring, userKey: Buffer): Promise<st
 const FIELDS = ["keyId", "salt", "iv", "tag", "data", "sha256"] as const;
 
 /** @throws KeyringUnavailableError if the file is corrupt. */
-export function parseSealed(text: string, file: string): SealedKeyring {
+export function parseSealedKeyring(text: string, file: string): SealedKeyring {
   let parsed: Partial<SealedKeyring> | undefined;
   try {
     parsed = JSON.parse(text) as Partial<SealedKeyring>;
@@ -108,6 +113,8 @@ export function parseSealed(text: string, file: string): SealedKeyring {
     // The error is reported below.
   }
   if (parsed?.format !== 1 || FIELDS.some((name) => typeof parsed[name] !== "string"))
-    throw new KeyringClosed(`keyring ${file} is corrupt, and the data cannot be decrypted without it`);
+    throw new KeyringUnavailableError(
+      `keyring ${file} is corrupt, and the data cannot be decrypted without it`,
+    );
   return parsed as SealedKeyring;
 }

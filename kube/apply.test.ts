@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Applier } from "./apply";
+import { KubeObjectApplier } from "./apply";
 import type { KubeObject } from "./objects";
 import { FakeKube } from "../testkit/controller/fakes";
 
@@ -13,10 +13,10 @@ const object = (kind: string, values: object = {}): KubeObject & object => ({
 test("applies a changed object, and rechecks an unchanged one after it is forgotten or expires", async () => {
   const kube = new FakeKube();
   let nowMs = 0;
-  const applier = new Applier(kube, () => nowMs);
+  const applier = new KubeObjectApplier(kube, () => nowMs);
   const count = async (...objects: KubeObject[]) => {
     kube.calls.length = 0;
-    await applier.all(objects);
+    await applier.applyAll(objects);
     return kube.calls.length;
   };
   expect(await count(object("Service"))).toBe(1);
@@ -37,18 +37,18 @@ test("applies a changed object, and rechecks an unchanged one after it is forgot
 test("applies the remaining objects when one is rejected, and retries only the rejected one", async () => {
   const kube = new FakeKube();
   kube.refused.add("Service n/x");
-  const applier = new Applier(kube, () => 0);
+  const applier = new KubeObjectApplier(kube, () => 0);
   const objects = [object("Service"), object("ConfigMap")];
-  await expect(applier.all(objects)).rejects.toThrow("refused by the test");
+  await expect(applier.applyAll(objects)).rejects.toThrow("refused by the test");
   expect(kube.find("ConfigMap n/x")).toBeDefined();
   kube.refused.clear();
   kube.calls.length = 0;
-  await applier.all(objects);
+  await applier.applyAll(objects);
   expect(kube.calls).toEqual(["apply Service n/x"]);
 });
 
 test("applies a Role before its RoleBinding", async () => {
   const kube = new FakeKube();
-  await new Applier(kube, () => 0).all([object("RoleBinding"), object("Role")]);
+  await new KubeObjectApplier(kube, () => 0).applyAll([object("RoleBinding"), object("Role")]);
   expect(kube.calls).toEqual(["apply Role n/x", "apply RoleBinding n/x"]);
 });

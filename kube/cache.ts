@@ -10,76 +10,80 @@ import { LABEL } from "../api/kinds/labels";
 import { MYSQLBACKUPSTORE_KIND } from "../api/kinds/mysqlbackupstore";
 import { MYSQLCLUSTER_KIND } from "../api/kinds/mysqlcluster";
 import { API_VERSION } from "../api/kinds/names";
-import { Informer, type InformerHooks } from "./informer";
-import type { KubeObject, Ref } from "./objects";
-import { queriesIn, type Namespaces } from "./scope";
-import { isOwn, SecretMemory } from "./secretMemory";
-import { nameOnly, withOwnWords } from "./trim";
-import type { Query, Watchable } from "./port";
+import { KubeInformer, type InformerHooks } from "./informer";
+import type { KubeObject, KubeObjectRef } from "./objects";
+import { expandQueryToNamespaces, type WatchedNamespaces } from "./scope";
+import { isClusterSecret, SecretContentCache } from "./secretMemory";
+import { trimToObjectIdentity, withoutThirdPartyMetadata } from "./trim";
+import type { KubeListQuery, KubeWatchSource } from "./port";
 
 const SECRET = { apiVersion: "v1", kind: "Secret" } as const;
 
 /** The Porpoise kinds that are needed to reconcile a cluster in steady state. */
-const OURS: readonly Query[] = [MYSQLCLUSTER_KIND, MYSQLBACKUPSTORE_KIND].map((kind) => ({
+const PORPOISE_QUERIES: readonly KubeListQuery[] = [MYSQLCLUSTER_KIND, MYSQLBACKUPSTORE_KIND].map((kind) => ({
   apiVersion: API_VERSION,
   kind,
-  trim: withOwnWords,
+  trim: withoutThirdPartyMetadata,
 }));
 
 /** Selects the objects of a built-in kind that have the cluster label. */
-const ofClusters = ({ apiVersion, kind }: WatchedKind): Query => ({
+const buildLabelledQuery = ({ apiVersion, kind }: WatchedKubeKind): KubeListQuery => ({
   apiVersion,
   kind,
   labelled: [LABEL.cluster],
-  ...(kind === SECRET.kind && { metadataOnly: true, trim: nameOnly }),
+  ...(kind === SECRET.kind && { metadataOnly: true, trim: trimToObjectIdentity }),
 });
 
-export type WatchedKind = Pick<Query, "apiVersion" | "kind">;
+export type WatchedKubeKind = Pick<KubeListQuery, "apiVersion" | "kind">;
 
-export interface CacheOptions {
+export interface KubeObjectCacheOptions {
   readonly hooks: InformerHooks;
   /** The built-in kinds of which clusters own objects. */
-  readonly kinds: readonly WatchedKind[];
+  readonly kinds: readonly WatchedKubeKind[];
   /** Queries that only trigger the hooks. Reads are never served from them. */
-  readonly told: readonly Query[];
+  readonly told: readonly KubeListQuery[];
 }
 
 /** True if one of the `known` queries already selects everything that this query does. */
-const isAmong = (known: readonly Query[], { kind, labelled = [] }: Query): boolean =>
+const isCoveredBy = (known: readonly KubeListQuery[], { kind, labelled = [] }: KubeListQuery): boolean =>
   known.some((one) => one.kind === kind && (one.labelled ?? []).every((label) => labelled.includes(label)));
 
-export class Cache {
-  private readonly informers: readonly Informer[];
+export class KubeObjectCache {
+  private readonly informers: readonly KubeInformer[];
   /** Informers that only trigger the hooks. */
-  private readonly heralds: readonly Informer[];
-  private readonly secrets = new SecretMemory();
+  private readonly notifiers: readonly KubeInformer[];
+  private readonly secrets = new SecretContentCache();
 
   /** @param namespaces an empty list means all namespaces */
-  constructor(source: Watchable, namespaces: Namespaces, { hooks, kinds, told }: CacheOptions) {
+  constructor(
+    source: KubeWatchSource,
+    namespaces: WatchedNamespaces,
+    { hooks, kinds, told }: KubeObjectCacheOptions,
+  ) {
     const gone = (object: KubeObject): void => {
       if (object.kind === SECRET.kind) this.secrets.forget(object);
       hooks.gone?.(object);
     };
-    const known = [...OURS, ...kinds.map(ofClusters)];
-    const queries = known.flatMap((query) => queriesIn(query, namespaces));
-    this.informers = queries.map((query) => new Informer(source, query, { ...hooks, gone }));
-    const heralds = told
-      .filter((query) => !isAmong(known, query))
-      .flatMap((query) => queriesIn(query, namespaces));
-    this.heralds = heralds.map((query) => new Informer(source, query, hooks));
+    const known = [...PORPOISE_QUERIES, ...kinds.map(buildLabelledQuery)];
+    const queries = known.flatMap((query) => expandQueryToNamespaces(query, namespaces));
+    this.informers = queries.map((query) => new KubeInformer(source, query, { ...hooks, gone }));
+    const notifiers = told
+      .filter((query) => !isCoveredBy(known, query))
+      .flatMap((query) => expandQueryToNamespaces(query, namespaces));
+    this.notifiers = notifiers.map((query) => new KubeInformer(source, query, hooks));
   }
 
   /** Caches a Secret that was just read or written, until a watch reports that it has changed. */
   remember(object: KubeObject | undefined): void {
-    if (object?.kind === SECRET.kind) this.secrets.take(object);
+    if (object?.kind === SECRET.kind) this.secrets.put(object);
   }
 
   start(): void {
-    [...this.informers, ...this.heralds].forEach((informer) => informer.start());
+    [...this.informers, ...this.notifiers].forEach((informer) => informer.start());
   }
 
   stop(): void {
-    [...this.informers, ...this.heralds].forEach((informer) => informer.stop());
+    [...this.informers, ...this.notifiers].forEach((informer) => informer.stop());
   }
 
   /** True if every watch of this namespace is open. Otherwise the cache may be stale. */
@@ -99,37 +103,42 @@ export class Cache {
   }
 
   /** Returns null if the object does not exist, and undefined if it must be fetched from the API server. */
-  get(ref: Ref): KubeObject | null | undefined {
-    const found = this.of(ref).map((informer) => informer.get(ref.namespace, ref.name));
+  get(ref: KubeObjectRef): KubeObject | null | undefined {
+    const found = this.findInformers(ref).map((informer) => informer.get(ref.namespace, ref.name));
     const object = found.find((one) => one !== null);
     if (object) return ref.kind === SECRET.kind ? this.secrets.get(object) : object;
-    return found.includes(undefined) || !this.isWhole(ref) ? undefined : null;
+    return found.includes(undefined) || !this.watchesAllObjects(ref) ? undefined : null;
   }
 
   /** True if the kind is watched without a label selector, so that a cache miss proves absence. */
-  private isWhole({ apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">): boolean {
-    const found = this.of({ apiVersion, kind });
+  private watchesAllObjects({ apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">): boolean {
+    const found = this.findInformers({ apiVersion, kind });
     return found.length > 0 && found.every(({ query }) => query.labelled === undefined);
   }
 
   /**
    * Returns undefined if the cache cannot serve the query. A list of Secrets contains only the clusters' own.
    */
-  list(query: Query): readonly KubeObject[] | undefined {
-    const informers = this.of(query);
+  list(query: KubeListQuery): readonly KubeObject[] | undefined {
+    const informers = this.findInformers(query);
     const cluster = query.labels?.[LABEL.cluster];
     if (informers.length === 0) return undefined;
-    if (cluster === undefined && !this.isWhole(query)) return undefined;
-    const allIn = (informer: Informer) => (query.metadataOnly ? informer.named() : informer.all());
+    if (cluster === undefined && !this.watchesAllObjects(query)) return undefined;
+    const allIn = (informer: KubeInformer) =>
+      query.metadataOnly ? informer.listIncludingStubs() : informer.all();
     const found = informers.flatMap((informer) =>
-      cluster === undefined ? allIn(informer) : informer.of(query.namespace, cluster),
+      cluster === undefined ? allIn(informer) : informer.listByCluster(query.namespace, cluster),
     );
-    const fitting = allOf(found)?.filter((object) => fits(object, query));
-    if (query.kind !== SECRET.kind) return fitting;
-    return fitting && allOf(fitting.filter(isOwn).map((secret) => this.secrets.get(secret)));
+    const matching = requireAll(found)?.filter((object) => matchesQuery(object, query));
+    if (query.kind !== SECRET.kind) return matching;
+    return matching && requireAll(matching.filter(isClusterSecret).map((secret) => this.secrets.get(secret)));
   }
 
-  private of({ apiVersion, kind, namespace }: Pick<Query, "apiVersion" | "kind" | "namespace">): Informer[] {
+  private findInformers({
+    apiVersion,
+    kind,
+    namespace,
+  }: Pick<KubeListQuery, "apiVersion" | "kind" | "namespace">): KubeInformer[] {
     return this.informers.filter(
       ({ query }) =>
         query.kind === kind &&
@@ -140,12 +149,15 @@ export class Cache {
 }
 
 /** Returns undefined if any object is missing. */
-function allOf<T extends KubeObject>(objects: readonly (T | undefined)[]): T[] | undefined {
+function requireAll<T extends KubeObject>(objects: readonly (T | undefined)[]): T[] | undefined {
   const known = objects.filter((object) => object !== undefined);
   return known.length === objects.length ? known : undefined;
 }
 
-function fits({ metadata }: KubeObject, { namespace, labels = {}, labelled = [] }: Query): boolean {
+function matchesQuery(
+  { metadata }: KubeObject,
+  { namespace, labels = {}, labelled = [] }: KubeListQuery,
+): boolean {
   const own = metadata.labels ?? {};
   return (
     (namespace === undefined || metadata.namespace === namespace) &&

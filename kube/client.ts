@@ -8,22 +8,22 @@
 import { createHash } from "node:crypto";
 import https from "node:https";
 import { KubeConfig } from "@kubernetes/client-node";
-import { MANAGER } from "../api/kinds/labels";
-import { apart, urlOf, useProxy } from "./connection";
-import { exchange, TooLong, type Answer } from "./exchange";
-import { readAll, readFitting, TooMuch, type ReadPart } from "./lists";
-import { describeRef, refOf, type KubeObject, type Ref } from "./objects";
+import { MANAGER_NAME } from "../api/kinds/labels";
+import { createDedicatedHttpsAgent, buildApiServerUrl, applyProxyEnvironment } from "./connection";
+import { sendKubeRequest, ResponseTooLargeError, type KubeHttpResponse } from "./exchange";
+import { readAllPages, readPageWithinSizeLimit, ListTooLargeError, type ListPageReader } from "./lists";
+import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "./objects";
 import {
   KubeError,
-  type ContainerSize,
-  type Kube,
-  type Page,
-  type Query,
-  type Watchable,
-  type WatchListener,
+  type ContainerResizeRequest,
+  type KubeClient,
+  type KubeListPage,
+  type KubeListQuery,
+  type KubeWatchSource,
+  type KubeWatchListener,
 } from "./port";
-import { follow, readText, type TextListener } from "./stream";
-import { errorText } from "../api/kinds/errorText";
+import { streamWatchEvents, streamTextLines, type TextLineListener } from "./stream";
+import { getErrorMessage } from "../api/kinds/errorText";
 
 const CLUSTER_SCOPED = new Set([
   "Namespace",
@@ -38,7 +38,7 @@ const CLUSTER_SCOPED = new Set([
 ]);
 
 /** Pluralises a kind by Kubernetes' default rule, which every kind used here follows. */
-function plural(kind: string): string {
+function pluralise(kind: string): string {
   const lower = kind.toLowerCase();
   if (lower.endsWith("s")) return `${lower}es`;
   return lower.endsWith("y") ? `${lower.slice(0, -1)}ies` : `${lower}s`;
@@ -49,22 +49,27 @@ function plural(kind: string): string {
  *
  * @throws KubeError if a name would escape its path segment, as `../../other/secrets/key` would.
  */
-export function pathOf({ apiVersion, kind, namespace, name }: Omit<Ref, "name"> & { name?: string }): string {
+export function buildKubeApiPath({
+  apiVersion,
+  kind,
+  namespace,
+  name,
+}: Omit<KubeObjectRef, "name"> & { name?: string }): string {
   const root = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-  const segment = (text: string): string => `/${segmentOf(text, kind)}`;
+  const segment = (text: string): string => `/${encodePathSegment(text, kind)}`;
   const scope = namespace === undefined || CLUSTER_SCOPED.has(kind) ? "" : `/namespaces${segment(namespace)}`;
-  return `${root}${scope}/${plural(kind)}${name === undefined ? "" : segment(name)}`;
+  return `${root}${scope}/${pluralise(kind)}${name === undefined ? "" : segment(name)}`;
 }
 
 /** Applies Kubernetes' rule for names in paths, and also rejects `?` and `#`, which would end the path. */
-function segmentOf(name: string, kind: string): string {
+function encodePathSegment(name: string, kind: string): string {
   if (name !== "" && name !== "." && name !== ".." && !/[/%?#\\\s]/.test(name))
     return encodeURIComponent(name);
   const message = `${JSON.stringify(name)} is not a valid Kubernetes object name`;
   throw new KubeError(UNPROCESSABLE, `look up ${kind}`, message);
 }
 
-interface Call {
+interface ApiRequest {
   readonly method: "GET" | "POST" | "PATCH" | "DELETE";
   readonly path: string;
   readonly what: string;
@@ -76,11 +81,11 @@ interface Call {
   readonly body?: object;
 }
 
-const MERGE = "application/merge-patch+json";
-const BY_NAME = "application/strategic-merge-patch+json";
-const APPLY = "application/apply-patch+yaml"; // JSON is YAML
+const MERGE_PATCH = "application/merge-patch+json";
+const STRATEGIC_MERGE_PATCH = "application/strategic-merge-patch+json";
+const APPLY_PATCH = "application/apply-patch+yaml"; // JSON is YAML
 
-const metadataOf = (kind: string): string => `application/json;as=${kind};g=meta.k8s.io;v=v1`;
+const buildMetadataAcceptHeader = (kind: string): string => `application/json;as=${kind};g=meta.k8s.io;v=v1`;
 const TOO_LARGE = 413;
 const UNPROCESSABLE = 422;
 
@@ -88,17 +93,17 @@ const UNPROCESSABLE = 422;
  * When an overloaded server sends Retry-After, all requests pause, and the rejected one is retried up to this
  * many times.
  */
-const RETRIES = 3;
-const RETRY_AFTER_MAX_MS = 30_000;
+const MAX_RETRIES = 3;
+const MAX_RETRY_AFTER_MS = 30_000;
 /**
  * A watch that is idle for this long may be dead, so it is reopened at its last resourceVersion. Usually it
  * is not dead: bookmarks depend on etcd's progress notifications, which come every ten minutes on some
  * clusters and are not guaranteed.
  */
-const WATCH_SILENCE_MS = 90_000;
+const WATCH_IDLE_TIMEOUT_MS = 90_000;
 
 /** Options for interactive clients such as the kubectl plugin. */
-export interface Manners {
+export interface KubeClientOptions {
   /** The timeout of each request. 0 disables it. */
   readonly timeoutMs?: number;
   /** Called with each admission warning for an accepted change. */
@@ -109,7 +114,7 @@ export interface Manners {
   readonly onResponse?: (request: string, status: number, elapsedMs: number) => void;
 }
 
-export class HttpKube implements Kube, Watchable {
+export class HttpKubeClient implements KubeClient, KubeWatchSource {
   private agents = new Map<string, https.Agent>();
   /** Unix time in milliseconds. */
   private pausedUntilMs = 0;
@@ -117,127 +122,152 @@ export class HttpKube implements Kube, Watchable {
   /** @param config the credentials, which in a pod are those of its service account */
   constructor(
     private readonly config: KubeConfig,
-    private readonly fieldManager: string = MANAGER,
-    private readonly manners: Manners = {},
+    private readonly fieldManager: string = MANAGER_NAME,
+    private readonly clientOptions: KubeClientOptions = {},
   ) {}
 
   /** Loads KUBECONFIG, falling back to ~/.kube/config and then to the pod's service account. */
-  static fromEnvironment(fieldManager?: string): HttpKube {
+  static fromEnvironment(fieldManager?: string): HttpKubeClient {
     const config = new KubeConfig();
     config.loadFromDefault();
-    useProxy(config, process.env);
-    return new HttpKube(config, fieldManager);
+    applyProxyEnvironment(config, process.env);
+    return new HttpKubeClient(config, fieldManager);
   }
 
   async apply<T extends KubeObject>(object: T): Promise<T> {
-    const ref = refOf(object);
-    const path = `${pathOf(ref)}?fieldManager=${this.fieldManager}&force=true&fieldValidation=Strict`;
-    const call = { method: "PATCH", path, contentType: APPLY, body: object } as const;
-    return (await this.send({ ...call, what: `apply ${describeRef(ref)}` })) as T;
+    const ref = toObjectRef(object);
+    const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}&force=true&fieldValidation=Strict`;
+    const call = { method: "PATCH", path, contentType: APPLY_PATCH, body: object } as const;
+    return (await this.send({ ...call, what: `apply ${describeObjectRef(ref)}` })) as T;
   }
 
   async create(object: KubeObject): Promise<KubeObject | false> {
-    const ref = refOf(object);
-    const path = `${pathOf({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&fieldValidation=Strict`;
-    const call: Call = { method: "POST", path, body: object, what: `create ${describeRef(ref)}` };
-    return ((await absentOn(409, this.send(call))) as KubeObject | undefined) ?? false;
+    const ref = toObjectRef(object);
+    const path = `${buildKubeApiPath({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&fieldValidation=Strict`;
+    const call: ApiRequest = { method: "POST", path, body: object, what: `create ${describeObjectRef(ref)}` };
+    return ((await ignoreStatus(409, this.send(call))) as KubeObject | undefined) ?? false;
   }
 
   /** @returns what `create` would store, after all webhooks; nothing is stored. */
-  async tryOut<T extends KubeObject>(object: T): Promise<T> {
-    const ref = refOf(object);
-    const path = `${pathOf({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&dryRun=All`;
+  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+    const ref = toObjectRef(object);
+    const path = `${buildKubeApiPath({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&dryRun=All`;
     return (await this.send({
       method: "POST",
       path,
       body: object,
-      what: `dry-run create ${describeRef(ref)}`,
+      what: `dry-run create ${describeObjectRef(ref)}`,
     })) as T;
   }
 
   /** @param mostBytes the maximum size of the object */
-  async get<T extends KubeObject>(ref: Ref, mostBytes?: number): Promise<T | undefined> {
-    const call: Call = { method: "GET", path: pathOf(ref), what: `get ${describeRef(ref)}`, mostBytes };
-    return (await absentOn(404, this.send(call))) as T | undefined;
+  async get<T extends KubeObject>(ref: KubeObjectRef, mostBytes?: number): Promise<T | undefined> {
+    const call: ApiRequest = {
+      method: "GET",
+      path: buildKubeApiPath(ref),
+      what: `get ${describeObjectRef(ref)}`,
+      mostBytes,
+    };
+    return (await ignoreStatus(404, this.send(call))) as T | undefined;
   }
 
-  async list<T extends KubeObject>(query: Query): Promise<T[]> {
+  async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
     try {
-      return (await readAll((part) => this.page(query, part), query, isStatus(410))) as T[];
+      return (await readAllPages((part) => this.page(query, part), query, isStatus(410))) as T[];
     } catch (error) {
-      if (!(error instanceof TooMuch)) throw error;
+      if (!(error instanceof ListTooLargeError)) throw error;
       throw new KubeError(TOO_LARGE, `list ${query.kind}`, error.message, { cause: error });
     }
   }
 
-  async patch<T extends KubeObject>(ref: Ref, change: object): Promise<T> {
-    return this.patchBy(ref, change, "");
+  async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    return this.sendPatch(ref, change, "");
   }
 
   /** @returns what `patch` would store, after all webhooks; nothing is stored. */
-  async tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T> {
-    return this.patchBy(ref, change, "&dryRun=All");
+  async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    return this.sendPatch(ref, change, "&dryRun=All");
   }
 
-  private async patchBy<T extends KubeObject>(ref: Ref, change: object, how: string): Promise<T> {
-    const path = `${pathOf(ref)}?fieldManager=${this.fieldManager}${how}`;
-    const call = { method: "PATCH", path, contentType: MERGE, body: change } as const;
-    return (await this.send({ ...call, what: `patch ${describeRef(ref)}` })) as T;
+  private async sendPatch<T extends KubeObject>(
+    ref: KubeObjectRef,
+    change: object,
+    extraParams: string,
+  ): Promise<T> {
+    const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}${extraParams}`;
+    const call = { method: "PATCH", path, contentType: MERGE_PATCH, body: change } as const;
+    return (await this.send({ ...call, what: `patch ${describeObjectRef(ref)}` })) as T;
   }
 
-  async resize(pod: Ref, container: ContainerSize): Promise<void> {
-    const path = `${pathOf(pod)}/resize?fieldManager=${this.fieldManager}`;
+  async resize(pod: KubeObjectRef, container: ContainerResizeRequest): Promise<void> {
+    const path = `${buildKubeApiPath(pod)}/resize?fieldManager=${this.fieldManager}`;
     // A strategic merge patch matches containers by name, whereas a JSON merge patch would replace the list.
-    const call = { method: "PATCH", path, contentType: BY_NAME } as const;
+    const call = { method: "PATCH", path, contentType: STRATEGIC_MERGE_PATCH } as const;
     await this.send({
       ...call,
       body: { spec: { containers: [container] } },
-      what: `resize ${describeRef(pod)}`,
+      what: `resize ${describeObjectRef(pod)}`,
     });
   }
 
-  async patchStatus(ref: Ref, status: object, read?: string): Promise<KubeObject> {
-    const path = `${pathOf(ref)}/status?fieldManager=${this.fieldManager}`;
-    const body = { ...(read !== undefined && { metadata: { resourceVersion: read } }), status };
-    const call = { method: "PATCH", path, contentType: MERGE, body } as const;
-    return (await this.send({ ...call, what: `patch status of ${describeRef(ref)}` })) as KubeObject;
+  async patchStatus(ref: KubeObjectRef, status: object, resourceVersion?: string): Promise<KubeObject> {
+    const path = `${buildKubeApiPath(ref)}/status?fieldManager=${this.fieldManager}`;
+    const body = { ...(resourceVersion !== undefined && { metadata: { resourceVersion } }), status };
+    const call = { method: "PATCH", path, contentType: MERGE_PATCH, body } as const;
+    return (await this.send({ ...call, what: `patch status of ${describeObjectRef(ref)}` })) as KubeObject;
   }
 
-  async delete(ref: Ref, uid?: string, graceSeconds?: number): Promise<void> {
+  async delete(ref: KubeObjectRef, uid?: string, graceSeconds?: number): Promise<void> {
     const grace = graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds };
     return this.remove(ref, uid, { propagationPolicy: "Background", ...grace });
   }
 
   /** Checks that the deletion would be authorised and admitted, without deleting anything. */
-  async tryDelete(ref: Ref): Promise<void> {
+  async dryRunDelete(ref: KubeObjectRef): Promise<void> {
     return this.remove(ref, undefined, { dryRun: ["All"] });
   }
 
-  async release(ref: Ref, uid?: string): Promise<void> {
+  async release(ref: KubeObjectRef, uid?: string): Promise<void> {
     return this.remove(ref, uid, { propagationPolicy: "Orphan" });
   }
 
-  private async remove(ref: Ref, uid: string | undefined, how: object): Promise<void> {
+  private async remove(ref: KubeObjectRef, uid: string | undefined, deleteOptions: object): Promise<void> {
     const preconditions = uid === undefined ? {} : { preconditions: { uid } };
-    const options = { ...how, ...preconditions };
+    const options = { ...deleteOptions, ...preconditions };
     const body = { apiVersion: "v1", kind: "DeleteOptions", ...options };
-    const call: Call = { method: "DELETE", path: pathOf(ref), body, what: `delete ${describeRef(ref)}` };
-    const gone = absentOn(404, this.send(call));
+    const call: ApiRequest = {
+      method: "DELETE",
+      path: buildKubeApiPath(ref),
+      body,
+      what: `delete ${describeObjectRef(ref)}`,
+    };
+    const gone = ignoreStatus(404, this.send(call));
     // 409 means that the UID precondition failed, so the intended object is already gone.
-    await (uid === undefined ? gone : absentOn(409, gone));
+    await (uid === undefined ? gone : ignoreStatus(409, gone));
   }
 
-  page(query: Query, part: Parameters<ReadPart>[0]): Promise<Page> {
-    const read: ReadPart = (one) => this.part(query, one);
-    return query.mostBytes === undefined ? readFitting(read, part, isStatus(TOO_LARGE)) : read(part);
+  page(query: KubeListQuery, part: Parameters<ListPageReader>[0]): Promise<KubeListPage> {
+    const read: ListPageReader = (one) => this.fetchPage(query, one);
+    return query.mostBytes === undefined
+      ? readPageWithinSizeLimit(read, part, isStatus(TOO_LARGE))
+      : read(part);
   }
 
-  private async part(query: Query, { limit, next }: Parameters<ReadPart>[0]): Promise<Page> {
+  private async fetchPage(
+    query: KubeListQuery,
+    { limit, next }: Parameters<ListPageReader>[0],
+  ): Promise<KubeListPage> {
     const more = next === undefined ? "" : `&continue=${encodeURIComponent(next)}`;
-    const path = `${pathOf(query)}?${selectorOf(query)}&limit=${limit}${more}`;
-    const accept = query.metadataOnly && { accept: metadataOf("PartialObjectMetadataList") };
+    const path = `${buildKubeApiPath(query)}?${buildSelectorParams(query)}&limit=${limit}${more}`;
+    const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadataList") };
     const { kind: of, mostBytes } = query;
-    const { body } = await this.ask({ method: "GET", path, what: `list ${of}`, mostBytes, ...accept });
+    const { body } = await this.sendWithRetries({
+      method: "GET",
+      path,
+      what: `list ${of}`,
+      mostBytes,
+      ...accept,
+    });
     const list = JSON.parse(body) as {
       readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
       readonly items?: readonly KubeObject[];
@@ -250,28 +280,34 @@ export class HttpKube implements Kube, Watchable {
     return { ...page, ...(rest !== undefined && rest !== "" && { next: rest }) };
   }
 
-  async watch(query: Query, from: string, heard: WatchListener): Promise<void> {
+  async watch(query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void> {
     const what = `watch ${query.kind}`;
     // Between 4 and 8 minutes, so that the watches of one controller do not all end together.
     const seconds = 240 + Math.floor(Math.random() * 240);
-    const selector = `${selectorOf(query)}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${seconds}`;
-    const path = `${pathOf(query)}?${selector}&resourceVersion=${from}`;
-    const accept = query.metadataOnly && { accept: metadataOf("PartialObjectMetadata") };
+    const selector = `${buildSelectorParams(query)}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${seconds}`;
+    const path = `${buildKubeApiPath(query)}?${selector}&resourceVersion=${from}`;
+    const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadata") };
     const { url, options } = await this.prepare({ method: "GET", path, what, ...accept });
-    await alone(options, (own) => follow(url, own, { what, heard, silenceMs: WATCH_SILENCE_MS }));
+    await withDedicatedConnection(options, (own) =>
+      streamWatchEvents(url, own, { what, heard: listener, silenceMs: WATCH_IDLE_TIMEOUT_MS }),
+    );
   }
 
   /**
    * Streams a pod's log. `query` has the API's parameters, for example { container: "mysql", follow: "true"
    * }.
    */
-  async log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void> {
-    const what = `read the log of ${describeRef(pod)}`;
-    const path = `${pathOf(pod)}/log?${new URLSearchParams(query)}`;
+  async log(
+    pod: KubeObjectRef,
+    query: Readonly<Record<string, string>>,
+    listener: TextLineListener,
+  ): Promise<void> {
+    const what = `read the log of ${describeObjectRef(pod)}`;
+    const path = `${buildKubeApiPath(pod)}/log?${new URLSearchParams(query)}`;
     const { url, options } = await this.prepare({ method: "GET", path, what, accept: "*/*" });
     const refused = (status: number, body: string): KubeError =>
-      new KubeError(status, what, refusal({ status, body }));
-    await alone(options, (own) => readText(url, own, { heard, refused }));
+      new KubeError(status, what, parseStatusMessage({ status, body }));
+    await withDedicatedConnection(options, (own) => streamTextLines(url, own, { heard: listener, refused }));
   }
 
   /** Reads a JSON endpoint that is not a resource, such as /version. */
@@ -281,54 +317,55 @@ export class HttpKube implements Kube, Watchable {
 
   /** Reads an endpoint that is not JSON, such as a pod's metrics. */
   async text(path: string, timeoutMs?: number): Promise<string> {
-    const call: Call = { method: "GET", path, what: `read ${path}`, accept: "*/*", timeoutMs };
-    return (await this.ask(call)).body;
+    const call: ApiRequest = { method: "GET", path, what: `read ${path}`, accept: "*/*", timeoutMs };
+    return (await this.sendWithRetries(call)).body;
   }
 
-  private async send(call: Call): Promise<unknown> {
-    return JSON.parse((await this.ask(call)).body) as unknown;
+  private async send(call: ApiRequest): Promise<unknown> {
+    return JSON.parse((await this.sendWithRetries(call)).body) as unknown;
   }
 
-  private async ask(call: Call): Promise<Answer> {
+  private async sendWithRetries(call: ApiRequest): Promise<KubeHttpResponse> {
     for (let tries = 1; ; tries++) {
-      await this.leftAlone();
+      await this.waitForRetryAfter();
       try {
         return await this.sendOnce(call);
       } catch (error) {
         // A request that is rejected with Retry-After was not executed, so it is safe to resend.
         const waitMs = error instanceof KubeError ? error.retryAfterMs : undefined;
-        if (waitMs === undefined || tries > RETRIES) throw error;
-        this.pausedUntilMs = Math.max(this.pausedUntilMs, Date.now() + Math.min(waitMs, RETRY_AFTER_MAX_MS));
+        if (waitMs === undefined || tries > MAX_RETRIES) throw error;
+        this.pausedUntilMs = Math.max(this.pausedUntilMs, Date.now() + Math.min(waitMs, MAX_RETRY_AFTER_MS));
       }
     }
   }
 
-  private async leftAlone(): Promise<void> {
+  private async waitForRetryAfter(): Promise<void> {
     for (let waitMs; (waitMs = this.pausedUntilMs - Date.now()) > 0;)
       await new Promise((wake) => setTimeout(wake, waitMs));
   }
 
-  private async sendOnce(call: Call): Promise<Answer> {
+  private async sendOnce(call: ApiRequest): Promise<KubeHttpResponse> {
     const { url, options, payload } = await this.prepare(call);
-    const limits = { mostBytes: call.mostBytes, timeoutMs: call.timeoutMs ?? this.manners.timeoutMs };
+    const limits = { mostBytes: call.mostBytes, timeoutMs: call.timeoutMs ?? this.clientOptions.timeoutMs };
     const startMs = Date.now();
-    const answer = await exchange(url, payload, options, limits).catch((cause: unknown) => {
-      if (cause instanceof TooLong) throw new KubeError(TOO_LARGE, call.what, cause.message, { cause });
-      throw new KubeError(0, call.what, `no response: ${errorText(cause)}`, { cause });
+    const response = await sendKubeRequest(url, payload, options, limits).catch((cause: unknown) => {
+      if (cause instanceof ResponseTooLargeError)
+        throw new KubeError(TOO_LARGE, call.what, cause.message, { cause });
+      throw new KubeError(0, call.what, `no response: ${getErrorMessage(cause)}`, { cause });
     });
-    this.manners.onResponse?.(`${call.method} ${call.path}`, answer.status, Date.now() - startMs);
-    if (answer.status >= 300) {
-      const { retryAfterMs } = answer;
-      throw new KubeError(answer.status, call.what, refusal(answer), { retryAfterMs });
+    this.clientOptions.onResponse?.(`${call.method} ${call.path}`, response.status, Date.now() - startMs);
+    if (response.status >= 300) {
+      const { retryAfterMs } = response;
+      throw new KubeError(response.status, call.what, parseStatusMessage(response), { retryAfterMs });
     }
-    for (const warning of answer.warnings) this.manners.warned?.(warning);
-    return answer;
+    for (const warning of response.warnings) this.clientOptions.warned?.(warning);
+    return response;
   }
 
-  private async prepare(call: Call): Promise<Prepared> {
+  private async prepare(call: ApiRequest): Promise<PreparedRequest> {
     const { server, proxyUrl } = this.config.getCurrentCluster() ?? {};
     if (server === undefined) throw new KubeError(0, call.what, "the kubeconfig has no current cluster");
-    this.manners.onRequest?.(`${call.method} ${call.path}`);
+    this.clientOptions.onRequest?.(`${call.method} ${call.path}`);
     const isPlain = server.startsWith("http:");
     const credentials: https.RequestOptions = {};
     // Like kubectl, send no credentials without TLS.
@@ -337,19 +374,19 @@ export class HttpKube implements Kube, Watchable {
     // With a proxy, use the library's agent, which is created for each request.
     const agent =
       (proxyUrl ?? "") === "" && !isPlain
-        ? this.agentFor({ ca, cert, key, rejectUnauthorized, servername })
+        ? this.getHttpsAgent({ ca, cert, key, rejectUnauthorized, servername })
         : (credentials.agent as https.Agent | undefined);
     const payload = call.body === undefined ? undefined : JSON.stringify(call.body);
     const all = { ...headers, accept: call.accept ?? "application/json", ...contentHeaders(call, payload) };
     return {
-      url: urlOf(server, call.path),
+      url: buildApiServerUrl(server, call.path),
       payload,
       options: { agent, auth, method: call.method, headers: { "user-agent": this.fieldManager, ...all } },
     };
   }
 
   /** Keeps one connection pool per set of credentials. */
-  private agentFor(options: https.AgentOptions): https.Agent {
+  private getHttpsAgent(options: https.AgentOptions): https.Agent {
     const key = createHash("sha256").update(JSON.stringify(options)).digest("hex");
     const agent = this.agents.get(key) ?? new https.Agent({ ...options, keepAlive: true, maxSockets: 16 });
     this.agents.set(key, agent);
@@ -357,18 +394,18 @@ export class HttpKube implements Kube, Watchable {
   }
 }
 
-interface Prepared {
+interface PreparedRequest {
   readonly url: URL;
   readonly options: https.RequestOptions;
   readonly payload?: string;
 }
 
 /** Runs a long request outside the pool, where it would occupy a connection for minutes. */
-async function alone(
+async function withDedicatedConnection(
   options: https.RequestOptions,
   act: (own: https.RequestOptions) => Promise<void>,
 ): Promise<void> {
-  const own = options.agent ? apart(options.agent as https.Agent) : undefined;
+  const own = options.agent ? createDedicatedHttpsAgent(options.agent as https.Agent) : undefined;
   try {
     await act({ ...options, ...(own && { agent: own }) });
   } finally {
@@ -381,7 +418,7 @@ const isStatus =
   (error: unknown): boolean =>
     error instanceof KubeError && error.status === status;
 
-function selectorOf({ labels = {}, labelled = [], fields = {} }: Query): string {
+function buildSelectorParams({ labels = {}, labelled = [], fields = {} }: KubeListQuery): string {
   const equal = (pairs: Readonly<Record<string, string>>) =>
     Object.entries(pairs).map(([key, value]) => `${key}=${value}`);
   const byFields = equal(fields).join(",");
@@ -389,7 +426,7 @@ function selectorOf({ labels = {}, labelled = [], fields = {} }: Query): string 
   return byFields === "" ? byLabels : `${byLabels}&fieldSelector=${encodeURIComponent(byFields)}`;
 }
 
-function contentHeaders(call: Call, payload: string | undefined): Record<string, string> {
+function contentHeaders(call: ApiRequest, payload: string | undefined): Record<string, string> {
   if (payload === undefined) return {};
   return {
     "content-type": call.contentType ?? "application/json",
@@ -398,7 +435,7 @@ function contentHeaders(call: Call, payload: string | undefined): Record<string,
 }
 
 /** Returns the message of a Status response, which never includes the submitted object. */
-function refusal({ status, body }: Pick<Answer, "status" | "body">): string {
+function parseStatusMessage({ status, body }: Pick<KubeHttpResponse, "status" | "body">): string {
   try {
     const { message } = JSON.parse(body) as { message?: string };
     return message ?? `HTTP ${status}`;
@@ -407,9 +444,9 @@ function refusal({ status, body }: Pick<Answer, "status" | "body">): string {
   }
 }
 
-async function absentOn<T>(status: number, answer: Promise<T>): Promise<T | undefined> {
+async function ignoreStatus<T>(status: number, response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (error instanceof KubeError && error.status === status) return undefined;
     throw error;

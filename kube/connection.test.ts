@@ -8,37 +8,37 @@ import { connect, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { testAuthority, type TestAuthority } from "../testkit/certificates";
-import { proxyFor } from "./connection";
-import { HttpKube } from "./client";
+import { createTestCa, type TestCertificateAuthority } from "../testkit/certificates";
+import { resolveHttpsProxy } from "./connection";
+import { HttpKubeClient } from "./client";
 
-let authority: TestAuthority;
+let authority: TestCertificateAuthority;
 let directory: string;
 let server: https.Server;
 let proxy: http.Server;
 /** The requests that the server and the proxy have received. */
-let asked: string[];
+let requests: string[];
 let connected: string[];
 
-const portOf = (one: Server): number => (one.address() as AddressInfo).port;
+const getPort = (one: Server): number => (one.address() as AddressInfo).port;
 
 const listening = (one: Server): Promise<void> => new Promise((up) => one.listen(0, "127.0.0.1", up));
 
 /** An API server with one namespace, whose watch has one event. */
-function answer(request: http.IncomingMessage, response: http.ServerResponse): void {
-  asked.push(`${request.headers.authorization ?? "nobody"} ${request.url?.split("?")[0]}`);
+function handleRequest(request: http.IncomingMessage, response: http.ServerResponse): void {
+  requests.push(`${request.headers.authorization ?? "nobody"} ${request.url?.split("?")[0]}`);
   const object = { metadata: { name: "retail", resourceVersion: "7" } };
   const isWatch = request.url?.includes("watch=true") === true;
   response.end(JSON.stringify(isWatch ? { type: "ADDED", object } : object) + (isWatch ? "\n" : ""));
 }
 
 beforeAll(async () => {
-  authority = await testAuthority();
+  authority = await createTestCa();
   const { certificate: cert, key } = await authority.issue(["kubernetes.localhost"]);
-  server = https.createServer({ cert, key }, answer);
+  server = https.createServer({ cert, key }, handleRequest);
   proxy = http.createServer().on("connect", (request, socket) => {
     connected.push(request.url ?? "");
-    const upstream = connect(portOf(server), "127.0.0.1", () => {
+    const upstream = connect(getPort(server), "127.0.0.1", () => {
       socket.write("HTTP/1.1 200 Connection established\r\n\r\n");
       upstream.pipe(socket).pipe(upstream);
     });
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  asked = [];
+  requests = [];
   connected = [];
   for (const name of ["HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"]) vi.stubEnv(name, undefined);
 });
@@ -65,7 +65,7 @@ afterAll(() => {
 });
 
 /** Creates a client from a kubeconfig with these cluster fields, the CA and a token. */
-function kubeBy(cluster: object, withCa = true): HttpKube {
+function createClient(cluster: object, withCa = true): HttpKubeClient {
   const ca = Buffer.from(authority.certificate).toString("base64");
   const file = join(directory, "config");
   const config = {
@@ -78,15 +78,15 @@ function kubeBy(cluster: object, withCa = true): HttpKube {
   };
   writeFileSync(file, JSON.stringify(config));
   vi.stubEnv("KUBECONFIG", file);
-  return HttpKube.fromEnvironment();
+  return HttpKubeClient.fromEnvironment();
 }
 
-const here = (path = ""): string => `https://127.0.0.1:${portOf(server)}${path}`;
+const serverUrl = (path = ""): string => `https://127.0.0.1:${getPort(server)}${path}`;
 const named = { "tls-server-name": "kubernetes.localhost" };
 const retail = { apiVersion: "v1", kind: "Namespace", name: "retail" };
 
 /** Returns the object names from one GET and one watch. */
-async function ask(kube: HttpKube): Promise<(string | undefined)[]> {
+async function getAndWatch(kube: HttpKubeClient): Promise<(string | undefined)[]> {
   const seen: string[] = [];
   const got = await kube.get(retail);
   await kube.watch({ apiVersion: "v1", kind: "Namespace" }, "7", {
@@ -100,49 +100,53 @@ async function ask(kube: HttpKube): Promise<(string | undefined)[]> {
 describe("kubeconfig handling matches kubectl", () => {
   test("keeps a server's path prefix, as Rancher needs", async () => {
     for (const path of ["/k8s/clusters/c-x", "/k8s/clusters/c-x/"])
-      expect(await ask(kubeBy({ server: here(path), "insecure-skip-tls-verify": true }, false))).toEqual([
-        "retail",
-        "retail",
-      ]);
+      expect(
+        await getAndWatch(createClient({ server: serverUrl(path), "insecure-skip-tls-verify": true }, false)),
+      ).toEqual(["retail", "retail"]);
     const calls = ["/api/v1/namespaces/retail", "/api/v1/namespaces"];
-    const wanted = calls.map((path) => `Bearer t0ken /k8s/clusters/c-x${path}`);
-    expect(asked).toEqual([...wanted, ...wanted]);
+    const expected = calls.map((path) => `Bearer t0ken /k8s/clusters/c-x${path}`);
+    expect(requests).toEqual([...expected, ...expected]);
   });
 
   test("verifies the certificate against tls-server-name", async () => {
-    expect(await ask(kubeBy({ server: here(), ...named }))).toEqual(["retail", "retail"]);
-    await expect(ask(kubeBy({ server: here() }))).rejects.toThrow("127.0.0.1");
-    await expect(ask(kubeBy({ server: here(), "tls-server-name": "other.example" }))).rejects.toThrow(
-      "other.example",
-    );
+    expect(await getAndWatch(createClient({ server: serverUrl(), ...named }))).toEqual(["retail", "retail"]);
+    await expect(getAndWatch(createClient({ server: serverUrl() }))).rejects.toThrow("127.0.0.1");
+    await expect(
+      getAndWatch(createClient({ server: serverUrl(), "tls-server-name": "other.example" })),
+    ).rejects.toThrow("other.example");
   });
 
   test("accepts any certificate with insecure-skip-tls-verify", async () => {
-    expect(await ask(kubeBy({ server: here(), "insecure-skip-tls-verify": true }, false))).toEqual([
-      "retail",
-      "retail",
-    ]);
+    expect(
+      await getAndWatch(createClient({ server: serverUrl(), "insecure-skip-tls-verify": true }, false)),
+    ).toEqual(["retail", "retail"]);
   });
 
   test("tunnels through proxy-url without revealing the token to the proxy", async () => {
-    const url = `http://127.0.0.1:${portOf(proxy)}`;
-    const by = { server: here("/k8s/clusters/c-x"), ...named, "proxy-url": url };
-    expect(await ask(kubeBy(by))).toEqual(["retail", "retail"]);
-    expect(connected).toEqual(Array(2).fill(`127.0.0.1:${portOf(server)}`));
-    expect(asked[0]).toBe("Bearer t0ken /k8s/clusters/c-x/api/v1/namespaces/retail");
+    const url = `http://127.0.0.1:${getPort(proxy)}`;
+    const by = { server: serverUrl("/k8s/clusters/c-x"), ...named, "proxy-url": url };
+    expect(await getAndWatch(createClient(by))).toEqual(["retail", "retail"]);
+    expect(connected).toEqual(Array(2).fill(`127.0.0.1:${getPort(server)}`));
+    expect(requests[0]).toBe("Bearer t0ken /k8s/clusters/c-x/api/v1/namespaces/retail");
   });
 
   test("tunnels through HTTPS_PROXY", async () => {
     // The proxy connects every host name to the local server.
-    vi.stubEnv("HTTPS_PROXY", `127.0.0.1:${portOf(proxy)}`);
-    expect(await ask(kubeBy({ server: "https://kubernetes.localhost" }))).toEqual(["retail", "retail"]);
+    vi.stubEnv("HTTPS_PROXY", `127.0.0.1:${getPort(proxy)}`);
+    expect(await getAndWatch(createClient({ server: "https://kubernetes.localhost" }))).toEqual([
+      "retail",
+      "retail",
+    ]);
     expect(connected).toEqual(Array(2).fill("kubernetes.localhost:443"));
   });
 });
 
 describe("HTTPS_PROXY and NO_PROXY", () => {
-  const proxyOf = (server: string, direct?: string) =>
-    proxyFor(server, { HTTPS_PROXY: "bastion:8888", ...(direct !== undefined && { no_proxy: direct }) });
+  const resolveProxy = (server: string, direct?: string) =>
+    resolveHttpsProxy(server, {
+      HTTPS_PROXY: "bastion:8888",
+      ...(direct !== undefined && { no_proxy: direct }),
+    });
 
   test.each([
     ["https://api.example", undefined],
@@ -151,7 +155,7 @@ describe("HTTPS_PROXY and NO_PROXY", () => {
     ["https://notexample.org", "example.org"],
     ["https://[fd00::1]", "10.0.0.0/8,fd01::/16"],
   ])("uses the proxy for %s with NO_PROXY=%s", (server, direct) =>
-    expect(proxyOf(server, direct)).toBe("http://bastion:8888"),
+    expect(resolveProxy(server, direct)).toBe("http://bastion:8888"),
   );
 
   test.each([
@@ -166,9 +170,9 @@ describe("HTTPS_PROXY and NO_PROXY", () => {
     ["https://localhost:6443", undefined],
     ["http://api.example", undefined],
   ])("connects directly to %s with NO_PROXY=%s", (server, direct) =>
-    expect(proxyOf(server, direct)).toBeUndefined(),
+    expect(resolveProxy(server, direct)).toBeUndefined(),
   );
 
   test("connects directly if HTTPS_PROXY is not set", () =>
-    expect(proxyFor("https://api.example", {})).toBeUndefined());
+    expect(resolveHttpsProxy("https://api.example", {})).toBeUndefined());
 });

@@ -4,7 +4,7 @@ import { BlockList, isIP } from "node:net";
 import type { KubeConfig } from "@kubernetes/client-node";
 
 /** Keeps any path prefix of the server, such as Rancher's /k8s/clusters/<id>. */
-export function urlOf(server: string, path: string): URL {
+export function buildApiServerUrl(server: string, path: string): URL {
   return new URL(`${server.replace(/\/+$/, "")}${path}`);
 }
 
@@ -12,38 +12,38 @@ export function urlOf(server: string, path: string): URL {
  * Returns an agent for one long request, which would otherwise occupy a pooled connection. A proxy agent is
  * not pooled, so it is returned unchanged.
  */
-export function apart(agent: https.Agent): https.Agent {
+export function createDedicatedHttpsAgent(agent: https.Agent): https.Agent {
   return agent.constructor === https.Agent ? new https.Agent(agent.options) : agent;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The name that client-node gives to the in-cluster configuration. */
-const OWN_CLUSTER = "inCluster";
+const IN_CLUSTER_NAME = "inCluster";
 
 /** Applies HTTPS_PROXY and NO_PROXY to the kubeconfig's clusters that have no `proxy-url`. */
-export function useProxy(config: KubeConfig, environment: Environment): void {
+export function applyProxyEnvironment(config: KubeConfig, environment: Environment): void {
   config.clusters = config.clusters.map((cluster) => {
-    if (cluster.name === OWN_CLUSTER || cluster.proxyUrl !== undefined) return cluster;
-    return { ...cluster, proxyUrl: proxyFor(cluster.server, environment) };
+    if (cluster.name === IN_CLUSTER_NAME || cluster.proxyUrl !== undefined) return cluster;
+    return { ...cluster, proxyUrl: resolveHttpsProxy(cluster.server, environment) };
   });
 }
 
 /** Returns the proxy that the environment sets for an HTTPS server, if any. */
-export function proxyFor(server: string, environment: Environment): string | undefined {
-  const named = (name: string): string => environment[name] ?? environment[name.toLowerCase()] ?? "";
-  const proxy = named("HTTPS_PROXY");
+export function resolveHttpsProxy(server: string, environment: Environment): string | undefined {
+  const readVariable = (name: string): string => environment[name] ?? environment[name.toLowerCase()] ?? "";
+  const proxy = readVariable("HTTPS_PROXY");
   const { protocol, hostname, port } = new URL(server);
   const host = hostname.replace(/^\[|\]$/g, "");
   if (proxy === "" || protocol !== "https:" || isLocal(host)) return undefined;
-  const direct = named("NO_PROXY").split(",").map(entryOf);
-  if (direct.some((entry) => isMeant(entry, host, port === "" ? "443" : port))) return undefined;
+  const direct = readVariable("NO_PROXY").split(",").map(parseNoProxyEntry);
+  if (direct.some((entry) => matchesEntry(entry, host, port === "" ? "443" : port))) return undefined;
   return proxy.includes("://") ? proxy : `http://${proxy}`;
 }
 
 const isLocal = (host: string): boolean => host === "localhost" || host === "::1" || /^127\./.test(host);
 
-interface Entry {
+interface NoProxyEntry {
   readonly name: string;
   readonly port?: string;
 }
@@ -51,22 +51,22 @@ interface Entry {
 /**
  * An entry is `*`, an address, a network (10.0.0.0/8) or a host name. Addresses and names may have a port.
  */
-function entryOf(written: string): Entry {
+function parseNoProxyEntry(written: string): NoProxyEntry {
   const text = written.trim().toLowerCase();
   const withPort = isIP(text) > 0 ? null : /^\[?(.+?)\]?:(\d+)$/.exec(text);
   return withPort === null ? { name: text } : { name: withPort[1] ?? "", port: withPort[2] };
 }
 
-function isMeant({ name, port }: Entry, host: string, hostPort: string): boolean {
+function matchesEntry({ name, port }: NoProxyEntry, host: string, hostPort: string): boolean {
   if (name === "" || (port !== undefined && port !== hostPort)) return false;
   if (name === "*" || name === host) return true;
   const [network = "", bits] = name.split("/");
-  if (bits !== undefined) return isWithin(host, network, Number(bits));
+  if (bits !== undefined) return isInSubnet(host, network, Number(bits));
   // A name matches its subdomains, with or without a leading dot.
   return isIP(host) === 0 && host.endsWith(`.${name.replace(/^\*?\./, "")}`);
 }
 
-function isWithin(host: string, network: string, bits: number): boolean {
+function isInSubnet(host: string, network: string, bits: number): boolean {
   const family = isIP(host);
   if (family === 0 || family !== isIP(network) || !(bits >= 0 && bits <= (family === 6 ? 128 : 32)))
     return false;

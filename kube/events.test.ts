@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { recordEvents } from "./events";
-import type { Log } from "./log";
+import { recordKubeEvents } from "./events";
+import type { ControllerLogger } from "./log";
 import type { KubeObject } from "./objects";
-import { FakeKube, sample } from "../testkit/controller/fakes";
+import { FakeKube, buildSampleCluster } from "../testkit/controller/fakes";
 
 const at = (minute: number) => new Date(Date.UTC(2026, 10, 21, 12, minute));
 const quorumLost = { reason: "QuorumLost", message: "1 of 3 voters answer, 2 are needed." } as const;
@@ -16,18 +16,18 @@ interface Event extends KubeObject {
 
 test("increments the count of a repeated event, and creates a new one for another cluster or message", async () => {
   const kube = new FakeKube();
-  const shop = sample();
-  await recordEvents({ kube }, shop, [quorumLost], at(0));
-  await recordEvents({ kube }, shop, [quorumLost], at(5));
+  const shop = buildSampleCluster();
+  await recordKubeEvents({ kube }, shop, [quorumLost], at(0));
+  await recordKubeEvents({ kube }, shop, [quorumLost], at(5));
   // A restarted controller has no memory of earlier events.
-  await recordEvents({ kube }, structuredClone(shop), [quorumLost], at(9));
-  await recordEvents(
+  await recordKubeEvents({ kube }, structuredClone(shop), [quorumLost], at(9));
+  await recordKubeEvents(
     { kube },
     shop,
     [{ ...quorumLost, message: "0 of 3 voters answer, 2 are needed." }],
     at(10),
   );
-  await recordEvents({ kube }, sample({}, { uid: "another" }), [quorumLost], at(11));
+  await recordKubeEvents({ kube }, buildSampleCluster({}, { uid: "another" }), [quorumLost], at(11));
   const events = kube.all("Event") as Event[];
   expect(
     events.map(({ count, firstTimestamp, lastTimestamp }) => [count, firstTimestamp, lastTimestamp]),
@@ -42,12 +42,12 @@ test("logs each event, and does not fail if one cannot be stored", async () => {
   const lines: string[] = [];
   const line = (level: string) => (details: object, message: string) =>
     void lines.push(`${level} ${message} ${JSON.stringify(details)}`);
-  const log: Log = { info: line("info"), warn: line("warn"), error: line("error") };
+  const log: ControllerLogger = { info: line("info"), warn: line("warn"), error: line("error") };
   const kube = new FakeKube();
   kube.create = async () => {
     throw new Error("403");
   };
-  await recordEvents({ kube, log }, sample(), [quorumLost], at(0));
+  await recordKubeEvents({ kube, log }, buildSampleCluster(), [quorumLost], at(0));
   expect(lines).toEqual([
     `warn ${quorumLost.message} {"cluster":"retail/shop","reason":"QuorumLost"}`,
     'warn failed to record the event {"cluster":"retail/shop","reason":"QuorumLost","error":"403"}',

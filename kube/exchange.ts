@@ -5,7 +5,7 @@
 import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
 
-export interface Answer {
+export interface KubeHttpResponse {
   readonly status: number;
   readonly body: string;
   readonly retryAfterMs?: number;
@@ -14,7 +14,7 @@ export interface Answer {
 }
 
 /** The defaults suit the controller. */
-export interface Limits {
+export interface KubeRequestLimits {
   readonly mostBytes?: number;
   /** 0 disables the timeout. */
   readonly timeoutMs?: number;
@@ -23,9 +23,9 @@ export interface Limits {
 /** Allows for a slow webhook (10 s). Waiting longer is pointless, because the work queue retries. */
 const CALL_TIMEOUT_MS = 15_000;
 /** No object is this large, and a list that is gets fetched in smaller pages (lists.ts). */
-const ANSWER_MAX_BYTES = 8 * 2 ** 20;
+const MAX_RESPONSE_BYTES = 8 * 2 ** 20;
 
-export class TooLong extends Error {
+export class ResponseTooLargeError extends Error {
   constructor(mostBytes: number) {
     super(`the response is larger than ${mostBytes / 2 ** 20} MiB`);
     this.name = "ResponseTooLargeError";
@@ -33,21 +33,21 @@ export class TooLong extends Error {
 }
 
 /** @throws ResponseTooLargeError, or a connection error. */
-export function exchange(
+export function sendKubeRequest(
   url: URL,
   payload: string | undefined,
   options: https.RequestOptions,
-  { mostBytes = ANSWER_MAX_BYTES, timeoutMs = CALL_TIMEOUT_MS }: Limits = {},
-): Promise<Answer> {
+  { mostBytes = MAX_RESPONSE_BYTES, timeoutMs = CALL_TIMEOUT_MS }: KubeRequestLimits = {},
+): Promise<KubeHttpResponse> {
   return new Promise((resolve, reject) => {
-    const request = requestOf(url)(url, options, (response) => {
+    const request = selectHttpRequestFunction(url)(url, options, (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
       response.on("data", (chunk: Buffer) => {
         chunks.push(chunk);
         size += chunk.length;
         if (size <= mostBytes) return;
-        reject(new TooLong(mostBytes));
+        reject(new ResponseTooLargeError(mostBytes));
         request.destroy();
       });
       response.on("error", reject);
@@ -55,8 +55,8 @@ export function exchange(
         resolve({
           status: response.statusCode ?? 0,
           body: Buffer.concat(chunks).toString(),
-          retryAfterMs: retryAfterMs(response),
-          warnings: warningsOf(response),
+          retryAfterMs: parseRetryAfterMs(response),
+          warnings: parseWarnings(response),
         }),
       );
     });
@@ -69,11 +69,11 @@ export function exchange(
 }
 
 /** `kubectl proxy` and some local gateways use plain HTTP. */
-export const requestOf = ({ protocol }: URL): typeof https.request =>
+export const selectHttpRequestFunction = ({ protocol }: URL): typeof https.request =>
   protocol === "http:" ? http.request : https.request;
 
 /** Each header has the form `299 - "text"`, with quotes and backslashes escaped. */
-function warningsOf({ headersDistinct }: IncomingMessage): readonly string[] {
+function parseWarnings({ headersDistinct }: IncomingMessage): readonly string[] {
   const quoted = (headersDistinct["warning"] ?? []).flatMap((line) => [
     // Node reads headers as Latin-1.
     ...Buffer.from(line, "latin1")
@@ -84,8 +84,8 @@ function warningsOf({ headersDistinct }: IncomingMessage): readonly string[] {
 }
 
 /** Kubernetes sends Retry-After, in seconds, with 429 and 503. */
-function retryAfterMs({ statusCode, headers }: IncomingMessage): number | undefined {
+function parseRetryAfterMs({ statusCode, headers }: IncomingMessage): number | undefined {
   const seconds = Number(headers["retry-after"]);
-  const asksForIt = statusCode === 429 || statusCode === 503;
-  return asksForIt && seconds > 0 ? seconds * 1_000 : undefined;
+  const isRetryable = statusCode === 429 || statusCode === 503;
+  return isRetryable && seconds > 0 ? seconds * 1_000 : undefined;
 }

@@ -4,15 +4,15 @@
  */
 import { describe, expect, test } from "vitest";
 import { LABEL } from "../api/kinds/labels";
-import { Cache } from "./cache";
-import { Informer } from "./informer";
-import { readAll, readFitting, TooMuch } from "./lists";
-import { Secrecy } from "./log";
+import { KubeObjectCache } from "./cache";
+import { KubeInformer } from "./informer";
+import { readAllPages, readPageWithinSizeLimit, ListTooLargeError } from "./lists";
+import { SecretRedactor } from "./log";
 import type { KubeObject, Secret } from "./objects";
-import { readSecrets } from "../capabilities/cluster/secrets";
-import { FakeKube, sample } from "../testkit/controller/fakes";
-import { openOrNot, withOwnWords } from "./trim";
-import type { Page, Query, Watchable } from "./port";
+import { readClusterSecrets } from "../capabilities/cluster/secrets";
+import { FakeKube, buildSampleCluster } from "../testkit/controller/fakes";
+import { trimToOperationSummary, withoutThirdPartyMetadata } from "./trim";
+import type { KubeListPage, KubeListQuery, KubeWatchSource } from "./port";
 
 const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeObject =>
   ({
@@ -23,16 +23,16 @@ const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeOb
   }) as KubeObject;
 
 /** A fake API server that serves these objects and fails on responses above a size limit. */
-class Server implements Watchable {
+class Server implements KubeWatchSource {
   readonly asked: { limit: number; next?: string }[] = [];
   constructor(
     private readonly objects: readonly KubeObject[],
     private readonly most = Infinity,
   ) {}
 
-  page(query: Query, part: { limit: number; next?: string }): Promise<Page> {
+  page(query: KubeListQuery, part: { limit: number; next?: string }): Promise<KubeListPage> {
     const all = this.objects.filter(({ kind }) => kind === query.kind);
-    const read = async ({ limit, next = "0" }: { limit: number; next?: string }): Promise<Page> => {
+    const read = async ({ limit, next = "0" }: { limit: number; next?: string }): Promise<KubeListPage> => {
       this.asked.push({ limit, next });
       const from = Number(next);
       const items = all.slice(from, from + limit);
@@ -41,19 +41,19 @@ class Server implements Watchable {
       const more = from + limit < all.length && { next: String(from + limit) };
       return { items, bytes, resourceVersion: "9", ...more };
     };
-    return readFitting(read, part, (error) => (error as Error).message === "too long");
+    return readPageWithinSizeLimit(read, part, (error) => (error as Error).message === "too long");
   }
 
-  async watch(...[, , heard]: Parameters<Watchable["watch"]>): Promise<void> {
-    heard.open();
-    await new Promise<void>((end) => heard.signal.addEventListener("abort", () => end()));
+  async watch(...[, , listener]: Parameters<KubeWatchSource["watch"]>): Promise<void> {
+    listener.open();
+    await new Promise<void>((end) => listener.signal.addEventListener("abort", () => end()));
   }
 }
 
-async function informed(objects: readonly KubeObject[], most?: number) {
+async function runInformer(objects: readonly KubeObject[], most?: number) {
   const server = new Server(objects, most);
   const listed: string[] = [];
-  const informer = new Informer(
+  const informer = new KubeInformer(
     server,
     { apiVersion: "v1", kind: "Pod" },
     {
@@ -73,9 +73,9 @@ const many = (count: number, size: number, namespace = "sales") =>
 
 describe("a list", () => {
   test("is fetched in pages of 50, or smaller pages if those are too large", async () => {
-    const small = await informed(many(120, 10));
+    const small = await runInformer(many(120, 10));
     expect(small.server.asked.map(({ limit }) => limit)).toEqual([50, 50, 50]);
-    const large = await informed(many(30, 1_000), 5_000);
+    const large = await runInformer(many(30, 1_000), 5_000);
     expect(large.listed).toHaveLength(30);
     // Pages of 50 and 13 are too large. The size that worked is then reused.
     expect(large.server.asked.slice(0, 5).map(({ limit }) => limit)).toEqual([50, 13, 4, 4, 4]);
@@ -84,16 +84,16 @@ describe("a list", () => {
   test("has a size limit unless its objects are trimmed", async () => {
     const huge = many(60, 1_000_000);
     const read = (part: { limit: number; next?: string }) =>
-      new Server(huge, 8_000_000).page({ kind: "Pod" } as Query, part);
-    await expect(readAll(read, {}, () => false)).rejects.toThrow(TooMuch);
-    expect(await readAll(read, { most: 5 }, () => false)).toHaveLength(5);
+      new Server(huge, 8_000_000).page({ kind: "Pod" } as KubeListQuery, part);
+    await expect(readAllPages(read, {}, () => false)).rejects.toThrow(ListTooLargeError);
+    expect(await readAllPages(read, { most: 5 }, () => false)).toHaveLength(5);
     const trim = ({ apiVersion, kind, metadata }: KubeObject) => ({ apiVersion, kind, metadata });
-    expect(await readAll(read, { trim }, () => false)).toHaveLength(60);
+    expect(await readAllPages(read, { trim }, () => false)).toHaveLength(60);
   });
 
   test("restarts when its continue token has expired", async () => {
     let expired = 1;
-    const read = async ({ next }: { next?: string }): Promise<Page> => {
+    const read = async ({ next }: { next?: string }): Promise<KubeListPage> => {
       if (next !== undefined && expired-- > 0) throw new Error("expired");
       return {
         items: [object("a", next ?? "first")],
@@ -101,19 +101,19 @@ describe("a list", () => {
         ...(next === undefined && { next: "rest" }),
       };
     };
-    expect(await readAll(read, {}, () => true)).toHaveLength(2);
+    expect(await readAllPages(read, {}, () => true)).toHaveLength(2);
   });
 });
 
 describe("a namespace's cache", () => {
   test("falls back to the API server above its quota, without affecting other namespaces", async () => {
-    const { informer } = await informed([...many(200, 90_000), object("retail", "shop-0-0", 10_000)]);
+    const { informer } = await runInformer([...many(200, 90_000), object("retail", "shop-0-0", 10_000)]);
     expect(informer.size).toBe(201);
     expect(informer.get("sales", "p0")).toBeDefined();
     expect(informer.get("sales", "p199")).toBeUndefined();
     expect(informer.get("sales", "none")).toBeNull();
-    expect(informer.of("sales", "shop")).toBeUndefined();
-    expect(informer.of("retail", "shop")).toHaveLength(1);
+    expect(informer.listByCluster("sales", "shop")).toBeUndefined();
+    expect(informer.listByCluster("retail", "shop")).toHaveLength(1);
   });
 
   test("keeps the name of an oversized object and still serves the others", async () => {
@@ -122,7 +122,7 @@ describe("a namespace's cache", () => {
       apiVersion: "porpoise.dev/v1",
     });
     const server = new Server([cluster("large", 200_000), cluster("shop", 10)]);
-    const cache = new Cache(server, [], {
+    const cache = new KubeObjectCache(server, [], {
       hooks: { changed: () => undefined, failed: () => undefined },
       kinds: [],
       told: [],
@@ -139,7 +139,7 @@ describe("a namespace's cache", () => {
   });
 
   test("does not store an oversized object", async () => {
-    const { informer } = await informed([object("sales", "large", 1_000_000)]);
+    const { informer } = await runInformer([object("sales", "large", 1_000_000)]);
     expect(informer.get("sales", "large")).toBeUndefined();
   });
 });
@@ -162,14 +162,19 @@ const secret = (
 });
 
 describe("Secrets", () => {
-  const of = { apiVersion: "v1", kind: "Secret", namespace: "retail", labels: { [LABEL.cluster]: "shop" } };
+  const secretQuery = {
+    apiVersion: "v1",
+    kind: "Secret",
+    namespace: "retail",
+    labels: { [LABEL.cluster]: "shop" },
+  };
 
-  async function cached(...secrets: readonly Secret[]) {
-    const queries: Query[] = [];
+  async function startCache(...secrets: readonly Secret[]) {
+    const queries: KubeListQuery[] = [];
     const server = new Server(secrets);
     const page = server.page.bind(server);
     server.page = (query, part) => (queries.push(query), page(query, part));
-    const cache = new Cache(server, [], {
+    const cache = new KubeObjectCache(server, [], {
       hooks: { changed: () => undefined, failed: () => undefined },
       kinds: [{ apiVersion: "v1", kind: "Secret" }],
       told: [],
@@ -182,24 +187,24 @@ describe("Secrets", () => {
 
   test("are watched by metadata only, and cached from a read until they change", async () => {
     const app = secret("shop-app", "Tr0ub4dor");
-    const { cache, queries } = await cached(app);
+    const { cache, queries } = await startCache(app);
     expect(queries.filter(({ kind }) => kind === "Secret").every((query) => query.metadataOnly)).toBe(true);
-    expect(cache.list(of)).toBeUndefined();
-    expect(cache.get({ ...of, name: "shop-app" })).toBeUndefined();
+    expect(cache.list(secretQuery)).toBeUndefined();
+    expect(cache.get({ ...secretQuery, name: "shop-app" })).toBeUndefined();
     cache.remember(app);
-    expect(cache.list(of)).toEqual([app]);
-    expect(cache.get({ ...of, name: "shop-app" })).toEqual(app);
+    expect(cache.list(secretQuery)).toEqual([app]);
+    expect(cache.get({ ...secretQuery, name: "shop-app" })).toEqual(app);
     cache.remember(secret("shop-app", "another", { version: "2" }));
-    expect(cache.list(of)).toBeUndefined();
+    expect(cache.list(secretQuery)).toBeUndefined();
   });
 
   test("are not fetched or cached merely because they have a cluster's label", async () => {
     const own = secret("shop-app", "Tr0ub4dor");
-    const { cache } = await cached(own, ...Array.from({ length: 300 }, (_, i) => secret(`a${i}`, "x")));
+    const { cache } = await startCache(own, ...Array.from({ length: 300 }, (_, i) => secret(`a${i}`, "x")));
     cache.remember(own);
     cache.remember(secret("a1", "x"));
-    expect(cache.list(of)).toEqual([own]);
-    expect(cache.get({ ...of, name: "a1" })).toBeUndefined();
+    expect(cache.list(secretQuery)).toEqual([own]);
+    expect(cache.get({ ...secretQuery, name: "a1" })).toBeUndefined();
   });
 
   test("of a cluster are found among a thousand others with its label", async () => {
@@ -209,29 +214,33 @@ describe("Secrets", () => {
     kube.put(secret("shop-root", "a person's", { labels: false }));
     const list = kube.list.bind(kube);
     kube.list = async (query) => (await list(query)).slice(0, query.most) as never;
-    const found = await readSecrets(kube, sample());
+    const found = await readClusterSecrets(kube, buildSampleCluster());
     expect([...found.keys()]).toEqual(["shop-app"]);
   });
 
   test("in other namespaces cannot evict a password from log redaction", () => {
-    const secrecy = new Secrecy();
-    secrecy.learn(secret("shop-app", "Tr0ub4dor&3"));
-    for (let i = 0; i < 30_000; i++) secrecy.learn(secret(`a${i}`, `value-${i}`, { namespace: "sales" }));
-    expect(secrecy.hide("refused: Tr0ub4dor&3")).toBe("refused: [hidden]");
-    expect(secrecy.hide("refused: value-29999")).toBe("refused: [hidden]");
-    secrecy.learn(secret("shop-app", "changed-since"));
-    expect(secrecy.hide("Tr0ub4dor&3, changed-since")).toBe("[hidden], [hidden]");
+    const redactor = new SecretRedactor();
+    redactor.addSecret(secret("shop-app", "Tr0ub4dor&3"));
+    for (let i = 0; i < 30_000; i++)
+      redactor.addSecret(secret(`a${i}`, `value-${i}`, { namespace: "sales" }));
+    expect(redactor.redact("refused: Tr0ub4dor&3")).toBe("refused: [hidden]");
+    expect(redactor.redact("refused: value-29999")).toBe("refused: [hidden]");
+    redactor.addSecret(secret("shop-app", "changed-since"));
+    expect(redactor.redact("Tr0ub4dor&3, changed-since")).toBe("[hidden], [hidden]");
   });
 });
 
 test("trimming keeps only Porpoise's annotations", () => {
   const annotations = { note: "x".repeat(200_000), "porpoise.dev/cluster-id": "id" };
-  const { metadata, ...rest } = sample();
+  const { metadata, ...rest } = buildSampleCluster();
   const cluster = { ...rest, metadata: { ...metadata, annotations } };
-  expect(withOwnWords(cluster)).toEqual({
+  expect(withoutThirdPartyMetadata(cluster)).toEqual({
     ...rest,
     metadata: { ...metadata, annotations: { "porpoise.dev/cluster-id": "id" } },
   });
-  const act = { ...cluster, spec: { cluster: "shop", type: "stop", ttl: "7d", reconfigure: annotations } };
-  expect(JSON.stringify(openOrNot(act as KubeObject)).length).toBeLessThan(400);
+  const operation = {
+    ...cluster,
+    spec: { cluster: "shop", type: "stop", ttl: "7d", reconfigure: annotations },
+  };
+  expect(JSON.stringify(trimToOperationSummary(operation as KubeObject)).length).toBeLessThan(400);
 });

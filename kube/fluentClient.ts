@@ -4,7 +4,7 @@
  * (images/standalone.ts).
  */
 import { createRequire } from "node:module";
-import type { WatchEvents } from "./watches";
+import type { FluentWatcherEvents } from "./watches";
 
 interface AgentOptions {
   readonly connect?: { readonly ca?: unknown; readonly cert?: unknown; readonly key?: unknown };
@@ -12,10 +12,10 @@ interface AgentOptions {
 type AgentClass = new (options?: AgentOptions) => object;
 
 interface WatcherClass {
-  readonly prototype: { readonly events: WatchEvents; start(): Promise<unknown> };
+  readonly prototype: { readonly events: FluentWatcherEvents; start(): Promise<unknown> };
 }
 
-const inside = createRequire(createRequire(__filename).resolve("kubernetes-fluent-client"));
+const requireFromFluentClient = createRequire(createRequire(__filename).resolve("kubernetes-fluent-client"));
 
-export const undici = inside("undici") as { Agent: AgentClass };
-export const { Watcher } = inside("./fluent/watch.js") as { readonly Watcher: WatcherClass };
+export const undici = requireFromFluentClient("undici") as { Agent: AgentClass };
+export const { Watcher } = requireFromFluentClient("./fluent/watch.js") as { readonly Watcher: WatcherClass };

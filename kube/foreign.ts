@@ -9,27 +9,27 @@
  * data volume of a pod of one of its StatefulSets (instances/retire.ts, operations/).
  */
 import { LABEL } from "../api/kinds/labels";
-import { VOTERS, type GroupName } from "../api/kinds/members";
-import { notOursText } from "../api/kinds/foreign";
-import { describeRef, refOf, type KubeObject, type Ref } from "./objects";
-import type { Kube } from "./port";
+import { INSTANCES_GROUP, type MemberGroupName } from "../api/kinds/members";
+import { describeNameConflict } from "../api/kinds/foreign";
+import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "./objects";
+import type { KubeClient } from "./port";
 
 /**
  * The pods that depend on an object, such as their configuration, certificates, permissions or Service. The
  * reconciler that applies the object declares this.
  */
-export type Dependents = "every pod" | "no pod" | { readonly group: GroupName };
+export type DependentPods = "every pod" | "no pod" | { readonly group: MemberGroupName };
 
 /** An object that has a name which the cluster needs, but does not belong to the cluster. */
 export interface ForeignObject {
-  readonly ref: Ref;
+  readonly ref: KubeObjectRef;
   /** The other cluster that owns the object, if any. */
   readonly cluster?: string;
   /** The pods that would depend on the object. They are not created or restarted. */
-  readonly dependents: Dependents;
+  readonly dependents: DependentPods;
 }
 
-export function includes(dependents: Dependents, group: GroupName): boolean {
+export function isGroupAmongDependents(dependents: DependentPods, group: MemberGroupName): boolean {
   return typeof dependents === "string" ? dependents === "every pod" : dependents.group === group;
 }
 
@@ -38,40 +38,45 @@ export function includes(dependents: Dependents, group: GroupName): boolean {
  * label but is still owned by the same MySQLCluster would be garbage-collected with it, so it is not foreign
  * and gets its label back.
  */
-export function foreignObjectAt(
+export function findForeignObject(
   stored: KubeObject | undefined,
-  wanted: Pick<KubeObject, "metadata">,
-  dependents: Dependents,
+  desired: Pick<KubeObject, "metadata">,
+  dependents: DependentPods,
 ): ForeignObject | undefined {
   if (stored === undefined) return undefined;
-  const [owner, ours] = [stored, wanted].map(({ metadata }) => metadata.labels?.[LABEL.cluster]);
-  if (owner === ours || (owner === undefined && isOwnedAlike(stored, wanted))) return undefined;
-  return { ref: refOf(stored), ...(owner !== undefined && { cluster: owner }), dependents };
+  const [owner, desiredOwner] = [stored, desired].map(({ metadata }) => metadata.labels?.[LABEL.cluster]);
+  if (owner === desiredOwner || (owner === undefined && hasSameController(stored, desired))) return undefined;
+  return { ref: toObjectRef(stored), ...(owner !== undefined && { cluster: owner }), dependents };
 }
 
-function isOwnedAlike(stored: KubeObject, wanted: Pick<KubeObject, "metadata">): boolean {
-  const uids = (wanted.metadata.ownerReferences ?? []).map(({ uid }) => uid).filter((uid) => uid !== "");
+function hasSameController(stored: KubeObject, desired: Pick<KubeObject, "metadata">): boolean {
+  const uids = (desired.metadata.ownerReferences ?? []).map(({ uid }) => uid).filter((uid) => uid !== "");
   return (stored.metadata.ownerReferences ?? []).some(
     ({ controller, uid }) => controller === true && uids.includes(uid),
   );
 }
 
 /** True if a foreign object prevents this group's pods from being created or restarted. */
-export function arePodsBlocked(foreign: readonly ForeignObject[] | undefined, group: GroupName): boolean {
-  return foreign?.some(({ dependents }) => includes(dependents, group)) ?? false;
+export function arePodsBlockedByForeignObjects(
+  foreign: readonly ForeignObject[] | undefined,
+  group: MemberGroupName,
+): boolean {
+  return foreign?.some(({ dependents }) => isGroupAmongDependents(dependents, group)) ?? false;
 }
 
 /**
  * Returns the Stalled message with each object's owner and the remedy, or undefined if there are no foreign
  * objects.
  */
-export function foreignObjectsText(
+export function describeForeignObjects(
   foreign: readonly ForeignObject[] | undefined,
-  c: string,
+  clusterName: string,
 ): string | undefined {
   if (foreign === undefined || foreign.length === 0) return undefined;
-  const each = foreign.map(({ ref, cluster }) => notOursText(describeRef(ref), cluster, c));
-  const isBlocked = arePodsBlocked(foreign, VOTERS);
+  const each = foreign.map(({ ref, cluster }) =>
+    describeNameConflict(describeObjectRef(ref), cluster, clusterName),
+  );
+  const isBlocked = arePodsBlockedByForeignObjects(foreign, INSTANCES_GROUP);
   return [...each, ...(isBlocked ? ["No pods are created or restarted until this is resolved."] : [])].join(
     " ",
   );
@@ -81,7 +86,11 @@ export function foreignObjectsText(
  * Deletes the object only if it has the cluster's label. The UID precondition protects a replacement that is
  * created after the check.
  */
-export async function deleteOwn(kube: Pick<Kube, "get" | "delete">, ref: Ref, c: string): Promise<void> {
+export async function deleteIfOwnedByCluster(
+  kube: Pick<KubeClient, "get" | "delete">,
+  ref: KubeObjectRef,
+  clusterName: string,
+): Promise<void> {
   const stored = await kube.get<KubeObject>(ref);
-  if (stored?.metadata.labels?.[LABEL.cluster] === c) await kube.delete(ref, stored.metadata.uid);
+  if (stored?.metadata.labels?.[LABEL.cluster] === clusterName) await kube.delete(ref, stored.metadata.uid);
 }

@@ -1,8 +1,14 @@
 import { expect, test } from "vitest";
 import { LABEL } from "../api/kinds/labels";
-import { Informer } from "./informer";
+import { KubeInformer } from "./informer";
 import type { KubeObject } from "./objects";
-import { WatchRefused, type Page, type Watchable, type WatchEvent, type WatchListener } from "./port";
+import {
+  WatchRejectedError,
+  type KubeListPage,
+  type KubeWatchSource,
+  type KubeWatchEvent,
+  type KubeWatchListener,
+} from "./port";
 
 const pod = (name: string, version: number): KubeObject => ({
   apiVersion: "v1",
@@ -11,49 +17,49 @@ const pod = (name: string, version: number): KubeObject => ({
 });
 
 /** A fake API server whose lists and watches the test controls. */
-class Server implements Watchable {
+class Server implements KubeWatchSource {
   items: KubeObject[] = [];
   lists = 0;
   readonly from: string[] = [];
-  heard?: WatchListener;
+  heard?: KubeWatchListener;
   private end: { resolve: () => void; reject: (error: Error) => void } | undefined;
 
-  async page(): Promise<Page> {
+  async page(): Promise<KubeListPage> {
     this.lists += 1;
     return { items: this.items, resourceVersion: "10" };
   }
 
-  watch(_query: object, from: string, heard: WatchListener): Promise<void> {
+  watch(_query: object, from: string, heard: KubeWatchListener): Promise<void> {
     this.from.push(from);
     this.heard = heard;
     heard.open();
     return new Promise((resolve, reject) => (this.end = { resolve, reject }));
   }
 
-  say(type: WatchEvent["type"], object: KubeObject): void {
+  emit(type: KubeWatchEvent["type"], object: KubeObject): void {
     this.heard?.event({ type, object });
   }
 
-  ends(): void {
+  closeWatch(): void {
     this.end?.resolve();
   }
 
-  breaks(error: Error): void {
+  failWatch(error: Error): void {
     this.end?.reject(error);
   }
 }
 
-const until = async (holds: () => boolean) => {
-  for (let tries = 0; !holds() && tries < 200; tries++) await new Promise((wake) => setTimeout(wake, 10));
-  expect(holds()).toBe(true);
+const until = async (condition: () => boolean) => {
+  for (let tries = 0; !condition() && tries < 200; tries++) await new Promise((wake) => setTimeout(wake, 10));
+  expect(condition()).toBe(true);
 };
 
-async function begun(items: KubeObject[]) {
+async function startInformer(items: KubeObject[]) {
   const server = new Server();
   server.items = items;
   const changed: string[] = [];
   const failed: unknown[] = [];
-  const informer = new Informer(
+  const informer = new KubeInformer(
     server,
     { apiVersion: "v1", kind: "Pod" },
     {
@@ -69,21 +75,21 @@ async function begun(items: KubeObject[]) {
 const names = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name).sort();
 
 test("an informer caches the initial list and applies watch events", async () => {
-  const { server, informer, changed } = await begun([pod("a", 1), pod("b", 2)]);
+  const { server, informer, changed } = await startInformer([pod("a", 1), pod("b", 2)]);
   expect(changed).toEqual([]);
-  server.say("ADDED", pod("c", 11));
-  server.say("DELETED", pod("a", 12));
-  server.say("MODIFIED", pod("b", 13));
-  expect(names(informer.of("n", "shop"))).toEqual(["b", "c"]);
+  server.emit("ADDED", pod("c", 11));
+  server.emit("DELETED", pod("a", 12));
+  server.emit("MODIFIED", pod("b", 13));
+  expect(names(informer.listByCluster("n", "shop"))).toEqual(["b", "c"]);
   expect(informer.get("n", "b")?.metadata.resourceVersion).toBe("13");
   expect(changed).toEqual(["c", "a", "b"]);
   informer.stop();
 });
 
 test("an informer resumes a broken watch at the last version and is not synced meanwhile", async () => {
-  const { server, informer, failed } = await begun([pod("a", 1)]);
-  server.say("BOOKMARK", { ...pod("", 20) });
-  server.breaks(new Error("cut"));
+  const { server, informer, failed } = await startInformer([pod("a", 1)]);
+  server.emit("BOOKMARK", { ...pod("", 20) });
+  server.failWatch(new Error("cut"));
   await until(() => !informer.synced);
   await until(() => informer.synced);
   expect(server.from).toEqual(["10", "20"]);
@@ -93,10 +99,10 @@ test("an informer resumes a broken watch at the last version and is not synced m
 });
 
 test("an informer stays synced while it reopens a watch that the server closed normally", async () => {
-  const { server, informer, failed } = await begun([pod("a", 1)]);
+  const { server, informer, failed } = await startInformer([pod("a", 1)]);
   await new Promise((wake) => setTimeout(wake, 1_050));
   const seen: boolean[] = [];
-  server.ends();
+  server.closeWatch();
   await until(() => seen.push(informer.synced) > 0 && server.from.length === 2);
   expect(seen).not.toContain(false);
   expect(failed).toEqual([]);
@@ -104,9 +110,9 @@ test("an informer stays synced while it reopens a watch that the server closed n
 });
 
 test("an informer relists after a 410 and reports the changes that it missed", async () => {
-  const { server, informer, changed } = await begun([pod("a", 1), pod("b", 2)]);
+  const { server, informer, changed } = await startInformer([pod("a", 1), pod("b", 2)]);
   server.items = [pod("b", 2), pod("c", 3)];
-  server.breaks(new WatchRefused(410, "watch Pod"));
+  server.failWatch(new WatchRejectedError(410, "watch Pod"));
   await until(() => server.lists === 2 && informer.synced);
   expect(names(informer.all())).toEqual(["b", "c"]);
   expect(changed.sort()).toEqual(["a", "c"]);
@@ -114,10 +120,10 @@ test("an informer relists after a 410 and reports the changes that it missed", a
 });
 
 test("an informer reindexes an object whose cluster label changes", async () => {
-  const { server, informer } = await begun([pod("a", 1)]);
+  const { server, informer } = await startInformer([pod("a", 1)]);
   const other = pod("a", 11);
-  server.say("MODIFIED", { ...other, metadata: { ...other.metadata, labels: { [LABEL.cluster]: "web" } } });
-  expect(informer.of("n", "shop")).toEqual([]);
-  expect(names(informer.of("n", "web"))).toEqual(["a"]);
+  server.emit("MODIFIED", { ...other, metadata: { ...other.metadata, labels: { [LABEL.cluster]: "web" } } });
+  expect(informer.listByCluster("n", "shop")).toEqual([]);
+  expect(names(informer.listByCluster("n", "web"))).toEqual(["a"]);
   informer.stop();
 });

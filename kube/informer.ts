@@ -12,50 +12,56 @@
 import { computeBackoffMs } from "../lib/backoff";
 import { LABEL } from "../api/kinds/labels";
 import type { KubeObject } from "./objects";
-import { isAbsentKind, isRefusal } from "./errors";
-import { Shares } from "./memoryShares";
-import { nameOnly, withoutManagers } from "./trim";
-import { WatchRefused, type Page, type Query, type Watchable, type WatchEvent } from "./port";
+import { isUnknownKindError, isForbiddenError } from "./errors";
+import { NamespaceMemoryQuotas } from "./memoryShares";
+import { trimToObjectIdentity, withoutManagedFields } from "./trim";
+import {
+  WatchRejectedError,
+  type KubeListPage,
+  type KubeListQuery,
+  type KubeWatchSource,
+  type KubeWatchEvent,
+} from "./port";
 
 export interface InformerHooks {
   /** Called when an object is added, changed or deleted, except during the initial list. */
   changed(object: KubeObject): void;
   /** Called when a relist finds a change that the watch missed. */
-  missed?(query: Query): void;
+  missed?(query: KubeListQuery): void;
   /** Called after `changed` when an object is deleted. */
   gone?(object: KubeObject): void;
   /** Called for each object of the initial list. */
   listed?(object: KubeObject): void;
   /** Called when a list or watch fails. The informer retries automatically. */
-  failed(query: Query, error: unknown): void;
+  failed(query: KubeListQuery, error: unknown): void;
   /** Called when a watch opens or delivers an event or bookmark. */
-  alive?(query: Query): void;
+  alive?(query: KubeListQuery): void;
 }
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 /** Measured as JSON. A pod takes 10 KB, and a cluster with many instances less than 100 KB. */
-const OBJECT_MAX = 100_000;
+const MAX_OBJECT_BYTES = 100_000;
 /** How long the cache counts as synced while a watch is reopened, and therefore how stale it can be. */
-const RESUME_MS = 5_000;
-const BACKOFF_MS = { initialMs: 500, maxMs: 15_000 } as const;
+const RESUME_GRACE_MS = 5_000;
+const BACKOFF = { initialMs: 500, maxMs: 15_000 } as const;
 /**
  * Missing permissions (403) or a missing kind (404) need an administrator, so retrying once a minute is
  * enough.
  */
-const REFUSED_MS = 60_000;
+const MAX_DENIED_BACKOFF_MS = 60_000;
 
-interface Kept {
+interface CacheEntry {
   readonly object: KubeObject;
   readonly bytes: number;
   /** False if only the object's name is cached. */
   readonly isWhole: boolean;
 }
 
-export class Informer {
-  private readonly objects = new Map<string, Kept>();
-  private readonly shares = new Shares();
+export class KubeInformer {
+  private readonly objects = new Map<string, CacheEntry>();
+  private readonly quotas = new NamespaceMemoryQuotas();
   /** Keys of the objects of a cluster, by "namespace/cluster". */
-  private readonly ofCluster = new Map<string, Set<string>>();
+  private readonly keysByCluster = new Map<string, Set<string>>();
   private readonly stopping = new AbortController();
   private version = "";
   private isOpen = false;
@@ -68,8 +74,8 @@ export class Informer {
   private isRefused = false;
 
   constructor(
-    private readonly source: Watchable,
-    readonly query: Query,
+    private readonly source: KubeWatchSource,
+    readonly query: KubeListQuery,
     private readonly hooks: InformerHooks,
   ) {}
 
@@ -89,7 +95,7 @@ export class Informer {
 
   /** Runs until `stop` is called. */
   start(): void {
-    void this.keep();
+    void this.run();
   }
 
   stop(): void {
@@ -98,18 +104,18 @@ export class Informer {
 
   /** Returns null if the object does not exist, and undefined if only its name is cached. */
   get(namespace: string | undefined, name: string): KubeObject | null | undefined {
-    const kept = this.objects.get(keyOf(namespace, name));
+    const kept = this.objects.get(buildKey(namespace, name));
     if (kept === undefined) return null;
     return kept.isWhole ? kept.object : undefined;
   }
 
   /** Returns undefined unless all objects are fully cached. */
   all(): KubeObject[] | undefined {
-    return wholeOf([...this.objects.values()]);
+    return requireFullObjects([...this.objects.values()]);
   }
 
   /** Returns all objects, with name-only stubs for those that are not fully cached. */
-  named(): KubeObject[] {
+  listIncludingStubs(): KubeObject[] {
     return [...this.objects.values()].map(({ object }) => object);
   }
 
@@ -117,21 +123,21 @@ export class Informer {
    * Returns the namespace's objects with this cluster label, or undefined unless all of them are fully
    * cached.
    */
-  of(namespace: string | undefined, cluster: string): KubeObject[] | undefined {
-    const keys = this.ofCluster.get(keyOf(namespace, cluster)) ?? [];
-    return wholeOf([...keys].flatMap((key) => this.objects.get(key) ?? []));
+  listByCluster(namespace: string | undefined, cluster: string): KubeObject[] | undefined {
+    const keys = this.keysByCluster.get(buildKey(namespace, cluster)) ?? [];
+    return requireFullObjects([...keys].flatMap((key) => this.objects.get(key) ?? []));
   }
 
-  private async keep(): Promise<void> {
+  private async run(): Promise<void> {
     while (!this.stopping.signal.aborted) {
       try {
         if (this.version === "") await this.relist();
         await this.listen();
       } catch (error) {
-        this.lost(error);
+        this.handleError(error);
       }
       this.isOpen = false;
-      if (!this.stopping.signal.aborted) await this.pause();
+      if (!this.stopping.signal.aborted) await this.backOff();
     }
   }
 
@@ -144,27 +150,27 @@ export class Informer {
         this.isRefused = false;
         this.hooks.alive?.(this.query);
       },
-      event: (event) => this.take(event),
+      event: (event) => this.handleEvent(event),
     });
     // Back off if the server closes every watch immediately, as it does while shutting down.
     const isBrief = Date.now() - sinceMs < 1_000;
     this.failures = isBrief ? this.failures + 1 : 0;
-    if (!isBrief) this.resumesUntilMs = Date.now() + RESUME_MS;
+    if (!isBrief) this.resumesUntilMs = Date.now() + RESUME_GRACE_MS;
   }
 
   /** After a 410 the missed events are no longer available, so the next attempt relists. */
-  private lost(error: unknown): void {
+  private handleError(error: unknown): void {
     if (this.stopping.signal.aborted) return;
     this.failures += 1;
     this.resumesUntilMs = 0;
-    this.isRefused = isRefusal(error) || isAbsentKind(error);
-    if (error instanceof WatchRefused && error.status === 410) this.version = "";
+    this.isRefused = isForbiddenError(error) || isUnknownKindError(error);
+    if (error instanceof WatchRejectedError && error.status === 410) this.version = "";
     this.hooks.failed(this.query, error);
   }
 
-  private async pause(): Promise<void> {
-    const maxMs = this.isRefused ? REFUSED_MS : BACKOFF_MS.maxMs;
-    const full = computeBackoffMs({ ...BACKOFF_MS, maxMs }, this.failures);
+  private async backOff(): Promise<void> {
+    const maxMs = this.isRefused ? MAX_DENIED_BACKOFF_MS : BACKOFF.maxMs;
+    const full = computeBackoffMs({ ...BACKOFF, maxMs }, this.failures);
     const waitMs = this.failures === 0 ? 0 : full / 2 + Math.random() * (full / 2);
     await new Promise((wake) => setTimeout(wake, waitMs).unref());
   }
@@ -172,12 +178,12 @@ export class Informer {
   private async relist(): Promise<void> {
     const isFirst = this.objects.size === 0;
     const seen = new Set<string>();
-    let page: Page | undefined;
+    let page: KubeListPage | undefined;
     do {
-      page = await this.source.page(this.query, { limit: page?.limit ?? PAGE, next: page?.next });
+      page = await this.source.page(this.query, { limit: page?.limit ?? PAGE_SIZE, next: page?.next });
       for (const object of page.items) {
         const { namespace, name, resourceVersion } = object.metadata;
-        const known = this.objects.get(keyOf(namespace, name))?.object.metadata.resourceVersion;
+        const known = this.objects.get(buildKey(namespace, name))?.object.metadata.resourceVersion;
         if (!isFirst && known !== resourceVersion) this.hooks.missed?.(this.query);
         seen.add(this.put(object, !isFirst));
       }
@@ -186,7 +192,7 @@ export class Informer {
     this.version = page.resourceVersion;
   }
 
-  private take({ type, object }: WatchEvent): void {
+  private handleEvent({ type, object }: KubeWatchEvent): void {
     this.hooks.alive?.(this.query);
     if (type === "ERROR") {
       // This is usually a 410 within the stream, which requires a relist.
@@ -196,24 +202,24 @@ export class Informer {
     this.version = object.metadata.resourceVersion ?? this.version;
     if (type === "BOOKMARK") return;
     const whole = { ...object, apiVersion: this.query.apiVersion, kind: this.query.kind };
-    if (type === "DELETED") this.remove(keyOf(object.metadata.namespace, object.metadata.name), whole);
+    if (type === "DELETED") this.remove(buildKey(object.metadata.namespace, object.metadata.name), whole);
     else this.put(whole, true);
   }
 
-  private put(object: KubeObject, isNews: boolean): string {
-    const slim = (this.query.trim ?? withoutManagers)(object);
+  private put(object: KubeObject, shouldNotify: boolean): string {
+    const slim = (this.query.trim ?? withoutManagedFields)(object);
     const { namespace, name, resourceVersion } = slim.metadata;
-    const key = keyOf(namespace, name);
+    const key = buildKey(namespace, name);
     const before = this.forget(key);
     this.store(key, slim);
-    if (!isNews) this.hooks.listed?.(slim);
+    if (!shouldNotify) this.hooks.listed?.(slim);
     else if (before?.metadata.resourceVersion !== resourceVersion) this.hooks.changed(slim);
     return key;
   }
 
   private remove(key: string, object: KubeObject): void {
     if (!this.forget(key)) return;
-    const slim = (this.query.trim ?? withoutManagers)(object);
+    const slim = (this.query.trim ?? withoutManagedFields)(object);
     this.hooks.changed(slim);
     this.hooks.gone?.(slim);
   }
@@ -221,8 +227,8 @@ export class Informer {
   private store(key: string, object: KubeObject): void {
     const { namespace = "" } = object.metadata;
     const bytes = JSON.stringify(object).length;
-    const isWhole = bytes <= OBJECT_MAX && this.shares.take(namespace, bytes);
-    const kept = isWhole ? { object, bytes } : { object: nameOnly(object), bytes: 0 };
+    const isWhole = bytes <= MAX_OBJECT_BYTES && this.quotas.tryReserve(namespace, bytes);
+    const kept = isWhole ? { object, bytes } : { object: trimToObjectIdentity(object), bytes: 0 };
     this.objects.set(key, { ...kept, isWhole });
     this.link(key, object);
   }
@@ -233,36 +239,36 @@ export class Informer {
     if (!kept) return undefined;
     const { object, bytes } = kept;
     const { namespace = "" } = object.metadata;
-    this.shares.giveBack(namespace, bytes);
+    this.quotas.release(namespace, bytes);
     this.unlink(key, object);
     this.objects.delete(key);
     return object;
   }
 
   private link(key: string, object: KubeObject): void {
-    const cluster = clusterKeyOf(object);
+    const cluster = getClusterKey(object);
     if (cluster === undefined) return;
-    const keys = this.ofCluster.get(cluster) ?? new Set();
-    this.ofCluster.set(cluster, keys.add(key));
+    const keys = this.keysByCluster.get(cluster) ?? new Set();
+    this.keysByCluster.set(cluster, keys.add(key));
   }
 
   private unlink(key: string, object: KubeObject): void {
-    const cluster = clusterKeyOf(object);
-    const keys = cluster === undefined ? undefined : this.ofCluster.get(cluster);
+    const cluster = getClusterKey(object);
+    const keys = cluster === undefined ? undefined : this.keysByCluster.get(cluster);
     keys?.delete(key);
-    if (cluster !== undefined && keys?.size === 0) this.ofCluster.delete(cluster);
+    if (cluster !== undefined && keys?.size === 0) this.keysByCluster.delete(cluster);
   }
 }
 
-function keyOf(namespace: string | undefined, name: string): string {
+function buildKey(namespace: string | undefined, name: string): string {
   return `${namespace ?? ""}/${name}`;
 }
 
-function clusterKeyOf({ metadata }: KubeObject): string | undefined {
+function getClusterKey({ metadata }: KubeObject): string | undefined {
   const cluster = metadata.labels?.[LABEL.cluster];
-  return cluster === undefined ? undefined : keyOf(metadata.namespace, cluster);
+  return cluster === undefined ? undefined : buildKey(metadata.namespace, cluster);
 }
 
-function wholeOf(kept: readonly Kept[]): KubeObject[] | undefined {
-  return kept.every(({ isWhole }) => isWhole) ? kept.map(({ object }) => object) : undefined;
+function requireFullObjects(entries: readonly CacheEntry[]): KubeObject[] | undefined {
+  return entries.every(({ isWhole }) => isWhole) ? entries.map(({ object }) => object) : undefined;
 }

@@ -3,18 +3,21 @@
  * namespace must not exhaust the controller's memory.
  */
 import type { KubeObject } from "./objects";
-import type { Page, Query } from "./port";
+import type { KubeListPage, KubeListQuery } from "./port";
 
 /** Reads at most `limit` objects, starting at the continue token `next`. */
-export type ReadPart = (options: { readonly limit: number; readonly next?: string }) => Promise<Page>;
+export type ListPageReader = (options: {
+  readonly limit: number;
+  readonly next?: string;
+}) => Promise<KubeListPage>;
 
-const PART = 500;
+const PAGE_SIZE = 500;
 /** Applies to untrimmed lists, and is more than any cluster needs. */
-const WHOLE_MAX_BYTES = 32 * 2 ** 20;
+const MAX_LIST_BYTES = 32 * 2 ** 20;
 /** A continue token expires after a few minutes, and the list must then restart. */
-const BEGINNINGS = 3;
+const MAX_ATTEMPTS = 3;
 
-export class TooMuch extends Error {
+export class ListTooLargeError extends Error {
   constructor(mostBytes: number) {
     super(`the list is larger than ${mostBytes / 2 ** 20} MiB; delete unused objects of this kind`);
     this.name = "ListTooLargeError";
@@ -25,11 +28,11 @@ export class TooMuch extends Error {
  * Reads a page, and retries with fewer objects while the response is too large. The result's `limit` is the
  * page size that worked.
  */
-export async function readFitting(
-  read: ReadPart,
-  { limit, next }: Parameters<ReadPart>[0],
+export async function readPageWithinSizeLimit(
+  read: ListPageReader,
+  { limit, next }: Parameters<ListPageReader>[0],
   isTooLong: (error: unknown) => boolean,
-): Promise<Page> {
+): Promise<KubeListPage> {
   for (let size = limit; ; size = Math.ceil(size / 4)) {
     try {
       return { ...(await read({ limit: size, ...(next !== undefined && { next }) })), limit: size };
@@ -43,37 +46,37 @@ export async function readFitting(
  * Reads all objects or the first `most`, trimming each as it arrives.
  * @throws ListTooLargeError if an untrimmed list exceeds the size limit.
  */
-export async function readAll(
-  read: ReadPart,
-  { trim, most = Infinity, mostBytes = WHOLE_MAX_BYTES }: Pick<Query, "trim" | "most" | "mostBytes">,
+export async function readAllPages(
+  read: ListPageReader,
+  { trim, most = Infinity, mostBytes = MAX_LIST_BYTES }: Pick<KubeListQuery, "trim" | "most" | "mostBytes">,
   isExpired: (error: unknown) => boolean,
 ): Promise<KubeObject[]> {
   for (let tries = 1; ; tries += 1) {
     try {
       return await readOnce(read, { trim, most, mostBytes });
     } catch (error) {
-      if (tries === BEGINNINGS || !isExpired(error)) throw error;
+      if (tries === MAX_ATTEMPTS || !isExpired(error)) throw error;
     }
   }
 }
 
 async function readOnce(
-  read: ReadPart,
+  read: ListPageReader,
   {
     trim,
     most,
     mostBytes,
-  }: { readonly trim?: Query["trim"]; readonly most: number; readonly mostBytes: number },
+  }: { readonly trim?: KubeListQuery["trim"]; readonly most: number; readonly mostBytes: number },
 ): Promise<KubeObject[]> {
   const found: KubeObject[] = [];
   let bytes = 0;
-  let page: Page | undefined;
+  let page: KubeListPage | undefined;
   do {
-    const limit = Math.min(PART, page?.limit ?? PART, most - found.length);
+    const limit = Math.min(PAGE_SIZE, page?.limit ?? PAGE_SIZE, most - found.length);
     page = await read({ limit, ...(page?.next !== undefined && { next: page.next }) });
     for (const object of page.items) found.push(trim ? trim(object) : object);
     bytes += trim ? 0 : (page.bytes ?? 0);
-    if (bytes > mostBytes) throw new TooMuch(mostBytes);
+    if (bytes > mostBytes) throw new ListTooLargeError(mostBytes);
   } while (page.next !== undefined && found.length < most);
   return found;
 }

@@ -1,53 +1,56 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { makeMetrics } from "../capabilities/run/metrics";
-import { Controller } from "../capabilities/run/controller";
-import { Applier } from "./apply";
-import { meteredKube } from "./metered";
-import type { Cluster } from "../capabilities/cluster/cluster";
-import { Secrecy, discreet, type Log } from "./log";
+import { createControllerMetrics } from "../capabilities/run/metrics";
+import { ClusterController } from "../capabilities/run/controller";
+import { KubeObjectApplier } from "./apply";
+import { withKubeRequestMetrics } from "./metered";
+import type { DefaultedCluster } from "../capabilities/cluster/cluster";
+import { SecretRedactor, withLogRedaction, type ControllerLogger } from "./log";
 import type { KubeObject, Secret } from "./objects";
-import { redactedKube } from "./redacted";
-import { reconcile } from "../capabilities/run/reconcile";
-import { valueOf } from "../capabilities/cluster/secrets";
-import { FakeAgents, FakeKube, sample } from "../testkit/controller/fakes";
-import { portsOf } from "../testkit/controller/playedCluster";
-import { type Kube, KubeError } from "./port";
+import { withKubeSecretRedaction } from "./redacted";
+import { reconcileCluster } from "../capabilities/run/reconcile";
+import { decodeSecretValue } from "../capabilities/cluster/secrets";
+import { FakeAgents, FakeKube, buildSampleCluster } from "../testkit/controller/fakes";
+import { createFakeControllerDependencies } from "../testkit/controller/playedCluster";
+import { type KubeClient, KubeError } from "./port";
 
 const lines: { level: string; message: string; details: Record<string, unknown> }[] = [];
 const line = (level: string) => (details: object, message: string) =>
   void lines.push({ level, message, details: { ...details } });
-const log: Log = { info: line("info"), warn: line("warn"), error: line("error") };
+const log: ControllerLogger = { info: line("info"), warn: line("warn"), error: line("error") };
 const shown = () => JSON.stringify(lines);
 
 beforeEach(() => void (lines.length = 0));
 
 describe("Secret redaction", () => {
   const base64 = (value: string) => Buffer.from(value).toString("base64");
-  const secrecy = new Secrecy();
-  secrecy.learn({
+  const redactor = new SecretRedactor();
+  redactor.addSecret({
     data: { password: base64("Tr0ub4dor&3"), username: base64("application"), short: base64("abc") },
   });
 
   test("redacts a password as plain text and as Base64, but not a user name", () => {
-    const said = `refused: Tr0ub4dor&3 of application (${base64("Tr0ub4dor&3")}), abc`;
-    expect(secrecy.hide(said)).toBe("refused: [hidden] of application ([hidden]), abc");
+    const text = `refused: Tr0ub4dor&3 of application (${base64("Tr0ub4dor&3")}), abc`;
+    expect(redactor.redact(text)).toBe("refused: [hidden] of application ([hidden]), abc");
   });
 
   test("redacts a JDBC URL only if it contains a password", () => {
     const [plain, full] = ["jdbc:mysql://shop/app?sslMode=VERIFY_CA", "jdbc:mysql://shop/app?password=a%2Fb"];
-    for (const address of [plain, full]) secrecy.learn({ data: { "jdbc-url": base64(address) } });
-    expect(secrecy.hide(`${plain} ${full}`)).toBe(`${plain} [hidden]`);
+    for (const address of [plain, full]) redactor.addSecret({ data: { "jdbc-url": base64(address) } });
+    expect(redactor.redact(`${plain} ${full}`)).toBe(`${plain} [hidden]`);
   });
 
   test("redacts unknown private keys as plain text and as Base64", () => {
     const key =
       "-----BEGIN PRIVATE KEY-----\nMIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg\n-----END PRIVATE KEY-----";
-    expect(secrecy.hide(`got ${key} and ${base64(key)}!`)).toBe("got [hidden] and [hidden]!");
+    expect(redactor.redact(`got ${key} and ${base64(key)}!`)).toBe("got [hidden] and [hidden]!");
   });
 
   test("redacts nested log fields and errors", () => {
     const error = new Error("mysql says Tr0ub4dor&3");
-    discreet(log, secrecy).warn({ cluster: "a/b", error, list: ["Tr0ub4dor&3"], count: 2 }, "x Tr0ub4dor&3");
+    withLogRedaction(log, redactor).warn(
+      { cluster: "a/b", error, list: ["Tr0ub4dor&3"], count: 2 },
+      "x Tr0ub4dor&3",
+    );
     expect(lines).toEqual([
       {
         level: "warn",
@@ -59,29 +62,33 @@ describe("Secret redaction", () => {
 });
 
 /** An API server that quotes a password in its error message. */
-class Talkative extends FakeKube {
+class LeakyKube extends FakeKube {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     if (object.kind !== "ConfigMap") return super.apply(object);
     const system = this.find<Secret>("Secret retail/shop-system");
-    throw new KubeError(422, "apply ConfigMap retail/shop-config", `invalid: ${valueOf(system, "password")}`);
+    throw new KubeError(
+      422,
+      "apply ConfigMap retail/shop-config",
+      `invalid: ${decodeSecretValue(system, "password")}`,
+    );
   }
 }
 
 test("a Secret value in an API server error is redacted in the log, events and status", async () => {
-  const [kube, secrecy] = [new Talkative(), new Secrecy()];
-  const api = redactedKube(kube, secrecy);
+  const [kube, redactor] = [new LeakyKube(), new SecretRedactor()];
+  const api = withKubeSecretRedaction(kube, redactor);
   const ports = {
-    ...portsOf(kube, new FakeAgents(), () => Date.now()),
+    ...createFakeControllerDependencies(kube, new FakeAgents(), () => Date.now()),
     kube: api,
-    applier: new Applier(api, () => Date.now()),
-    log: discreet(log, secrecy),
+    applier: new KubeObjectApplier(api, () => Date.now()),
+    log: withLogRedaction(log, redactor),
   };
-  kube.put(sample());
-  const failed = await reconcile(ports, "retail/shop").then(
+  kube.put(buildSampleCluster());
+  const failed = await reconcileCluster(ports, "retail/shop").then(
     () => undefined,
     (error: Error) => error.message,
   );
-  const password = valueOf(kube.find<Secret>("Secret retail/shop-system"), "password");
+  const password = decodeSecretValue(kube.find<Secret>("Secret retail/shop-system"), "password");
   expect(password.length).toBeGreaterThan(10);
   ports.log.error({ error: failed }, `failed: ${failed}`);
   await api.create({
@@ -93,7 +100,7 @@ test("a Secret value in an API server error is redacted in the log, events and s
   expect(lines.at(-1)?.message).toContain("[hidden]");
   expect(shown()).not.toContain(password);
   expect(JSON.stringify(kube.find("Event e"))).toContain("[hidden]");
-  const { status } = kube.find<Cluster>("MySQLCluster retail/shop")!;
+  const { status } = kube.find<DefaultedCluster>("MySQLCluster retail/shop")!;
   expect(JSON.stringify(status)).toContain("[hidden]");
   expect(JSON.stringify(status)).not.toContain(password);
   expect(JSON.stringify(kube.find("Event e"))).not.toContain(password);
@@ -101,19 +108,29 @@ test("a Secret value in an API server error is redacted in the log, events and s
 
 test("logs one line per decision, nothing for a no-op reconcile, and the failing reconciler on an error", async () => {
   const kube = new FakeKube();
-  kube.put(sample());
-  const metrics = makeMetrics({ depth: () => 0, oldestMs: () => 0, watches: () => [], namespaces: () => [] });
-  const api: Kube = meteredKube(kube, metrics.api);
-  const ports = { ...portsOf(kube, new FakeAgents(), () => Date.now()), kube: api, log, meter: metrics };
-  await reconcile(ports, "retail/shop");
+  kube.put(buildSampleCluster());
+  const metrics = createControllerMetrics({
+    depth: () => 0,
+    oldestMs: () => 0,
+    watches: () => [],
+    namespaces: () => [],
+  });
+  const api: KubeClient = withKubeRequestMetrics(kube, metrics.api);
+  const ports = {
+    ...createFakeControllerDependencies(kube, new FakeAgents(), () => Date.now()),
+    kube: api,
+    log,
+    meter: metrics,
+  };
+  await reconcileCluster(ports, "retail/shop");
   expect(lines).toMatchObject([{ level: "info", details: { cluster: "retail/shop", reason: "Created" } }]);
-  await reconcile(ports, "retail/shop");
+  await reconcileCluster(ports, "retail/shop");
   expect(lines).toHaveLength(1);
 
-  const stored = kube.find<Cluster>("MySQLCluster retail/shop");
-  kube.put({ ...stored!, spec: { ...stored!.spec, config: { max_connections: "300" } } } as Cluster);
+  const stored = kube.find<DefaultedCluster>("MySQLCluster retail/shop");
+  kube.put({ ...stored!, spec: { ...stored!.spec, config: { max_connections: "300" } } } as DefaultedCluster);
   kube.refused.add("ConfigMap retail/shop-config");
-  const controller = new Controller(ports, log);
+  const controller = new ClusterController(ports, log);
   controller.metrics = metrics;
   controller.enqueue("retail/shop");
   for (let i = 0; i < 200 && lines.length < 3; i++) await new Promise((next) => setTimeout(next, 10));

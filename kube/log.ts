@@ -5,53 +5,57 @@ import type { Secret } from "./objects";
  * are always redacted, even when an error quotes them.
  */
 
-export interface Log {
+export interface ControllerLogger {
   info(details: object, message: string): void;
   warn(details: object, message: string): void;
   error(details: object, message: string): void;
 }
 
 /** Shorter values are common words, and redacting every "app" would make the log unreadable. */
-const VALUE_MIN = 6;
+const MIN_VALUE_LENGTH = 6;
 /** Longer values are certificates and keys, which are recognised by their format. */
-const VALUE_MAX = 256;
+const MAX_VALUE_LENGTH = 256;
 /** Includes a Secret's previous values, because an old password may still be valid. */
-const OF_SECRET_MAX = 64;
+const MAX_VALUES_PER_SECRET = 64;
 /**
  * Above this, the namespace's least recently read Secrets are evicted. One tenant cannot evict another's
  * passwords.
  */
-const OF_NAMESPACE_MAX = 8_000;
+const MAX_VALUES_PER_NAMESPACE = 8_000;
 const HIDDEN = "[hidden]";
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
 /** "LS0tLS1CRUdJTi" is the Base64 of "-----BEGIN". */
 const ENCODED_KEY = /LS0tLS1CRUdJTi[A-Za-z0-9+/=]{40,}/g;
 
 /** Secret keys whose values are not sensitive and are needed in messages. */
-const PUBLIC = /(^|-)(username|user|host|port|provider|php-dsn|jdbc-url|endpoint|database|ca\.crt|tls\.crt)$/;
+const PUBLIC_KEYS =
+  /(^|-)(username|user|host|port|provider|php-dsn|jdbc-url|endpoint|database|ca\.crt|tls\.crt)$/;
 
 /** Remembers the values of Secrets and removes them from text. */
-export class Secrecy {
+export class SecretRedactor {
   /** By namespace, then by the Secret's name. */
   private readonly values = new Map<string, Map<string, readonly string[]>>();
 
   /** Redacts the Secret's values from now on, both as plain text and as Base64. */
-  learn({ data = {}, metadata }: Pick<Secret, "data"> & Partial<Pick<Secret, "metadata">>): void {
+  addSecret({ data = {}, metadata }: Pick<Secret, "data"> & Partial<Pick<Secret, "metadata">>): void {
     const { namespace = "", name = "" } = metadata ?? {};
     const secrets = this.values.get(namespace) ?? new Map<string, readonly string[]>();
     const known = secrets.get(name) ?? [];
     secrets.delete(name);
-    secrets.set(name, [...new Set([...secretsIn(data), ...known])].slice(0, OF_SECRET_MAX));
+    secrets.set(
+      name,
+      [...new Set([...extractSensitiveValues(data), ...known])].slice(0, MAX_VALUES_PER_SECRET),
+    );
     this.values.set(namespace, secrets);
     let total = [...secrets.values()].reduce((sum, { length }) => sum + length, 0);
     for (const [oldest, { length }] of secrets) {
-      if (total <= OF_NAMESPACE_MAX) return;
+      if (total <= MAX_VALUES_PER_NAMESPACE) return;
       secrets.delete(oldest);
       total -= length;
     }
   }
 
-  hide(text: string): string {
+  redact(text: string): string {
     let shown = text.replace(PRIVATE_KEY, HIDDEN).replace(ENCODED_KEY, HIDDEN);
     for (const secrets of this.values.values())
       for (const value of [...secrets.values()].flat())
@@ -60,29 +64,29 @@ export class Secrecy {
   }
 }
 
-function secretsIn(data: Readonly<Record<string, string>>): string[] {
+function extractSensitiveValues(data: Readonly<Record<string, string>>): string[] {
   return Object.entries(data).flatMap(([key, encoded]) => {
     const clear = Buffer.from(encoded, "base64").toString();
     // A MySQLUser's jdbc-url includes its password.
-    if (PUBLIC.test(key) && !clear.includes("password=")) return [];
+    if (PUBLIC_KEYS.test(key) && !clear.includes("password=")) return [];
     const forms = [clear, encoded];
-    return forms.filter(({ length }) => length >= VALUE_MIN && length <= VALUE_MAX);
+    return forms.filter(({ length }) => length >= MIN_VALUE_LENGTH && length <= MAX_VALUE_LENGTH);
   });
 }
 
-export function discreet(log: Log, secrecy: Secrecy): Log {
-  const clean = (details: object) => hidden(details, secrecy) as object;
+export function withLogRedaction(log: ControllerLogger, redactor: SecretRedactor): ControllerLogger {
+  const clean = (details: object) => redactDeep(details, redactor) as object;
   return {
-    info: (details, message) => log.info(clean(details), secrecy.hide(message)),
-    warn: (details, message) => log.warn(clean(details), secrecy.hide(message)),
-    error: (details, message) => log.error(clean(details), secrecy.hide(message)),
+    info: (details, message) => log.info(clean(details), redactor.redact(message)),
+    warn: (details, message) => log.warn(clean(details), redactor.redact(message)),
+    error: (details, message) => log.error(clean(details), redactor.redact(message)),
   };
 }
 
-function hidden(value: unknown, secrecy: Secrecy): unknown {
-  if (typeof value === "string") return secrecy.hide(value);
-  if (value instanceof Error) return secrecy.hide(value.message);
-  if (Array.isArray(value)) return value.map((one) => hidden(one, secrecy));
+function redactDeep(value: unknown, redactor: SecretRedactor): unknown {
+  if (typeof value === "string") return redactor.redact(value);
+  if (value instanceof Error) return redactor.redact(value.message);
+  if (Array.isArray(value)) return value.map((one) => redactDeep(one, redactor));
   if (typeof value !== "object" || value === null || value instanceof Date) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, hidden(one, secrecy)]));
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, redactDeep(one, redactor)]));
 }

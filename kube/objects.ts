@@ -1,21 +1,21 @@
 /** Kubernetes objects as the controller builds and reads them. */
 import type { V1Pod, V1StatefulSet } from "@kubernetes/client-node";
-import type { Metadata, OwnerReference } from "../api/kinds/metadata";
+import type { KubernetesMetadata, OwnerReference } from "../api/kinds/metadata";
 import { API_VERSION } from "../api/kinds/names";
 
-export type { Metadata, OwnerReference };
+export type { KubernetesMetadata, OwnerReference };
 
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: Metadata;
+  readonly metadata: KubernetesMetadata;
 }
 
 /** client-node's type T with the required fields of KubeObject, so that it can be applied. */
-export type Built<T> = Omit<T, "apiVersion" | "kind" | "metadata"> & KubeObject;
+export type TypedKubeObject<T> = Omit<T, "apiVersion" | "kind" | "metadata"> & KubeObject;
 
-export type Pod = Built<V1Pod>;
-export type StatefulSet = Built<V1StatefulSet>;
+export type Pod = TypedKubeObject<V1Pod>;
+export type StatefulSet = TypedKubeObject<V1StatefulSet>;
 
 export interface Secret extends KubeObject {
   readonly type?: string;
@@ -23,25 +23,27 @@ export interface Secret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-export interface Ref {
+export interface KubeObjectRef {
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
   readonly namespace?: string;
 }
 
-export function refOf(object: KubeObject): Ref {
+export function toObjectRef(object: KubeObject): KubeObjectRef {
   const { name, namespace } = object.metadata;
   return { apiVersion: object.apiVersion, kind: object.kind, name, namespace };
 }
 
 /** Formats a reference for messages, for example "StatefulSet shop/shop-0". */
-export function describeRef({ kind, namespace, name }: Ref): string {
+export function describeObjectRef({ kind, namespace, name }: KubeObjectRef): string {
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }
 
 /** Kubernetes' garbage collector removes what the cluster owns (architecture.md, Responsibilities). */
-export function ownerOf(cluster: { readonly metadata: Metadata }): OwnerReference {
+export function buildClusterOwnerReference(cluster: {
+  readonly metadata: KubernetesMetadata;
+}): OwnerReference {
   const { name, uid } = cluster.metadata;
   return {
     apiVersion: API_VERSION,

@@ -1,7 +1,7 @@
 /** Computes JSON merge patches between two statuses. */
 
 /** Removed fields become null, and lists are replaced. Returns undefined if nothing has changed. */
-export function mergePatch(before: unknown, after: unknown): object | undefined {
+export function computeMergePatch(before: unknown, after: unknown): object | undefined {
   const from = fields(before);
   const to = fields(after);
   const changes: Record<string, unknown> = {};
@@ -11,7 +11,7 @@ export function mergePatch(before: unknown, after: unknown): object | undefined 
     if (isSame(old, value)) continue;
     if (value === undefined) changes[key] = null;
     else if (isObject(old) && isObject(value)) {
-      const inner = mergePatch(old, value);
+      const inner = computeMergePatch(old, value);
       if (inner) changes[key] = inner;
     } else changes[key] = value;
   }

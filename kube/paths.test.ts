@@ -1,7 +1,7 @@
 /** A name from a user's resource can only address the object of that name in the requested namespace. */
 import { describe, expect, test } from "vitest";
-import { pathOf } from "./client";
-import { urlOf } from "./connection";
+import { buildKubeApiPath } from "./client";
+import { buildApiServerUrl } from "./connection";
 
 const secret = (name: string, namespace = "shop") => ({ apiVersion: "v1", kind: "Secret", name, namespace });
 
@@ -19,13 +19,13 @@ describe("an API path rejects a name that would escape its segment", () => {
     "a b",
   ];
   test.each(NAMES)("%j", (name) => {
-    expect(() => pathOf(secret(name))).toThrow("is not a valid Kubernetes object name");
-    expect(() => pathOf(secret("tls", name))).toThrow("is not a valid Kubernetes object name");
+    expect(() => buildKubeApiPath(secret(name))).toThrow("is not a valid Kubernetes object name");
+    expect(() => buildKubeApiPath(secret("tls", name))).toThrow("is not a valid Kubernetes object name");
   });
 });
 
 test.each(["tls", "tls.shop", "a..b", "system:node"])("%s stays one segment of the path", (name) => {
-  const { pathname } = urlOf("https://10.0.0.1/k8s/clusters/c-1", pathOf(secret(name)));
+  const { pathname } = buildApiServerUrl("https://10.0.0.1/k8s/clusters/c-1", buildKubeApiPath(secret(name)));
   const segments = pathname.split("/").map(decodeURIComponent);
   expect(segments).toEqual([
     "",

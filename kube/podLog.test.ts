@@ -2,27 +2,27 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { KubeConfig } from "@kubernetes/client-node";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { HttpKube } from "./client";
+import { HttpKubeClient } from "./client";
 import { KubeError } from "./port";
 
 const POD = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-0-0" };
 
 let server: Server;
-let kube: HttpKube;
-let asked: string[];
-let answer: (response: ServerResponse) => void;
+let kube: HttpKubeClient;
+let requests: string[];
+let respond: (response: ServerResponse) => void;
 
 beforeEach(async () => {
-  asked = [];
+  requests = [];
   server = createServer((request, response) => {
-    asked.push(request.url ?? "");
-    answer(response);
+    requests.push(request.url ?? "");
+    respond(response);
   });
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   const config = new KubeConfig();
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   config.loadFromClusterAndUser({ name: "test", server: address, skipTLSVerify: false }, { name: "ann" });
-  kube = new HttpKube(config);
+  kube = new HttpKubeClient(config);
 });
 
 afterEach(() => {
@@ -32,17 +32,17 @@ afterEach(() => {
 
 test("reassembles pod log lines across chunks, including an unterminated last line", async () => {
   const lines: string[] = [];
-  answer = (response) => {
+  respond = (response) => {
     response.write("one\ntw");
     response.end("o\n\nthree");
   };
   await kube.log(POD, { container: "mysql", tailLines: "3" }, { line: (text) => void lines.push(text) });
   expect(lines).toEqual(["one", "two", "three"]);
-  expect(asked).toEqual(["/api/v1/namespaces/retail/pods/shop-0-0/log?container=mysql&tailLines=3"]);
+  expect(requests).toEqual(["/api/v1/namespaces/retail/pods/shop-0-0/log?container=mysql&tailLines=3"]);
 });
 
 test("a rejected pod log request reports the server's message", async () => {
-  answer = (response) => {
+  respond = (response) => {
     response.statusCode = 400;
     response.end(JSON.stringify({ kind: "Status", message: "container is waiting to start" }));
   };
@@ -52,7 +52,7 @@ test("a rejected pod log request reports the server's message", async () => {
 });
 
 test("an unscheduled pod has an empty log", async () => {
-  answer = (response) => {
+  respond = (response) => {
     response.statusCode = 204;
     response.end();
   };
@@ -63,13 +63,13 @@ test("an unscheduled pod has an empty log", async () => {
 
 test("a followed pod log ends when its signal is aborted", async () => {
   const stop = new AbortController();
-  answer = (response) => void response.write("one\n");
+  respond = (response) => void response.write("one\n");
   await kube.log(POD, { follow: "true" }, { line: () => stop.abort(), signal: stop.signal });
   expect(stop.signal.aborted).toBe(true);
 });
 
 test("a broken pod log connection is an error", async () => {
-  answer = (response) => {
+  respond = (response) => {
     response.write("one\n");
     setImmediate(() => response.destroy());
   };

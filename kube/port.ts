@@ -1,8 +1,8 @@
 /** The interface to the Kubernetes API server, and its errors. */
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
-import type { KubeObject, Ref } from "./objects";
+import type { KubeObject, KubeObjectRef } from "./objects";
 
-export interface Query {
+export interface KubeListQuery {
   readonly apiVersion: string;
   readonly kind: string;
   /** Defaults to all namespaces. */
@@ -23,7 +23,7 @@ export interface Query {
 }
 
 /** `next` continues the list, and `resourceVersion` starts a watch. */
-export interface Page {
+export interface KubeListPage {
   readonly items: readonly KubeObject[];
   readonly resourceVersion: string;
   readonly next?: string;
@@ -33,64 +33,67 @@ export interface Page {
   readonly bytes?: number;
 }
 
-export interface WatchEvent {
+export interface KubeWatchEvent {
   /** A BOOKMARK's object has nothing but a resourceVersion; an ERROR's is a Status. */
   readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK" | "ERROR";
   readonly object: KubeObject & { readonly code?: number; readonly message?: string };
 }
 
 /** The API server operations that an informer needs. */
-export interface Watchable {
-  page(query: Query, options: { readonly limit: number; readonly next?: string }): Promise<Page>;
+export interface KubeWatchSource {
+  page(
+    query: KubeListQuery,
+    options: { readonly limit: number; readonly next?: string },
+  ): Promise<KubeListPage>;
   /**
    * Delivers events from a resourceVersion onwards until the server closes the watch. @throws if the watch
    * breaks.
    */
-  watch(query: Query, from: string, listener: WatchListener): Promise<void>;
+  watch(query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void>;
 }
 
-export interface WatchListener {
+export interface KubeWatchListener {
   /** Called when the server has accepted the watch. */
   open(): void;
-  event(event: WatchEvent): void;
+  event(event: KubeWatchEvent): void;
   /** Ends the watch. */
   readonly signal: AbortSignal;
 }
 
-export interface ContainerSize {
+export interface ContainerResizeRequest {
   readonly name: string;
   readonly resources: V1ResourceRequirements;
 }
 
-export interface Kube {
+export interface KubeClient {
   /** Performs a forced server-side apply as field manager "porpoise", and returns the stored object. */
   apply<T extends KubeObject>(object: T): Promise<T>;
   /** Returns the stored object, or false if one with that name already exists. */
   create(object: KubeObject): Promise<KubeObject | false>;
   /** Returns undefined if the object does not exist. */
-  get<T extends KubeObject>(ref: Ref): Promise<T | undefined>;
-  list<T extends KubeObject>(query: Query): Promise<T[]>;
+  get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined>;
+  list<T extends KubeObject>(query: KubeListQuery): Promise<T[]>;
   /**
    * Sends a JSON merge patch. If it has metadata.resourceVersion, a conflict is a KubeError with status 409.
    */
-  patch<T extends KubeObject>(ref: Ref, change: object): Promise<T>;
+  patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T>;
   /**
    * Changes a running container's CPU and memory without a restart (Kubernetes 1.33 and later). The change
    * may not have taken effect when this resolves.
    */
-  resize(pod: Ref, container: ContainerSize): Promise<void>;
+  resize(pod: KubeObjectRef, container: ContainerResizeRequest): Promise<void>;
   /**
    * Sends a JSON merge patch of `.status`, which replaces lists, and returns the stored object. With
    * `resourceVersion`, a conflict is a KubeError with status 409.
    */
-  patchStatus(ref: Ref, status: object, read?: string): Promise<KubeObject>;
+  patchStatus(ref: KubeObjectRef, status: object, resourceVersion?: string): Promise<KubeObject>;
   /**
    * Succeeds if the object is already gone or, when `uid` is given, has been replaced. `graceSeconds`
    * overrides a pod's grace period, and can shorten it for a pod that is already terminating.
    */
-  delete(ref: Ref, uid?: string, graceSeconds?: number): Promise<void>;
+  delete(ref: KubeObjectRef, uid?: string, graceSeconds?: number): Promise<void>;
   /** Like `delete`, but orphans the object's dependents, which keep running. */
-  release(ref: Ref, uid?: string): Promise<void>;
+  release(ref: KubeObjectRef, uid?: string): Promise<void>;
 }
 
 /** The API server rejected a request, or did not respond (`status` 0). `what` describes the request. */
@@ -110,7 +113,7 @@ export class KubeError extends Error {
   readonly retryAfterMs?: number;
 }
 
-export class WatchRefused extends Error {
+export class WatchRejectedError extends Error {
   constructor(
     readonly status: number,
     what: string,

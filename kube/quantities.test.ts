@@ -3,32 +3,32 @@
  */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
-import { exactQuantity } from "../api/kinds/quantity";
-import { Applier, holds } from "./apply";
+import { parseQuantityNanos } from "../api/kinds/quantity";
+import { KubeObjectApplier, containsDesiredFields } from "./apply";
 import type { KubeObject } from "./objects";
 import { FakeKube } from "../testkit/controller/fakes";
-import { PlayedCluster } from "../testkit/controller/playedCluster";
+import { ClusterTestHarness } from "../testkit/controller/playedCluster";
 
 /** Formats a quantity as Kubernetes does: an integer with the largest unit of the same family. */
-function stored(text: string): string {
-  const exact = exactQuantity(text) ?? 0n;
+function normaliseQuantity(text: string): string {
+  const exact = parseQuantityNanos(text) ?? 0n;
   const units = /i$/.test(text)
-    ? ["Ti", "Gi", "Mi", "Ki"].map((unit) => [unit, exactQuantity(`1${unit}`) ?? 1n] as const)
-    : ["G", "M", "k", "", "m"].map((unit) => [unit, exactQuantity(`1${unit}`) ?? 1n] as const);
+    ? ["Ti", "Gi", "Mi", "Ki"].map((unit) => [unit, parseQuantityNanos(`1${unit}`) ?? 1n] as const)
+    : ["G", "M", "k", "", "m"].map((unit) => [unit, parseQuantityNanos(`1${unit}`) ?? 1n] as const);
   const [unit, factor] = units.find(([, one]) => exact % one === 0n) ?? ["n", 1n];
   return `${exact / factor}${unit}`;
 }
 
 /** A fake API server that normalises quantities and drops empty strings. */
-class Canonical extends FakeKube {
+class NormalisingKube extends FakeKube {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
-    return super.apply(canonical(object) as T);
+    return super.apply(normalise(object) as T);
   }
 }
 
-function canonical(value: unknown, isQuantity = false): unknown {
-  if (isQuantity && typeof value === "string") return stored(value);
-  if (Array.isArray(value)) return value.map((one) => canonical(one));
+function normalise(value: unknown, isQuantity = false): unknown {
+  if (isQuantity && typeof value === "string") return normaliseQuantity(value);
+  if (Array.isArray(value)) return value.map((one) => normalise(one));
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(
     Object.entries(value)
@@ -36,8 +36,8 @@ function canonical(value: unknown, isQuantity = false): unknown {
       .map(([key, one]) => {
         const isMap = ["requests", "limits"].includes(key) && typeof one === "object" && one !== null;
         const each = (map: object) =>
-          Object.fromEntries(Object.entries(map).map(([name, amount]) => [name, canonical(amount, true)]));
-        return [key, isMap ? each(one as object) : canonical(one, key === "divisor")];
+          Object.fromEntries(Object.entries(map).map(([name, amount]) => [name, normalise(amount, true)]));
+        return [key, isMap ? each(one as object) : normalise(one, key === "divisor")];
       }),
   );
 }
@@ -58,11 +58,11 @@ const WRITTEN: MySQLClusterSpec = {
 };
 
 test("does not reapply objects whose quantities the API server has normalised", async () => {
-  const w = new PlayedCluster();
-  const kube = new Canonical();
+  const w = new ClusterTestHarness();
+  const kube = new NormalisingKube();
   Object.assign(w, { kube });
-  w.ports = { ...w.ports, kube, applier: new Applier(kube, () => w.nowMs) };
-  await w.ready(WRITTEN);
+  w.ports = { ...w.ports, kube, applier: new KubeObjectApplier(kube, () => w.nowMs) };
+  await w.createReadyCluster(WRITTEN);
   for (let i = 0; i < 3; i++) {
     w.nowMs += 30_000;
     await w.run();
@@ -81,11 +81,11 @@ test.each([
   ["1G", "1Gi", false],
   ["2", "1", false],
 ])("compares a desired quantity of %s with a stored %s by value", (wanted, found, isSame) => {
-  expect(holds({ requests: { cpu: found } }, { requests: { cpu: wanted } })).toBe(isSame);
-  expect(holds({ divisor: found }, { divisor: wanted })).toBe(isSame);
+  expect(containsDesiredFields({ requests: { cpu: found } }, { requests: { cpu: wanted } })).toBe(isSame);
+  expect(containsDesiredFields({ divisor: found }, { divisor: wanted })).toBe(isSame);
 });
 
 test("compares fields that are not quantities as text", () => {
-  expect(holds({ version: "1" }, { version: "1000m" })).toBe(false);
-  expect(holds({ data: "x" }, { data: "" })).toBe(false);
+  expect(containsDesiredFields({ version: "1" }, { version: "1000m" })).toBe(false);
+  expect(containsDesiredFields({ data: "x" }, { data: "" })).toBe(false);
 });

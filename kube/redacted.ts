@@ -1,43 +1,44 @@
 /** Keeps Secret values out of events and status messages (log.ts does the same for logs). */
-import type { Secrecy } from "./log";
-import { wrapKube } from "./wrap";
-import type { KubeObject, Ref } from "./objects";
-import { type Kube, KubeError } from "./port";
+import type { SecretRedactor } from "./log";
+import { overrideKubeMethods } from "./wrap";
+import type { KubeObject, KubeObjectRef } from "./objects";
+import { type KubeClient, KubeError } from "./port";
 
 /**
  * Wraps the client so that every Secret that passes through is registered with the redactor, and event
  * messages and API errors, which end up in the status, are redacted.
  */
-export function redactedKube(kube: Kube, secrecy: Secrecy): Kube {
-  const noted = <T extends KubeObject | undefined>(object: T): T => {
-    if (object?.kind === "Secret") secrecy.learn(object);
+export function withKubeSecretRedaction(kube: KubeClient, redactor: SecretRedactor): KubeClient {
+  const registerSecret = <T extends KubeObject | undefined>(object: T): T => {
+    if (object?.kind === "Secret") redactor.addSecret(object);
     return object;
   };
-  const clean = <T extends KubeObject>(object: T): T => {
+  const redactEvent = <T extends KubeObject>(object: T): T => {
     const { message } = object as { readonly message?: unknown };
-    if (object.kind !== "Event" || typeof message !== "string") return noted(object);
-    return { ...object, message: secrecy.hide(message) };
+    if (object.kind !== "Event" || typeof message !== "string") return registerSecret(object);
+    return { ...object, message: redactor.redact(message) };
   };
-  const quiet = <T>(answer: Promise<T>): Promise<T> =>
-    answer.catch((error: unknown) => {
-      throw discreetError(error, secrecy);
+  const redactErrors = <T>(request: Promise<T>): Promise<T> =>
+    request.catch((error: unknown) => {
+      throw redactError(error, redactor);
     });
-  return wrapKube(kube, {
-    apply: async (object) => noted(await quiet(kube.apply(clean(object)))),
-    create: (object) => quiet(kube.create(clean(object))),
-    get: async (ref) => noted(await kube.get(ref)) as never,
-    list: async (query) => (await kube.list(query)).map((object) => noted(object)) as never,
-    patch: async <T extends KubeObject>(ref: Ref, change: object) =>
-      noted(await quiet(kube.patch<T>(ref, change))),
-    resize: (pod, container) => quiet(kube.resize(pod, container)),
-    patchStatus: (ref, status, read) => quiet(kube.patchStatus(ref, status, read)),
-    delete: (ref, uid, grace) => quiet(kube.delete(ref, uid, grace)),
+  return overrideKubeMethods(kube, {
+    apply: async (object) => registerSecret(await redactErrors(kube.apply(redactEvent(object)))),
+    create: (object) => redactErrors(kube.create(redactEvent(object))),
+    get: async (ref) => registerSecret(await kube.get(ref)) as never,
+    list: async (query) => (await kube.list(query)).map((object) => registerSecret(object)) as never,
+    patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>
+      registerSecret(await redactErrors(kube.patch<T>(ref, change))),
+    resize: (pod, container) => redactErrors(kube.resize(pod, container)),
+    patchStatus: (ref, status, resourceVersion) =>
+      redactErrors(kube.patchStatus(ref, status, resourceVersion)),
+    delete: (ref, uid, grace) => redactErrors(kube.delete(ref, uid, grace)),
   });
 }
 
-function discreetError(error: unknown, secrecy: Secrecy): unknown {
+function redactError(error: unknown, redactor: SecretRedactor): unknown {
   if (!(error instanceof KubeError)) return error;
   const { status, what, reason, retryAfterMs } = error;
-  const hidden = secrecy.hide(reason);
+  const hidden = redactor.redact(reason);
   return hidden === reason ? error : new KubeError(status, what, hidden, { retryAfterMs });
 }

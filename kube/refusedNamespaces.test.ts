@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { RefusedNamespaces } from "./refusedNamespaces";
+import { NamespaceAccessTracker } from "./refusedNamespaces";
 import { KubeError } from "./port";
 
 const MINUTE = 60_000;
@@ -7,24 +7,24 @@ const refusal = new KubeError(403, "list MySQLCluster", "forbidden");
 
 let nowMs: number;
 let lines: { level: string; details: object }[];
-let reach: RefusedNamespaces;
+let tracker: NamespaceAccessTracker;
 
 beforeEach(() => {
   nowMs = 0;
   lines = [];
   const line = (level: string) => (details: object) => void lines.push({ level, details });
   const log = { info: line("info"), warn: line("warn"), error: line("error") };
-  reach = new RefusedNamespaces(["retail", "shop"], log, () => nowMs);
+  tracker = new NamespaceAccessTracker(["retail", "shop"], log, () => nowMs);
 });
 
 test("logs a forbidden namespace immediately, then at intervals of 5, 10, 20 and 40 minutes", () => {
-  const saidAt: number[] = [];
+  const loggedAt: number[] = [];
   for (; nowMs <= 100 * MINUTE; nowMs += MINUTE / 2) {
     const before = lines.length;
-    reach.refused("retail", "clusters", refusal);
-    if (lines.length > before) saidAt.push(nowMs / MINUTE);
+    tracker.refused("retail", "clusters", refusal);
+    if (lines.length > before) loggedAt.push(nowMs / MINUTE);
   }
-  expect(saidAt).toEqual([0, 5, 15, 35, 75]);
+  expect(loggedAt).toEqual([0, 5, 15, 35, 75]);
   expect(lines.at(-1)).toMatchObject({
     level: "warn",
     details: { namespace: "retail", refused: ["clusters"], forSeconds: 75 * 60 },
@@ -32,17 +32,17 @@ test("logs a forbidden namespace immediately, then at intervals of 5, 10, 20 and
 });
 
 test("a namespace recovers once every denied request has succeeded, and can be denied again", () => {
-  reach.refused("retail", "clusters", refusal);
-  reach.refused("retail", "pods", refusal);
-  reach.granted("retail", "clusters");
-  reach.granted("retail", "services"); // This request was never denied.
-  reach.granted("shop", "clusters");
-  const refused = () => reach.states.filter((one) => one.refused).map(({ namespace }) => namespace);
+  tracker.refused("retail", "clusters", refusal);
+  tracker.refused("retail", "pods", refusal);
+  tracker.granted("retail", "clusters");
+  tracker.granted("retail", "services"); // This request was never denied.
+  tracker.granted("shop", "clusters");
+  const refused = () => tracker.states.filter((one) => one.refused).map(({ namespace }) => namespace);
   expect(refused()).toEqual(["retail"]);
   nowMs = MINUTE;
-  reach.granted("retail", "pods");
+  tracker.granted("retail", "pods");
   expect(refused()).toEqual([]);
-  reach.refused("retail", "clusters", refusal);
+  tracker.refused("retail", "clusters", refusal);
   expect(lines.map(({ level }) => level)).toEqual(["warn", "info", "warn"]);
   expect(lines[1]).toEqual({ level: "info", details: { namespace: "retail", forSeconds: 60 } });
 });

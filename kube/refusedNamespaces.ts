@@ -5,14 +5,14 @@
  * other namespaces are unaffected.
  */
 import { computeBackoffMs } from "../lib/backoff";
-import { type Log } from "./log";
-import type { Namespaces } from "./scope";
-import { errorText } from "../api/kinds/errorText";
+import { type ControllerLogger } from "./log";
+import type { WatchedNamespaces } from "./scope";
+import { getErrorMessage } from "../api/kinds/errorText";
 
 /** The interval between repeated warnings. */
-const SAY_MS = { initialMs: 300_000, maxMs: 7_200_000 } as const;
+const WARNING_BACKOFF = { initialMs: 300_000, maxMs: 7_200_000 } as const;
 
-interface Refused {
+interface Denial {
   /** The denied requests. Each is removed when it succeeds. */
   readonly what: Set<string>;
   readonly sinceMs: number;
@@ -20,53 +20,53 @@ interface Refused {
   warnings: number;
 }
 
-export interface NamespaceState {
+export interface NamespaceAccessState {
   readonly namespace: string;
   readonly refused: boolean;
 }
 
-export class RefusedNamespaces {
-  private readonly refusals = new Map<string, Refused>();
+export class NamespaceAccessTracker {
+  private readonly denials = new Map<string, Denial>();
 
   /** @param namespaces an empty list means all namespaces, in which case none is reported */
   constructor(
-    private readonly namespaces: Namespaces,
-    private readonly log: Log,
+    private readonly namespaces: WatchedNamespaces,
+    private readonly log: ControllerLogger,
     private readonly nowMs: () => number,
   ) {}
 
   /** The state of every watched namespace. */
-  get states(): NamespaceState[] {
-    return this.namespaces.map((namespace) => ({ namespace, refused: this.refusals.has(namespace) }));
+  get states(): NamespaceAccessState[] {
+    return this.namespaces.map((namespace) => ({ namespace, refused: this.denials.has(namespace) }));
   }
 
   /** Records that the request `what` was denied. */
   refused(namespace: string, what: string, error: unknown): void {
     const nowMs = this.nowMs();
-    const known = this.refusals.get(namespace) ?? {
+    const denial = this.denials.get(namespace) ?? {
       what: new Set(),
       sinceMs: nowMs,
       nextWarningAtMs: nowMs,
       warnings: 0,
     };
-    this.refusals.set(namespace, known);
-    known.what.add(what);
-    if (nowMs < known.nextWarningAtMs) return;
-    known.nextWarningAtMs = nowMs + computeBackoffMs(SAY_MS, known.warnings);
-    known.warnings += 1;
-    const forSeconds = Math.round((nowMs - known.sinceMs) / 1_000);
+    this.denials.set(namespace, denial);
+    denial.what.add(what);
+    if (nowMs < denial.nextWarningAtMs) return;
+    denial.nextWarningAtMs = nowMs + computeBackoffMs(WARNING_BACKOFF, denial.warnings);
+    denial.warnings += 1;
+    const forSeconds = Math.round((nowMs - denial.sinceMs) / 1_000);
     this.log.warn(
-      { namespace, refused: [...known.what], forSeconds, error: errorText(error) },
+      { namespace, refused: [...denial.what], forSeconds, error: getErrorMessage(error) },
       "skipping a namespace because access is forbidden (403): the operator has no permissions in it, or it does not exist or is being deleted (docs/security.md)",
     );
   }
 
   /** Records that the request `what` succeeded. */
   granted(namespace: string, what: string): void {
-    const known = this.refusals.get(namespace);
-    if (!known?.what.delete(what) || known.what.size > 0) return;
-    this.refusals.delete(namespace);
-    const forSeconds = Math.round((this.nowMs() - known.sinceMs) / 1_000);
+    const denial = this.denials.get(namespace);
+    if (!denial?.what.delete(what) || denial.what.size > 0) return;
+    this.denials.delete(namespace);
+    const forSeconds = Math.round((this.nowMs() - denial.sinceMs) / 1_000);
     this.log.info({ namespace, forSeconds }, "access to the namespace is restored");
   }
 }

@@ -4,21 +4,21 @@
  * while it still matches the result of the last apply.
  */
 import { createHash } from "node:crypto";
-import { sortedJson } from "../api/kinds/sortedJson";
-import { isMap } from "../api/kinds/isMap";
+import { toCanonicalJson } from "../api/kinds/sortedJson";
+import { isJsonObject } from "../api/kinds/isMap";
 
 /** Far more than a controller manages. Entries of deleted clusters are eventually evicted. */
-const ENTRIES_MAX = 20_000;
+const MAX_ENTRIES = 20_000;
 
-export class Rewritten {
+export class WebhookMutationTracker {
   private readonly known = new Map<string, string>();
 
   /** Records the object as it was stored right after `desired` was applied. */
-  note(key: string, stored: unknown, wanted: unknown): void {
+  record(key: string, stored: unknown, desired: unknown): void {
     this.known.delete(key);
-    this.known.set(key, digest(stored, wanted));
+    this.known.set(key, digest(stored, desired));
     const [oldest] = this.known.keys();
-    if (this.known.size > ENTRIES_MAX && oldest !== undefined) this.known.delete(oldest);
+    if (this.known.size > MAX_ENTRIES && oldest !== undefined) this.known.delete(oldest);
   }
 
   /** Call this when the object was stored without mutations. */
@@ -26,24 +26,26 @@ export class Rewritten {
     this.known.delete(key);
   }
 
-  isOf(key: string, stored: unknown, wanted: unknown): boolean {
+  matchesLastApply(key: string, stored: unknown, desired: unknown): boolean {
     const known = this.known.get(key);
-    return known !== undefined && known === digest(stored, wanted);
+    return known !== undefined && known === digest(stored, desired);
   }
 }
 
-const digest = (stored: unknown, wanted: unknown): string =>
+const digest = (stored: unknown, desired: unknown): string =>
   createHash("sha256")
-    .update(sortedJson([wanted, where(stored, wanted)]) ?? "")
+    .update(toCanonicalJson([desired, pickDesiredFields(stored, desired)]) ?? "")
     .digest("hex");
 
 /**
  * Returns the stored values of the fields that `desired` has. A list of a different length is returned in
  * full.
  */
-export function where(stored: unknown, wanted: unknown): unknown {
-  if (Array.isArray(wanted) && Array.isArray(stored) && wanted.length === stored.length)
-    return wanted.map((item, i) => where(stored[i], item));
-  if (!isMap(wanted) || !isMap(stored)) return stored;
-  return Object.fromEntries(Object.entries(wanted).map(([key, value]) => [key, where(stored[key], value)]));
+export function pickDesiredFields(stored: unknown, desired: unknown): unknown {
+  if (Array.isArray(desired) && Array.isArray(stored) && desired.length === stored.length)
+    return desired.map((item, i) => pickDesiredFields(stored[i], item));
+  if (!isJsonObject(desired) || !isJsonObject(stored)) return stored;
+  return Object.fromEntries(
+    Object.entries(desired).map(([key, value]) => [key, pickDesiredFields(stored[key], value)]),
+  );
 }

@@ -1,12 +1,12 @@
 /** Reads streaming responses line by line: watch events and pod logs. */
 import type { IncomingMessage } from "node:http";
 import type https from "node:https";
-import { requestOf } from "./exchange";
-import { WatchRefused, type WatchEvent, type WatchListener } from "./port";
+import { selectHttpRequestFunction } from "./exchange";
+import { WatchRejectedError, type KubeWatchEvent, type KubeWatchListener } from "./port";
 
-export interface Stream {
+export interface WatchStreamOptions {
   readonly what: string;
-  readonly heard: WatchListener;
+  readonly heard: KubeWatchListener;
   /**
    * The stream ends after this long without an event, so that the caller reopens it and detects a dead
    * connection.
@@ -15,18 +15,23 @@ export interface Stream {
 }
 
 /** A healthy server sends the response headers immediately, even if it has no events. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 /**
  * Reads events until the server closes the stream, the stream is idle or the listener's signal is aborted.
  * @throws if the connection breaks.
  */
-export function follow(url: URL, options: https.RequestOptions, stream: Stream): Promise<void> {
+export function streamWatchEvents(
+  url: URL,
+  options: https.RequestOptions,
+  stream: WatchStreamOptions,
+): Promise<void> {
   const { what, heard, silenceMs } = stream;
   return new Promise((resolve, reject) => {
-    const request = requestOf(url)(url, { ...options, signal: heard.signal });
-    const unanswered = () => request.destroy(new Error(`${what}: no response within ${ANSWER_MS / 1_000} s`));
-    let limit = setTimeout(unanswered, Math.min(ANSWER_MS, silenceMs));
+    const request = selectHttpRequestFunction(url)(url, { ...options, signal: heard.signal });
+    const onTimeout = () =>
+      request.destroy(new Error(`${what}: no response within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
+    let limit = setTimeout(onTimeout, Math.min(RESPONSE_TIMEOUT_MS, silenceMs));
     request.on("close", () => clearTimeout(limit));
     request.on("error", reject);
     request.on("response", (response) => {
@@ -36,21 +41,21 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
         response.complete ? resolve() : reject(new Error(`${what}: the connection closed unexpectedly`)),
       );
       if (response.statusCode !== 200) {
-        reject(new WatchRefused(response.statusCode ?? 0, what));
+        reject(new WatchRejectedError(response.statusCode ?? 0, what));
         request.destroy();
         return;
       }
       clearTimeout(limit);
-      const silent = (): void => {
+      const onIdle = (): void => {
         resolve();
         request.destroy();
       };
-      limit = setTimeout(silent, silenceMs);
+      limit = setTimeout(onIdle, silenceMs);
       heard.open();
       readLines(response, (line) => {
         limit.refresh();
         try {
-          heard.event(JSON.parse(line) as WatchEvent);
+          heard.event(JSON.parse(line) as KubeWatchEvent);
         } catch (error) {
           request.destroy(error instanceof Error ? error : new Error(String(error)));
         }
@@ -61,19 +66,19 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
 }
 
 /** Receives lines until the server closes the stream or `signal` is aborted. */
-export interface TextListener {
+export interface TextLineListener {
   line(text: string): void;
   readonly signal?: AbortSignal;
 }
 
 /** @throws if the connection breaks, or the error that `refused` builds from an error response. */
-export function readText(
+export function streamTextLines(
   url: URL,
   options: https.RequestOptions,
-  { heard, refused }: { heard: TextListener; refused: (status: number, body: string) => Error },
+  { heard, refused }: { heard: TextLineListener; refused: (status: number, body: string) => Error },
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const request = requestOf(url)(url, { ...options, signal: heard.signal });
+    const request = selectHttpRequestFunction(url)(url, { ...options, signal: heard.signal });
     const ended = (error: Error): void => (heard.signal?.aborted ? resolve() : reject(error));
     request.on("error", ended);
     request.on("response", (response) => {
@@ -97,7 +102,7 @@ export function readText(
  */
 function readLines(
   response: IncomingMessage,
-  heard: (line: string) => void,
+  onLine: (line: string) => void,
   { flushAtEnd = false } = {},
 ): void {
   let rest = "";
@@ -105,9 +110,9 @@ function readLines(
   response.on("data", (chunk: string) => {
     const lines = (rest + chunk).split("\n");
     rest = lines.pop() ?? "";
-    for (const line of lines) if (line !== "") heard(line);
+    for (const line of lines) if (line !== "") onLine(line);
   });
   response.on("end", () => {
-    if (flushAtEnd && rest !== "") heard(rest);
+    if (flushAtEnd && rest !== "") onLine(rest);
   });
 }

@@ -1,4 +1,4 @@
 /** Formats a time to the second, as Kubernetes does. */
-export function rfc3339(time: Date): string {
+export function formatRfc3339(time: Date): string {
   return time.toISOString().replace(/\.\d+Z$/, "Z");
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { ANNOTATION } from "../api/kinds/labels";
-import { newsOfPrograms } from "./watchEvents";
+import { createJobPodChangeFilter } from "./watchEvents";
 
 const pod = (phase: string, progress: number, annotations: Readonly<Record<string, string>>) => ({
   kind: "Pod",
@@ -13,9 +13,13 @@ const pod = (phase: string, progress: number, annotations: Readonly<Record<strin
 });
 
 test("a Job pod triggers a reconcile on a phase change but not on progress, and other pods always do", () => {
-  const program = { [ANNOTATION.job]: "{}" };
-  const isNews = newsOfPrograms();
-  const pods = [pod("Running", 1, program), pod("Running", 2, program), pod("Succeeded", 3, program)];
-  expect(pods.map(isNews)).toEqual([true, false, true]);
-  expect([pod("Running", 1, {}), pod("Running", 2, {})].map(isNews)).toEqual([true, true]);
+  const jobAnnotations = { [ANNOTATION.job]: "{}" };
+  const needsReconcile = createJobPodChangeFilter();
+  const pods = [
+    pod("Running", 1, jobAnnotations),
+    pod("Running", 2, jobAnnotations),
+    pod("Succeeded", 3, jobAnnotations),
+  ];
+  expect(pods.map(needsReconcile)).toEqual([true, false, true]);
+  expect([pod("Running", 1, {}), pod("Running", 2, {})].map(needsReconcile)).toEqual([true, true]);
 });

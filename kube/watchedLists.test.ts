@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { waitUntil } from "../testkit/waits";
 import type { KubeObject } from "./objects";
-import type { Page, Query, Watchable, WatchListener } from "./port";
-import { WatchedLists } from "./watchedLists";
+import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchListener } from "./port";
+import { WatchedListCache } from "./watchedLists";
 
 const user = (namespace: string, name: string): KubeObject => ({
   apiVersion: "porpoise.dev/v1",
@@ -11,11 +11,11 @@ const user = (namespace: string, name: string): KubeObject => ({
 });
 
 /** Watches one kind in these namespaces. The namespace "deaf" rejects its watch. */
-async function watched(namespaces: readonly string[], there: readonly KubeObject[]) {
-  const heard: WatchListener[] = [];
-  const server: Watchable = {
-    page: async ({ namespace }: Query): Promise<Page> => ({
-      items: there.filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
+async function startWatching(namespaces: readonly string[], objects: readonly KubeObject[]) {
+  const heard: KubeWatchListener[] = [];
+  const server: KubeWatchSource = {
+    page: async ({ namespace }: KubeListQuery): Promise<KubeListPage> => ({
+      items: objects.filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
       resourceVersion: "10",
     }),
     watch: ({ namespace }, _from, listener) => {
@@ -27,9 +27,9 @@ async function watched(namespaces: readonly string[], there: readonly KubeObject
   };
   const failures: unknown[] = [];
   const query = { apiVersion: "porpoise.dev/v1", kind: "MySQLUser" };
-  const lists = new WatchedLists(server, [query], {
+  const lists = new WatchedListCache(server, [query], {
     namespaces,
-    failed: (_query: Query, error: unknown) => void failures.push(error),
+    failed: (_query: KubeListQuery, error: unknown) => void failures.push(error),
   });
   expect(lists.list("MySQLUser", "retail")).toBeUndefined();
   lists.start();
@@ -40,7 +40,7 @@ async function watched(namespaces: readonly string[], there: readonly KubeObject
 }
 
 test("lists a watched kind by namespace or in full, and returns undefined for other kinds", async () => {
-  const { names, heard, stop } = await watched([], [user("retail", "a"), user("sales", "b")]);
+  const { names, heard, stop } = await startWatching([], [user("retail", "a"), user("sales", "b")]);
   expect([names("MySQLUser", "retail"), names("MySQLUser"), names("MySQLDatabase")]).toEqual([
     ["a"],
     ["a", "b"],
@@ -52,7 +52,7 @@ test("lists a watched kind by namespace or in full, and returns undefined for ot
 });
 
 test("returns undefined for a namespace that is not watched or whose watch is rejected", async () => {
-  const { names, stop } = await watched(["retail", "deaf"], [user("retail", "a")]);
+  const { names, stop } = await startWatching(["retail", "deaf"], [user("retail", "a")]);
   expect(names("MySQLUser", "retail")).toEqual(["a"]);
   for (const namespace of ["deaf", "elsewhere", undefined])
     expect(names("MySQLUser", namespace)).toBeUndefined();

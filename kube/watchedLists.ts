@@ -2,24 +2,24 @@
  * Serves lists of selected kinds from watches, so that they put no load on the API server however long or
  * frequent they are. Very recent writes may be missing.
  */
-import { Informer, type InformerHooks } from "./informer";
+import { KubeInformer, type InformerHooks } from "./informer";
 import type { KubeObject } from "./objects";
-import { queriesIn, type Namespaces } from "./scope";
-import type { Query, Watchable } from "./port";
+import { expandQueryToNamespaces, type WatchedNamespaces } from "./scope";
+import type { KubeListQuery, KubeWatchSource } from "./port";
 
-export class WatchedLists {
-  private readonly informers: readonly Informer[];
+export class WatchedListCache {
+  private readonly informers: readonly KubeInformer[];
 
   /** @param namespaces an empty list means all namespaces */
   constructor(
-    source: Watchable,
-    queries: readonly Query[],
-    { namespaces, failed }: { readonly namespaces: Namespaces } & Pick<InformerHooks, "failed">,
+    source: KubeWatchSource,
+    queries: readonly KubeListQuery[],
+    { namespaces, failed }: { readonly namespaces: WatchedNamespaces } & Pick<InformerHooks, "failed">,
   ) {
     const hooks: InformerHooks = { changed: () => undefined, failed };
     this.informers = queries
-      .flatMap((query) => queriesIn(query, namespaces))
-      .map((query) => new Informer(source, query, hooks));
+      .flatMap((query) => expandQueryToNamespaces(query, namespaces))
+      .map((query) => new KubeInformer(source, query, hooks));
   }
 
   start(): void {

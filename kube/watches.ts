@@ -4,7 +4,7 @@
  * minute.
  */
 
-export interface WatchAge {
+export interface WatchHealthStatus {
   /** The collection's path. A second watch of the same collection has the suffix "#2". */
   readonly watch: string;
   readonly ageMs: number;
@@ -18,11 +18,11 @@ export interface WatchAge {
 }
 
 /** The event emitter of kubernetes-fluent-client's Watcher. */
-export interface WatchEvents {
+export interface FluentWatcherEvents {
   on(event: string, listener: (argument: unknown) => void): unknown;
 }
 
-export interface WatchSigns {
+export interface WatchHealthReporter {
   /** Reports a list, an event or a connection. */
   alive(): void;
   /** Reports a change that a relist found and the stream missed. */
@@ -39,39 +39,39 @@ interface WatchState {
 }
 
 /** kubernetes-fluent-client's errors have no status code, so the message has to be matched. */
-const REFUSED = /\b(list|watch) failed: 403\b/;
+const FORBIDDEN_ERROR = /\b(list|watch) failed: 403\b/;
 
 /** Pepr's store is unused and is listed only every ten minutes, so its watch is not tracked. */
-const STORE = /peprstores?(list)?$/i;
+const PEPR_STORE = /peprstores?(list)?$/i;
 
-export class WatchBoard {
-  private known: WatchState[] = [];
+export class WatchHealthTracker {
+  private watches: WatchState[] = [];
 
   constructor(private readonly nowMs: () => number) {}
 
   /** Starts tracking a watch, which must report activity from now on. */
-  begin(name: string): WatchSigns {
-    return this.heard(this.add(name));
+  register(name: string): WatchHealthReporter {
+    return this.createReporter(this.add(name));
   }
 
-  follow(events: WatchEvents): void {
-    const watch = this.add(`watch ${this.known.length + 1}`);
-    const { alive, missed, refused } = this.heard(watch);
+  trackFluentWatcher(events: FluentWatcherEvents): void {
+    const watch = this.add(`watch ${this.watches.length + 1}`);
+    const { alive, missed, refused } = this.createReporter(watch);
     let lists = 0;
     events.on("list", (list) => {
       lists += 1;
-      this.look(watch, String((list as { readonly kind?: unknown }).kind));
+      this.ignoreIfPeprStore(watch, String((list as { readonly kind?: unknown }).kind));
       alive();
     });
     events.on("data", alive);
     events.on("connect", (path) => {
-      this.look(watch, String(path));
-      watch.name = this.nameOf(watch, String(path));
+      this.ignoreIfPeprStore(watch, String(path));
+      watch.name = this.assignName(watch, String(path));
       alive();
     });
     for (const failed of ["list_error", "watch_error"])
       events.on(failed, (error) => {
-        if (REFUSED.test(String(error))) refused();
+        if (FORBIDDEN_ERROR.test(String(error))) refused();
       });
     // Every object of the first list is a cache miss.
     events.on("cache_miss", () => {
@@ -79,9 +79,9 @@ export class WatchBoard {
     });
   }
 
-  ages(): WatchAge[] {
+  ages(): WatchHealthStatus[] {
     const nowMs = this.nowMs();
-    return this.known.map(({ name, lastMs, missed, refused }) => ({
+    return this.watches.map(({ name, lastMs, missed, refused }) => ({
       watch: name,
       ageMs: nowMs - lastMs,
       missed,
@@ -91,11 +91,11 @@ export class WatchBoard {
 
   private add(name: string): WatchState {
     const watch = { name, lastMs: this.nowMs(), missed: 0, refused: false };
-    this.known.push(watch);
+    this.watches.push(watch);
     return watch;
   }
 
-  private heard(watch: WatchState): WatchSigns {
+  private createReporter(watch: WatchState): WatchHealthReporter {
     return {
       alive: () => {
         watch.lastMs = this.nowMs();
@@ -106,14 +106,14 @@ export class WatchBoard {
     };
   }
 
-  private look(watch: WatchState, what: string): void {
-    if (STORE.test(what)) this.known = this.known.filter((one) => one !== watch);
+  private ignoreIfPeprStore(watch: WatchState, what: string): void {
+    if (PEPR_STORE.test(what)) this.watches = this.watches.filter((one) => one !== watch);
   }
 
-  private nameOf(watch: WatchState, path: string): string {
+  private assignName(watch: WatchState, path: string): string {
     const plain = (name: string) => name.replace(/#\d+$/, "");
     if (plain(watch.name) === path) return watch.name;
-    const others = this.known.filter((one) => one !== watch && plain(one.name) === path).length;
+    const others = this.watches.filter((one) => one !== watch && plain(one.name) === path).length;
     return others === 0 ? path : `${path}#${others + 1}`;
   }
 }

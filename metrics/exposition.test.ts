@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { otherName, withBothNames } from "./bothNames";
-import { familiesIn, merged, textOf } from "./exposition";
+import { findMetricAlias, addMetricAliases } from "./bothNames";
+import { parseMetricFamilies, mergeMetricFamilies, formatMetricFamilies } from "./exposition";
 
 const one = `# HELP mysql_up Whether it is up.
 # TYPE mysql_up gauge
@@ -11,8 +11,9 @@ took_seconds_sum 3
 `;
 
 test("merges responses into one family per metric and labels each sample with its instance", () => {
-  const of = (instance: string) => familiesIn(one, { cluster: "shop", instance });
-  expect(textOf(merged([of("shop-0"), of('a"\\')]))).toBe(`# HELP mysql_up Whether it is up.
+  const of = (instance: string) => parseMetricFamilies(one, { cluster: "shop", instance });
+  expect(formatMetricFamilies(mergeMetricFamilies([of("shop-0"), of('a"\\')])))
+    .toBe(`# HELP mysql_up Whether it is up.
 # TYPE mysql_up gauge
 mysql_up{cluster="shop",instance="shop-0"} 1
 mysql_up{cluster="shop",instance="a\\"\\\\"} 1
@@ -35,13 +36,13 @@ test.each([
   ["mysql_slave_status_replicate_ignore_server_ids", undefined],
   ["mysql_global_status_queries", undefined],
   ["mysql_perf_schema_source", undefined],
-])("the alias of %s is %s", (name, other) => expect(otherName(name)).toBe(other));
+])("the alias of %s is %s", (name, other) => expect(findMetricAlias(name)).toBe(other));
 
 test("adds an alias only if the server does not already report both names", () => {
   const both = `mysql_slave_status_last_io_errno 0
 mysql_slave_status_replica_io_running{channel_name=""} 1
 `;
-  const text = textOf(withBothNames(familiesIn(both)));
+  const text = formatMetricFamilies(addMetricAliases(parseMetricFamilies(both)));
   expect(text).toContain('\nmysql_slave_status_slave_io_running{channel_name=""} 1\n');
-  expect(textOf(withBothNames(familiesIn(text)))).toBe(text);
+  expect(formatMetricFamilies(addMetricAliases(parseMetricFamilies(text)))).toBe(text);
 });

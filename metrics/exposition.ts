@@ -3,41 +3,41 @@
  * once. Pure.
  */
 
-export interface Family {
+export interface MetricFamily {
   readonly help: string;
   readonly type: string;
   /** Complete sample lines. */
   readonly samples: readonly string[];
 }
 
-export type Families = ReadonlyMap<string, Family>;
-export type Labels = Readonly<Record<string, string>>;
+export type MetricFamilies = ReadonlyMap<string, MetricFamily>;
+export type MetricLabels = Readonly<Record<string, string>>;
 
-type Growing = { help: string; type: string; samples: string[] };
+type MutableFamily = { help: string; type: string; samples: string[] };
 
-const HEAD = /^# (HELP|TYPE) (\S+) ?(.*)$/;
+const METADATA_LINE = /^# (HELP|TYPE) (\S+) ?(.*)$/;
 const NAME = /^[a-zA-Z_:][\w:]*/;
 
 /** Parses one response and prepends `labels` to each sample's labels. */
-export function familiesIn(text: string, labels: Labels = {}): Families {
-  const found = new Map<string, Growing>();
-  const familyOf = (name: string): Growing => {
+export function parseMetricFamilies(text: string, labels: MetricLabels = {}): MetricFamilies {
+  const found = new Map<string, MutableFamily>();
+  const getOrCreateFamily = (name: string): MutableFamily => {
     const known = found.get(name) ?? { help: "", type: "untyped", samples: [] };
     found.set(name, known);
     return known;
   };
-  const added = labelText(labels);
+  const added = formatMetricLabels(labels);
   let current = "";
   for (const line of text.split("\n")) {
-    const [, what, named = "", rest = ""] = HEAD.exec(line) ?? [];
+    const [, what, named = "", rest = ""] = METADATA_LINE.exec(line) ?? [];
     const [name] = NAME.exec(line) ?? [];
     if (what !== undefined) {
       current = named;
-      familyOf(named)[what === "HELP" ? "help" : "type"] = rest;
+      getOrCreateFamily(named)[what === "HELP" ? "help" : "type"] = rest;
     } else if (name !== undefined) {
       // A histogram's sample names extend the family name.
       if (current === "" || !name.startsWith(current)) current = name;
-      familyOf(current).samples.push(withLabels(line, name, added));
+      getOrCreateFamily(current).samples.push(withLabels(line, name, added));
     }
   }
   return found;
@@ -50,16 +50,16 @@ function withLabels(line: string, name: string, added: string): string {
   return rest.startsWith("{}") ? `${name}{${added}}${rest.slice(2)}` : `${name}{${added},${rest.slice(1)}`;
 }
 
-const escaped = (value: string): string =>
+const escapeLabelValue = (value: string): string =>
   value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 
-export const labelText = (labels: Labels): string =>
+export const formatMetricLabels = (labels: MetricLabels): string =>
   Object.entries(labels)
-    .map(([name, value]) => `${name}="${escaped(value)}"`)
+    .map(([name, value]) => `${name}="${escapeLabelValue(value)}"`)
     .join(",");
 
-export function merged(all: readonly Families[]): Families {
-  const result = new Map<string, Growing>();
+export function mergeMetricFamilies(all: readonly MetricFamilies[]): MetricFamilies {
+  const result = new Map<string, MutableFamily>();
   for (const [name, { help, type, samples }] of all.flatMap((families) => [...families])) {
     const known = result.get(name);
     // Spreading could exceed the argument limit, because a per-table collector can return very many samples.
@@ -69,7 +69,7 @@ export function merged(all: readonly Families[]): Families {
   return result;
 }
 
-export function textOf(families: Families): string {
+export function formatMetricFamilies(families: MetricFamilies): string {
   const lines: string[] = [];
   for (const [name, { help, type, samples }] of families) {
     if (samples.length === 0) continue;
@@ -81,12 +81,12 @@ export function textOf(families: Families): string {
 }
 
 /** One metric with a value for each set of labels. */
-export const family = (
+export const buildMetricFamily = (
   help: string,
   type: "gauge" | "counter",
-  samples: readonly (readonly [name: string, labels: Labels, value: number | string])[],
-): Family => ({
+  samples: readonly (readonly [name: string, labels: MetricLabels, value: number | string])[],
+): MetricFamily => ({
   help,
   type,
-  samples: samples.map(([name, labels, value]) => `${name}{${labelText(labels)}} ${String(value)}`),
+  samples: samples.map(([name, labels, value]) => `${name}{${formatMetricLabels(labels)}} ${String(value)}`),
 });

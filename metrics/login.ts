@@ -4,14 +4,14 @@
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DOLLAR_VARIABLE, type ExporterConfig } from "../api/wire/metrics";
+import { DOLLAR_SIGN_ENV_VAR, type ExporterConfig } from "../api/wire/metrics";
 
-export interface Login {
+export interface MetricsLogin {
   readonly username: string;
   readonly password: string;
 }
 
-export async function readLogin(folder: string): Promise<Login> {
+export async function readMountedLogin(folder: string): Promise<MetricsLogin> {
   const [username = "", password = ""] = await Promise.all(
     ["username", "password"].map((key) => readFile(join(folder, key), "utf8")),
   );
@@ -22,33 +22,33 @@ export async function readLogin(folder: string): Promise<Login> {
  * mysqld_exporter expands `$NAME` in this file from the environment, so a dollar sign is written as a
  * variable that the container defines. Pure.
  */
-export const loginFile = ({ username, password }: Login, authority: string): string =>
+export const buildExporterOptionFile = ({ username, password }: MetricsLogin, authority: string): string =>
   [
     "[client]",
     `user=${username}`,
-    `password="${password.replaceAll("$", `\${${DOLLAR_VARIABLE}}`)}"`,
+    `password="${password.replaceAll("$", `\${${DOLLAR_SIGN_ENV_VAR}}`)}"`,
     `ssl-ca=${authority}`,
     "",
   ].join("\n");
 
-export class LoginKeeper {
-  private known = "";
+export class ExporterLoginManager {
+  private lastWritten = "";
 
   constructor(
     private readonly config: ExporterConfig,
-    private readonly fetched: typeof fetch = fetch,
+    private readonly httpFetch: typeof fetch = fetch,
   ) {}
 
   /** Runs before each scrape. It costs two small reads if nothing has changed. */
-  async keep(): Promise<void> {
+  async refresh(): Promise<void> {
     const { account, authority, login, url } = this.config;
-    const text = loginFile(await readLogin(account), authority);
-    if (text === this.known) return;
+    const text = buildExporterOptionFile(await readMountedLogin(account), authority);
+    if (text === this.lastWritten) return;
     await writeFile(`${login}.new`, text, { mode: 0o600 });
     await rename(`${login}.new`, login);
-    const answer = await this.fetched(`${url}/-/reload`, { method: "POST" });
+    const answer = await this.httpFetch(`${url}/-/reload`, { method: "POST" });
     if (!answer.ok)
       throw new Error(`mysqld_exporter failed to reload its credentials: HTTP ${answer.status}`);
-    this.known = text;
+    this.lastWritten = text;
   }
 }

@@ -5,17 +5,17 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { MetricsConfig } from "../api/wire/metrics";
-import { askOwn } from "./ask";
-import { LoginKeeper } from "./login";
-import { scrape, type Sources } from "./scrape";
+import { runCustomQueries } from "./ask";
+import { ExporterLoginManager } from "./login";
+import { scrapeCluster, type ScrapeSources } from "./scrape";
 
 /** Prometheus's default, which applies if the request does not specify a timeout. */
-const LIMIT_MS = 10_000;
+const DEFAULT_SCRAPE_TIMEOUT_MS = 10_000;
 /** Partial results are sent this long before Prometheus times out. */
-const LEFT_MS = 1_000;
-const AGAIN_MS = 600_000;
+const RESPONSE_MARGIN_MS = 1_000;
+const LOG_REPEAT_INTERVAL_MS = 600_000;
 
-const TEXT = "text/plain; version=0.0.4; charset=utf-8";
+const CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 async function get(url: string, signal: AbortSignal): Promise<string> {
   const answer = await fetch(url, { signal });
@@ -25,51 +25,58 @@ async function get(url: string, signal: AbortSignal): Promise<string> {
 }
 
 /** Logs each distinct problem once per interval, instead of on every scrape. */
-function complaints(): (message: string) => void {
-  const told = new Map<string, number>();
+function createDeduplicatingLogger(): (message: string) => void {
+  const loggedAt = new Map<string, number>();
   return (message) => {
     const nowMs = Date.now();
-    for (const [known, atMs] of told) if (nowMs - atMs > AGAIN_MS) told.delete(known);
-    if (told.has(message)) return;
-    told.set(message, nowMs);
+    for (const [known, atMs] of loggedAt) if (nowMs - atMs > LOG_REPEAT_INTERVAL_MS) loggedAt.delete(known);
+    if (loggedAt.has(message)) return;
+    loggedAt.set(message, nowMs);
     console.error(JSON.stringify({ time: new Date(nowMs).toISOString(), level: "warn", message }));
   };
 }
 
-function sourcesOf({ exporter, queries }: MetricsConfig): Sources {
-  const log = complaints();
-  const keeper = exporter && new LoginKeeper(exporter);
+function createScrapeSources({ exporter, queries }: MetricsConfig): ScrapeSources {
+  const log = createDeduplicatingLogger();
+  const loginManager = exporter && new ExporterLoginManager(exporter);
   return {
     get,
     log,
-    ...(keeper && { keepLogin: () => keeper.keep() }),
-    ...(queries && { ask: (member, labels, signal) => askOwn(queries, member, { labels, signal, log }) }),
+    ...(loginManager && { keepLogin: () => loginManager.refresh() }),
+    ...(queries && {
+      ask: (member, labels, signal) => runCustomQueries(queries, member, { labels, signal, log }),
+    }),
   };
 }
 
-function limitMs(asked: string | undefined): number {
-  const seconds = Number(asked ?? 0);
-  return Math.max(LEFT_MS, (seconds > 0 ? seconds * 1_000 : LIMIT_MS) - LEFT_MS);
+function computeTimeoutMs(timeoutHeader: string | undefined): number {
+  const seconds = Number(timeoutHeader ?? 0);
+  return Math.max(
+    RESPONSE_MARGIN_MS,
+    (seconds > 0 ? seconds * 1_000 : DEFAULT_SCRAPE_TIMEOUT_MS) - RESPONSE_MARGIN_MS,
+  );
 }
 
 function main([file]: readonly string[]): void {
   if (file === undefined) throw new Error("usage: metrics.js CONFIG.json");
   const config = JSON.parse(readFileSync(file, "utf8")) as MetricsConfig;
-  const sources = sourcesOf(config);
+  const sources = createScrapeSources(config);
   // Concurrent requests share one scrape of the members.
-  let underWay: Promise<string> | undefined;
+  let inFlight: Promise<string> | undefined;
   const answer = (limit: number): Promise<string> => {
-    underWay ??= scrape(config, sources, AbortSignal.timeout(limit)).finally(() => (underWay = undefined));
-    return underWay;
+    inFlight ??= scrapeCluster(config, sources, AbortSignal.timeout(limit)).finally(
+      () => (inFlight = undefined),
+    );
+    return inFlight;
   };
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? "/", "http://localhost");
     if (pathname === "/healthz") return void response.end("ok\n");
     if (pathname !== "/metrics")
       return void response.writeHead(404).end(`${pathname} not found: metrics are served at /metrics\n`);
-    const asked = request.headers["x-prometheus-scrape-timeout-seconds"];
-    answer(limitMs(typeof asked === "string" ? asked : undefined)).then(
-      (text) => response.writeHead(200, { "content-type": TEXT }).end(text),
+    const timeoutHeader = request.headers["x-prometheus-scrape-timeout-seconds"];
+    answer(computeTimeoutMs(typeof timeoutHeader === "string" ? timeoutHeader : undefined)).then(
+      (text) => response.writeHead(200, { "content-type": CONTENT_TYPE }).end(text),
       (error: unknown) => response.writeHead(500).end(`${String(error)}\n`),
     );
   });

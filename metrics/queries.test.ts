@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { textOf } from "./exposition";
-import { familiesOf, queriesIn } from "./queries";
+import { formatMetricFamilies } from "./exposition";
+import { convertRowsToMetrics, parseCustomQueries } from "./queries";
 
 const ORDERS = `
 shop_orders:
@@ -13,14 +13,15 @@ shop_orders:
 `;
 
 test("converts rows to metrics with the cluster's labels and their own label columns", () => {
-  const [query] = queriesIn("queries.yaml", ORDERS);
+  const [query] = parseCustomQueries("queries.yaml", ORDERS);
   if (!query) throw new Error("no query");
   expect(query.sql).not.toMatch(/;$/);
   const rows = [
     { status: "new", open: "12", last: new Date(5_000), more: 1 },
     { status: null, open: null, last: "never", more: 1 },
   ];
-  expect(textOf(familiesOf(query, rows, { cluster: "shop" }))).toBe(`# HELP shop_orders_open Orders by status
+  expect(formatMetricFamilies(convertRowsToMetrics(query, rows, { cluster: "shop" })))
+    .toBe(`# HELP shop_orders_open Orders by status
 # TYPE shop_orders_open gauge
 shop_orders_open{cluster="shop",status="new"} 12
 # TYPE shop_orders_last counter
@@ -28,7 +29,8 @@ shop_orders_last{cluster="shop",status="new"} 5
 `);
 });
 
-test("an empty file defines no queries", () => expect(queriesIn("empty.yaml", "# later\n")).toEqual([]));
+test("an empty file defines no queries", () =>
+  expect(parseCustomQueries("empty.yaml", "# later\n")).toEqual([]));
 
 test.each([
   ["invalid YAML", "a: [", /^q: is not valid YAML; .*\. Correct it\.$/],
@@ -55,5 +57,5 @@ test.each([
     'q.a.metrics.role: is a reserved label; got "role". Rename the column with AS.',
   ],
 ])("reports the location of the error in a query file with %s", (_, text, message) =>
-  expect(() => queriesIn("q", text)).toThrow(message),
+  expect(() => parseCustomQueries("q", text)).toThrow(message),
 );

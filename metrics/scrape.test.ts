@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MetricsConfig } from "../api/wire/metrics";
-import { loginFile } from "./login";
-import { onceFrom, scrape, type Sources } from "./scrape";
+import { buildExporterOptionFile } from "./login";
+import { selectClusterMetricsSource, scrapeCluster, type ScrapeSources } from "./scrape";
 
 const member = (instance: string, port?: number) => ({
   instance,
@@ -24,9 +24,9 @@ const config: MetricsConfig = {
 };
 const ROLES: Readonly<Record<string, string>> = { "shop-0": "primary", "shop-1": "replica" };
 
-function played(
-  away: readonly string[] = [],
-): Sources & { readonly asked: string[]; readonly told: string[] } {
+function createFakeSources(
+  unreachable: readonly string[] = [],
+): ScrapeSources & { readonly asked: string[]; readonly told: string[] } {
   const [asked, told]: [string[], string[]] = [[], []];
   return {
     asked,
@@ -36,7 +36,7 @@ function played(
       asked.push(text);
       const url = new URL(text);
       const name = (url.searchParams.get("target") ?? url.hostname).split(".")[0] ?? "";
-      if (away.includes(name)) throw new Error("no answer");
+      if (unreachable.includes(name)) throw new Error("no answer");
       if (url.hostname !== "exporter")
         return `porpoise_role{role="witness"} 0\nporpoise_role{role="${ROLES[name] ?? "witness"}"} 1\nporpoise_term 3\n`;
       const isOnce = url.search.includes("tables");
@@ -45,11 +45,13 @@ function played(
   };
 }
 
-const lines = async (sources: Sources): Promise<string[]> =>
-  (await scrape(config, sources, AbortSignal.timeout(5_000))).split("\n").filter((line) => /^\w/.test(line));
+const lines = async (sources: ScrapeSources): Promise<string[]> =>
+  (await scrapeCluster(config, sources, AbortSignal.timeout(5_000)))
+    .split("\n")
+    .filter((line) => /^\w/.test(line));
 
 test("scrapes every agent and server, and collects cluster-wide metrics once from a replica", async () => {
-  const sources = played();
+  const sources = createFakeSources();
   const found = await lines(sources);
   const of = (instance: string, role: string) =>
     `namespace="retail",cluster="shop",instance="${instance}",role="${role}"`;
@@ -69,7 +71,7 @@ test("scrapes every agent and server, and collects cluster-wide metrics once fro
 });
 
 test("reports an unresponsive member as down and still reports the others", async () => {
-  const found = await lines(played(["shop-1"]));
+  const found = await lines(createFakeSources(["shop-1"]));
   expect(found.filter((line) => /^(mysql_up|porpoise_agent_up)/.test(line)).sort()).toEqual([
     'mysql_up{namespace="retail",cluster="shop",instance="shop-0",role="primary"} 1',
     'mysql_up{namespace="retail",cluster="shop",instance="shop-1",role="unknown"} 0',
@@ -86,10 +88,10 @@ test.each([
   ["no member while the only instance is down", ["unknown"], -1],
 ])("collects cluster-wide metrics from %s", (_, roles, at) => {
   const all = roles.map((role, n) => ({ role, member: member(`shop-${n}`, 3306) }));
-  expect(onceFrom(all)).toBe(all[at]);
+  expect(selectClusterMetricsSource(all)).toBe(all[at]);
 });
 
 test("escapes a dollar sign in the password, which the exporter would expand", () => {
-  const text = loginFile({ username: "u", password: "a$b" }, "/ca.crt");
+  const text = buildExporterOptionFile({ username: "u", password: "a$b" }, "/ca.crt");
   expect(text).toBe('[client]\nuser=u\npassword="a${PORPOISE_DOLLAR}b"\nssl-ca=/ca.crt\n');
 });

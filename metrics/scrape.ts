@@ -3,28 +3,39 @@
  * unresponsive member loses only its own metrics.
  */
 import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../api/wire/metrics";
-import { withBothNames } from "./bothNames";
-import { familiesIn, family, merged, textOf, type Families, type Labels } from "./exposition";
+import { addMetricAliases } from "./bothNames";
+import {
+  parseMetricFamilies,
+  buildMetricFamily,
+  mergeMetricFamilies,
+  formatMetricFamilies,
+  type MetricFamilies,
+  type MetricLabels,
+} from "./exposition";
 
-export interface Sources {
+export interface ScrapeSources {
   /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
   get(url: string, signal: AbortSignal): Promise<string>;
   /** Refreshes the exporter's login before it is queried. */
   keepLogin?(): Promise<void>;
   /** Runs the custom queries on a member. */
-  ask?(member: MonitoredMember, labels: Labels, signal: AbortSignal): Promise<Families>;
+  ask?(member: MonitoredMember, labels: MetricLabels, signal: AbortSignal): Promise<MetricFamilies>;
   log(message: string): void;
 }
 
-interface Asked {
+interface AgentScrape {
   readonly member: MonitoredMember;
-  readonly labels: Labels;
+  readonly labels: MetricLabels;
   readonly role: string;
-  readonly families: Families;
+  readonly families: MetricFamilies;
 }
 
 /** Returns all of the cluster's metrics as text. A member's failure never causes a rejection. */
-export async function scrape(config: MetricsConfig, sources: Sources, signal: AbortSignal): Promise<string> {
+export async function scrapeCluster(
+  config: MetricsConfig,
+  sources: ScrapeSources,
+  signal: AbortSignal,
+): Promise<string> {
   const { exporter, members } = config;
   if (exporter)
     await sources
@@ -32,63 +43,65 @@ export async function scrape(config: MetricsConfig, sources: Sources, signal: Ab
       .catch((error: unknown) =>
         sources.log(`failed to refresh the exporter's credentials: ${String(error)}`),
       );
-  const agents = await Promise.all(members.map((member) => askAgent(config, { member, sources, signal })));
-  const once = exporter || config.queries ? onceFrom(agents) : undefined;
+  const agents = await Promise.all(members.map((member) => scrapeAgent(config, { member, sources, signal })));
+  const once = exporter || config.queries ? selectClusterMetricsSource(agents) : undefined;
   const parts = await Promise.all([
-    ...agents.map((asked) => ofServer(exporter, asked, { sources, signal })),
-    ...(once ? [ofCluster(config, once, { sources, signal })] : []),
+    ...agents.map((agent) => scrapeServer(exporter, agent, { sources, signal })),
+    ...(once ? [scrapeClusterWide(config, once, { sources, signal })] : []),
   ]);
-  return textOf(merged([...agents.map(({ families }) => families), ...parts]));
+  return formatMetricFamilies(mergeMetricFamilies([...agents.map(({ families }) => families), ...parts]));
 }
 
-interface Around {
-  readonly sources: Sources;
+interface ScrapeContext {
+  readonly sources: ScrapeSources;
   readonly signal: AbortSignal;
 }
 
 /** Returns the agent's metrics and the member's current role. */
-async function askAgent(
+async function scrapeAgent(
   { namespace, cluster }: MetricsConfig,
-  { member, sources, signal }: Around & { readonly member: MonitoredMember },
-): Promise<Asked> {
+  { member, sources, signal }: ScrapeContext & { readonly member: MonitoredMember },
+): Promise<AgentScrape> {
   const { instance, host, healthPort } = member;
   const text = await sources.get(`http://${host}:${healthPort}/metrics`, signal).catch(() => "");
   const role = /^porpoise_role\{role="(\w+)"\} 1$/m.exec(text)?.[1] ?? "unknown";
   // Agent metrics have no role label, because changing a label starts a new series. That would hide failovers
   // from counters and reset a volume's growth rate.
-  const lasting = { namespace, cluster, instance };
-  const labels = { ...lasting, role };
-  const families = new Map(familiesIn(text, lasting));
-  const found = family("The member's current role, in the role label. The value is always 1", "gauge", [
-    ["porpoise_role", labels, 1],
-  ]);
+  const stableLabels = { namespace, cluster, instance };
+  const labels = { ...stableLabels, role };
+  const families = new Map(parseMetricFamilies(text, stableLabels));
+  const found = buildMetricFamily(
+    "The member's current role, in the role label. The value is always 1",
+    "gauge",
+    [["porpoise_role", labels, 1]],
+  );
   if (text !== "") families.set("porpoise_role", found);
-  const up = family("Whether the member's agent responded (1) or not (0)", "gauge", [
-    ["porpoise_agent_up", lasting, Number(text !== "")],
+  const up = buildMetricFamily("Whether the member's agent responded (1) or not (0)", "gauge", [
+    ["porpoise_agent_up", stableLabels, Number(text !== "")],
   ]);
   return { member, labels, role, families: families.set("porpoise_agent_up", up) };
 }
 
-const DOWN = "Whether the MySQL server is up.";
+const MYSQL_UP_HELP = "Whether the MySQL server is up.";
 
 /** Returns mysqld_exporter's metrics for one member. */
-async function ofServer(
+async function scrapeServer(
   exporter: ExporterConfig | undefined,
-  { member, labels }: Asked,
-  { sources, signal }: Around,
-): Promise<Families> {
+  { member, labels }: AgentScrape,
+  { sources, signal }: ScrapeContext,
+): Promise<MetricFamilies> {
   const { host, port } = member;
   if (!exporter || port === undefined) return new Map();
   try {
-    const url = probeUrl(exporter.url, { host, port }, exporter.collectors?.each);
-    return withBothNames(familiesIn(await sources.get(url, signal), labels));
+    const url = buildProbeUrl(exporter.url, { host, port }, exporter.collectors?.each);
+    return addMetricAliases(parseMetricFamilies(await sources.get(url, signal), labels));
   } catch (error) {
     sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
-    return new Map([["mysql_up", family(DOWN, "gauge", [["mysql_up", labels, 0]])]]);
+    return new Map([["mysql_up", buildMetricFamily(MYSQL_UP_HELP, "gauge", [["mysql_up", labels, 0]])]]);
   }
 }
 
-function probeUrl(
+function buildProbeUrl(
   exporter: string,
   { host, port }: { readonly host: string; readonly port: number },
   collectors: readonly string[] = [],
@@ -103,7 +116,9 @@ function probeUrl(
  * is the sole member with data, and not while its replicas are down, when it is already under more load.
  * Pure.
  */
-export function onceFrom<T extends Pick<Asked, "member" | "role">>(all: readonly T[]): T | undefined {
+export function selectClusterMetricsSource<T extends Pick<AgentScrape, "member" | "role">>(
+  all: readonly T[],
+): T | undefined {
   const withData = all.filter(({ member }) => member.port !== undefined);
   const wanted = withData.length === 1 ? ["primary"] : ["replica"];
   return withData.find(({ role }) => wanted.includes(role));
@@ -113,24 +128,28 @@ export function onceFrom<T extends Pick<Asked, "member" | "role">>(all: readonly
  * These metrics use the cluster's name as their instance label, because the queried member can change between
  * scrapes.
  */
-async function ofCluster(
+async function scrapeClusterWide(
   { namespace, cluster, exporter, queries }: MetricsConfig,
-  { member }: Asked,
-  { sources, signal }: Around,
-): Promise<Families> {
+  { member }: AgentScrape,
+  { sources, signal }: ScrapeContext,
+): Promise<MetricFamilies> {
   const labels = { namespace, cluster, instance: cluster };
   const { host, port = 0 } = member;
   const once = exporter?.collectors?.once ?? [];
-  const tables = async (): Promise<Families> => {
+  const tables = async (): Promise<MetricFamilies> => {
     if (!exporter || once.length === 0) return new Map();
-    const text = await sources.get(probeUrl(exporter.url, { host, port }, once), signal);
+    const text = await sources.get(buildProbeUrl(exporter.url, { host, port }, once), signal);
     // Server and exporter health is reported per member.
-    return new Map([...familiesIn(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)));
+    return new Map(
+      [...parseMetricFamilies(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)),
+    );
   };
-  const own = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();
-  const none = (error: unknown): Families => {
+  const custom = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();
+  const logFailure = (error: unknown): MetricFamilies => {
     sources.log(`failed to collect cluster-wide metrics from ${member.instance}: ${String(error)}`);
     return new Map();
   };
-  return merged(await Promise.all([tables().catch(none), Promise.resolve(own).catch(none)]));
+  return mergeMetricFamilies(
+    await Promise.all([tables().catch(logFailure), Promise.resolve(custom).catch(logFailure)]),
+  );
 }

@@ -3,11 +3,11 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import type { MemberStatus } from "../api/wire/memberStatus";
-import type { Route } from "../api/wire/route";
-import { askRoute, olderRoute } from "./ask";
+import type { AgentRoute } from "../api/wire/route";
+import { pollAgentRoute, deriveLegacyRoute } from "./ask";
 
 const status = { name: "s-0", clusterId: "a", term: 3 } as MemberStatus;
-const replica = (instance: string, serves: boolean): Route => ({
+const replica = (instance: string, serves: boolean): AgentRoute => ({
   tag: "x",
   instance,
   serves,
@@ -22,7 +22,7 @@ const asked = { address: "10.0.0.9", leads: true, serves: false };
 
 test("derives the readers from the other agents when the primary's agent has no /route", () => {
   const last = [replica("s-1", true), replica("s-2", false)];
-  expect(olderRoute(status, { ...asked, last })).toMatchObject({
+  expect(deriveLegacyRoute(status, { ...asked, last })).toMatchObject({
     instance: "s-0",
     ip: "10.0.0.9",
     term: 3,
@@ -32,22 +32,28 @@ test("derives the readers from the other agents when the primary's agent has no 
 });
 
 test("a legacy route sends reads to the primary when no replica is serving", () => {
-  expect(olderRoute(status, { ...asked, last: [] }).readers).toEqual([{ instance: "s-0", ip: "10.0.0.9" }]);
+  expect(deriveLegacyRoute(status, { ...asked, last: [] }).readers).toEqual([
+    { instance: "s-0", ip: "10.0.0.9" },
+  ]);
 });
 
 test("a replica's legacy route lists no readers", () => {
-  expect(olderRoute(status, { ...asked, leads: false, last: [] }).readers).toBeUndefined();
+  expect(deriveLegacyRoute(status, { ...asked, leads: false, last: [] }).readers).toBeUndefined();
 });
 
 /** Asks an agent that serves these bodies, by path. */
-async function askAgent(bodies: Record<string, object>): Promise<Route> {
+async function askAgent(bodies: Record<string, object>): Promise<AgentRoute> {
   const server = createServer(({ url = "" }, response) => {
     const body = bodies[url.replace(/\?.*/, "")];
     response.writeHead(body ? 200 : 404, { connection: "close" }).end(JSON.stringify(body));
   }).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
-  return askRoute({ address: "127.0.0.1", port: (server.address() as AddressInfo).port, last: new Map() });
+  return pollAgentRoute({
+    address: "127.0.0.1",
+    port: (server.address() as AddressInfo).port,
+    last: new Map(),
+  });
 }
 
 test.each([

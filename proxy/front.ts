@@ -1,12 +1,12 @@
 /** The interface through which the routing sidecar controls a proxy. */
-import type { Wanted } from "./known";
+import type { DesiredBackends } from "./known";
 
-export interface Front {
+export interface ProxyDriver {
   /**
    * Sets the backends that the leader of `term` reported. It returns promptly, and the driver keeps them
    * applied.
    */
-  set(wanted: Wanted, term: number): void | Promise<void>;
+  setBackends(backends: DesiredBackends, term: number): void | Promise<void>;
   /**
    * Set if the proxy can pause clients without errors. `setBackends` then resolves once the change is in
    * effect.
@@ -15,7 +15,7 @@ export interface Front {
   /** Returns true if the proxy responds and has what it needs to accept clients. */
   isUp(): boolean;
   /** Closes client connections gradually. Never throws. */
-  letGo(): Promise<void>;
+  drain(): Promise<void>;
 }
 
-export type Log = (message: string, about?: object) => void;
+export type ProxyLogger = (message: string, about?: object) => void;

@@ -5,11 +5,11 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { GuideConfig } from "../api/wire/proxy";
-import { Agents } from "./agents";
-import { haproxyFront } from "./haproxy/front";
-import { proxysqlFront } from "./proxysql/front";
-import { hear, nothingOf, wantedOf } from "./known";
+import type { ProxySidecarConfig } from "../api/wire/proxy";
+import { AgentRouteWatcher } from "./agents";
+import { createHaproxyDriver } from "./haproxy/front";
+import { createProxysqlDriver } from "./proxysql/front";
+import { applyAgentRoute, createRoutingState, selectProxyBackends } from "./known";
 
 function log(message: string, about: object = {}): void {
   console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...about }));
@@ -19,33 +19,34 @@ function log(message: string, about: object = {}): void {
  * Agents respond within milliseconds, and DNS within a second. After this time the proxy is ready even
  * without a primary.
  */
-const FIRST_WORD_MS = 3_000;
+const INITIAL_ROUTE_TIMEOUT_MS = 3_000;
 
 function main([file]: readonly string[]): void {
   if (file === undefined) throw new Error("usage: guide.js CONFIG.json");
-  const config = JSON.parse(readFileSync(file, "utf8")) as GuideConfig;
-  const front = config.proxy === "proxysql" ? proxysqlFront(config, log) : haproxyFront(config, log);
-  let known = nothingOf(config.clusterId);
-  new Agents({
+  const config = JSON.parse(readFileSync(file, "utf8")) as ProxySidecarConfig;
+  const driver =
+    config.proxy === "proxysql" ? createProxysqlDriver(config, log) : createHaproxyDriver(config, log);
+  let state = createRoutingState(config.clusterId);
+  new AgentRouteWatcher({
     config,
     log,
-    ...(front.holds && { holder: randomUUID() }),
-    heard(route) {
-      const before = known;
-      known = hear(known, route);
-      const { leader, term, isOpen } = known;
+    ...(driver.holds && { holder: randomUUID() }),
+    onRoute(route) {
+      const before = state;
+      state = applyAgentRoute(state, route);
+      const { leader, term, isOpen } = state;
       if (before.term !== term || before.isOpen !== isOpen)
         log(isOpen ? "routing writes to the primary" : "no primary is accepting writes; queueing clients", {
           term,
           ...leader,
         });
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
-      return leader === undefined ? undefined : front.set(wantedOf(known), term);
+      return leader === undefined ? undefined : driver.setBackends(selectProxyBackends(state), term);
     },
   });
   // Any earlier, reads would be rejected and writes would go where a previous run of the sidecar sent them.
   const isReady = (): boolean =>
-    front.isUp() && (known.leader !== undefined || performance.now() > FIRST_WORD_MS);
+    driver.isUp() && (state.leader !== undefined || performance.now() > INITIAL_ROUTE_TIMEOUT_MS);
   let end: () => void = () => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
   const server = createServer((request, response) => {
@@ -58,7 +59,7 @@ function main([file]: readonly string[]): void {
   server.listen(config.listen.port, config.listen.host);
   process.once("SIGTERM", () => {
     log("received SIGTERM; draining client connections");
-    void front.letGo().finally(() => {
+    void driver.drain().finally(() => {
       end();
       server.close(() => process.exit(0));
       server.closeIdleConnections();

@@ -2,11 +2,13 @@
 import { createServer, type Connection } from "mysql2";
 
 /** A result set, or undefined for success without one. */
-export type Reply = { readonly names: readonly string[]; readonly rows: readonly Values[] } | undefined;
+export type TextResultSet =
+  | { readonly names: readonly string[]; readonly rows: readonly Values[] }
+  | undefined;
 type Values = readonly string[];
 
 /** The members of a server-side connection that mysql2's type declarations omit. */
-interface Accepted extends Connection {
+interface ServerConnection extends Connection {
   readonly stream: { setNoDelay(on: boolean): void; cork(): void; uncork(): void };
   writeColumns(columns: readonly object[]): void;
   writeTextRow(row: Values): void;
@@ -30,22 +32,22 @@ const COLUMN = {
 /** LONG_PASSWORD, CONNECT_WITH_DB, PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION, PLUGIN_AUTH. */
 const CAPABILITIES = 0x1 | 0x8 | 0x200 | 0x2000 | 0x8000 | 0x80000;
 
-export interface MysqlServer {
+export interface MysqlProtocolServer {
   /** Also closes all connections. */
   close(): Promise<void>;
 }
 
 /** `at` is a loopback port or a socket path. An error thrown by `reply` is sent to the client. */
-export function serveMysql(
+export function startMysqlProtocolServer(
   at: readonly [port: number, host: string] | readonly [path: string],
-  { version, reply }: { readonly version: string; reply(statement: string): Reply },
-): MysqlServer {
-  const open = new Set<Accepted>();
+  { version, reply }: { readonly version: string; reply(statement: string): TextResultSet },
+): MysqlProtocolServer {
+  const open = new Set<ServerConnection>();
   const server = createServer(() => undefined);
-  server.on("connection", (connection: Accepted) => {
+  server.on("connection", (connection: ServerConnection) => {
     open.add(connection);
     connection.on("error", () => open.delete(connection));
-    attend(connection, reply);
+    handleCommands(connection, reply);
     greet(connection, version);
   });
   (server.listen as unknown as (...where: readonly unknown[]) => void).apply(server, [...at]);
@@ -57,10 +59,10 @@ export function serveMysql(
   };
 }
 
-function attend(connection: Accepted, reply: (statement: string) => Reply): void {
+function handleCommands(connection: ServerConnection, reply: (statement: string) => TextResultSet): void {
   const { stream } = connection;
   stream.setNoDelay(true);
-  const answering = (answer: (statement: string) => Reply) => (statement: string) => {
+  const createHandler = (answer: (statement: string) => TextResultSet) => (statement: string) => {
     stream.cork();
     try {
       write(connection, answer(statement));
@@ -72,15 +74,15 @@ function attend(connection: Accepted, reply: (statement: string) => Reply): void
     connection._resetSequenceId();
   };
   // mysql2 emits SET and PREPARE statements as stmt_prepare.
-  for (const question of ["query", "stmt_prepare"]) connection.on(question, answering(reply));
-  for (const question of ["ping", "init_db"])
+  for (const command of ["query", "stmt_prepare"]) connection.on(command, createHandler(reply));
+  for (const command of ["ping", "init_db"])
     connection.on(
-      question,
-      answering(() => undefined),
+      command,
+      createHandler(() => undefined),
     );
 }
 
-function write(connection: Accepted, reply: Reply): void {
+function write(connection: ServerConnection, reply: TextResultSet): void {
   if (reply === undefined) return connection.writeOk();
   connection.writeColumns(reply.names.map((name) => ({ ...COLUMN, name })));
   for (const row of reply.rows) connection.writeTextRow(row);
@@ -91,7 +93,7 @@ function write(connection: Accepted, reply: Reply): void {
  * mysql2 advertises mysql_native_password, which MySQL 9 clients no longer support. The replacement has the
  * same length, so the packet is patched in place.
  */
-function greet(connection: Accepted, serverVersion: string): void {
+function greet(connection: ServerConnection, serverVersion: string): void {
   const { writePacket } = connection;
   connection.writePacket = (packet) => {
     const at = packet.buffer.indexOf("mysql_native_password");

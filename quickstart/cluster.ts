@@ -1,15 +1,15 @@
 /** Selects and describes the Kubernetes cluster in which the quickstart runs. */
 import { resolve } from "node:path";
 import type { ClusterRef } from "../testkit/cluster/read";
-import type { Fault } from "../testkit/faults/incident";
-import { paths } from "../sandbox/config";
+import type { PrimaryFaultInjector } from "../testkit/faults/incident";
+import { getSandboxPaths } from "../sandbox/config";
 
 /** A fault that the quickstart injects into the primary. */
-export interface PrimaryLoss {
+export interface PrimaryFaultScenario {
   /** The name of the scenario's row in out/quickstart.json. */
   readonly row: string;
   readonly title: string;
-  readonly fault: Fault;
+  readonly fault: PrimaryFaultInjector;
 }
 
 /** A Kubernetes cluster in which Porpoise is installed and the clients can run. */
@@ -17,7 +17,7 @@ export interface QuickstartCluster {
   readonly cluster: ClusterRef;
   /** How long to wait for the MySQLCluster to become Ready. */
   readonly readyMs: number;
-  readonly losses: readonly PrimaryLoss[];
+  readonly losses: readonly PrimaryFaultScenario[];
 }
 
 /**
@@ -25,10 +25,10 @@ export interface QuickstartCluster {
  * KUBECONFIG, which its shell sets, selects the sandbox unless PORPOISE_IMAGE is set. In that case the image
  * is installed as in any other cluster, and nothing is built.
  */
-export function existingKubeconfig(
+export function findExternalKubeconfig(
   environment: Readonly<Record<string, string | undefined>>,
 ): string | undefined {
   const { KUBECONFIG: given = "", PORPOISE_IMAGE: image = "" } = environment;
-  if (given === "" || (image === "" && resolve(given) === paths().kubeconfig)) return undefined;
+  if (given === "" || (image === "" && resolve(given) === getSandboxPaths().kubeconfig)) return undefined;
   return given;
 }

@@ -1,18 +1,21 @@
 /** `make sandbox-extras`: adds what the optional features need to the sandbox. */
-import { DISKS, SNAPSHOT_CLASS, startDisks } from "../sandbox/disks";
-import { up } from "../sandbox/up";
-import { fail, step } from "../testkit/command/terminal";
-import { loadExporter } from "../testkit/monitoring/image";
-import { loadHaproxy, loadProxysql, loadRouter } from "../testkit/proxy/image";
+import { CSI_STORAGE_CLASSES, CSI_SNAPSHOT_CLASS, startCsiDriver } from "../sandbox/disks";
+import { startSandbox } from "../sandbox/up";
+import { reportCommandFailure, runTimedStep } from "../testkit/command/terminal";
+import { loadMysqldExporterImage } from "../testkit/monitoring/image";
+import { loadHaproxyImage, loadProxysqlImage, loadMysqlRouterImage } from "../testkit/proxy/image";
 
 async function main(): Promise<void> {
-  await up();
-  await step("HAProxy image", loadHaproxy);
-  await step("MySQL Router image", loadRouter);
+  await startSandbox();
+  await runTimedStep("HAProxy image", loadHaproxyImage);
+  await runTimedStep("MySQL Router image", loadMysqlRouterImage);
   const proxysql = process.env["PROXYSQL"];
-  if (proxysql) await step("ProxySQL image", () => loadProxysql(proxysql));
-  await step("mysqld_exporter image", loadExporter);
-  await step(`CSI driver: StorageClass ${DISKS.growing}, VolumeSnapshotClass ${SNAPSHOT_CLASS}`, startDisks);
+  if (proxysql) await runTimedStep("ProxySQL image", () => loadProxysqlImage(proxysql));
+  await runTimedStep("mysqld_exporter image", loadMysqldExporterImage);
+  await runTimedStep(
+    `CSI driver: StorageClass ${CSI_STORAGE_CLASSES.growing}, VolumeSnapshotClass ${CSI_SNAPSHOT_CLASS}`,
+    startCsiDriver,
+  );
 }
 
-main().catch((cause: unknown) => fail(cause, []));
+main().catch((cause: unknown) => reportCommandFailure(cause, []));

@@ -4,18 +4,18 @@
  */
 import { spawnSync } from "node:child_process";
 import { LABEL } from "../api/kinds/labels";
-import { names } from "../api/kinds/names";
+import { resourceNames } from "../api/kinds/names";
 import { POD_PATHS } from "../api/wire/paths";
-import { admin, administer, kubectl } from "../sandbox/kube";
-import { existingKubeconfig } from "./cluster";
-import { fail } from "../scripts/fail";
+import { getKubectlTarget, setKubectlTarget, kubectl } from "../sandbox/kube";
+import { findExternalKubeconfig } from "./cluster";
+import { reportScriptFailure } from "../scripts/fail";
 
 // The password stays in the pod: the client reads it from the mounted Secret, not from a command line.
-const secret = (key: string): string => `$(cat ${POD_PATHS.secrets}/app/${key})`;
+const buildSecretExpression = (key: string): string => `$(cat ${POD_PATHS.secrets}/app/${key})`;
 
 async function main(): Promise<void> {
-  const given = existingKubeconfig(process.env);
-  if (given !== undefined) administer({ kubectl: "kubectl", kubeconfig: given });
+  const given = findExternalKubeconfig(process.env);
+  if (given !== undefined) setKubectlTarget({ kubectl: "kubectl", kubeconfig: given });
   const cluster = process.env["C"] || "shop";
   const namespace = process.env["NS"] || "default";
   const selector = `${LABEL.cluster}=${cluster}`;
@@ -25,12 +25,12 @@ async function main(): Promise<void> {
     throw new Error(
       `cluster ${cluster} has no pods in namespace ${namespace}; select another with C=name and NS=namespace`,
     );
-  const host = names.service(cluster);
-  const client = `MYSQL_PWD="${secret("password")}" exec mysql --default-character-set=utf8mb4 -h ${host} -u "${secret("username")}" "${secret("database")}"`;
+  const host = resourceNames.service(cluster);
+  const client = `MYSQL_PWD="${buildSecretExpression("password")}" exec mysql --default-character-set=utf8mb4 -h ${host} -u "${buildSecretExpression("username")}" "${buildSecretExpression("database")}"`;
   const tty = process.stdin.isTTY ? ["-it"] : ["-i"];
   const args = ["-n", namespace, "exec", ...tty, pod, "-c", "mysql", "--", "sh", "-c", client];
-  const env = { ...process.env, KUBECONFIG: admin().kubeconfig };
-  process.exitCode = spawnSync(admin().kubectl, args, { stdio: "inherit", env }).status ?? 1;
+  const env = { ...process.env, KUBECONFIG: getKubectlTarget().kubeconfig };
+  process.exitCode = spawnSync(getKubectlTarget().kubectl, args, { stdio: "inherit", env }).status ?? 1;
 }
 
-main().catch(fail);
+main().catch(reportScriptFailure);

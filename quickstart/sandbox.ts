@@ -1,25 +1,29 @@
 /** Prepares the sandbox for the quickstart. Completed steps are skipped, so a second run is quick. */
-import { FAULTS } from "../testkit/faults/incident";
-import { install } from "../testkit/cluster/install";
-import { step } from "../testkit/command/terminal";
-import { requirePrivileges } from "../sandbox/apt";
+import { PRIMARY_FAULT_INJECTORS } from "../testkit/faults/incident";
+import { ensureInstalledInSandbox } from "../testkit/cluster/install";
+import { runTimedStep } from "../testkit/command/terminal";
+import { requireRootPrivileges } from "../sandbox/apt";
 import type { QuickstartCluster } from "./cluster";
 
 /** The nodes already have the images, so this only has to cover mysqld's initialisation. */
-const READY_MS = 180_000;
+const READY_TIMEOUT_MS = 180_000;
 
-export async function sandboxCluster(): Promise<QuickstartCluster> {
-  requirePrivileges();
-  await install(step);
+export async function prepareQuickstartSandbox(): Promise<QuickstartCluster> {
+  requireRootPrivileges();
+  await ensureInstalledInSandbox(runTimedStep);
   return {
     cluster: { namespace: "default", name: "shop" },
-    readyMs: READY_MS,
+    readyMs: READY_TIMEOUT_MS,
     losses: [
-      loss("mysqld-sigkill", "SIGKILL to the primary's mysqld"),
-      loss("pod-deleted", "primary's pod deleted"),
-      loss("node-lost", "primary's node disconnected"),
+      buildScenario("mysqld-sigkill", "SIGKILL to the primary's mysqld"),
+      buildScenario("pod-deleted", "primary's pod deleted"),
+      buildScenario("node-lost", "primary's node disconnected"),
     ],
   };
 }
 
-const loss = (row: keyof typeof FAULTS, title: string) => ({ row, title, fault: FAULTS[row] });
+const buildScenario = (row: keyof typeof PRIMARY_FAULT_INJECTORS, title: string) => ({
+  row,
+  title,
+  fault: PRIMARY_FAULT_INJECTORS[row],
+});

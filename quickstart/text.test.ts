@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { Incident } from "../testkit/faults/incident";
-import { comebackText, incidentRow, nextSteps } from "./text";
+import type { FaultImpact } from "../testkit/faults/incident";
+import { describeRejoinMethod, formatFailoverRow, formatQuickstartNextSteps } from "./text";
 
-const one: Incident = {
+const one: FaultImpact = {
   before: { primary: "shop-0", term: 1 },
   after: { primary: "shop-1", term: 2 },
   outage: { lastOkAt: 0, firstOkAt: 812, ms: 812 },
@@ -13,7 +13,7 @@ const one: Incident = {
 };
 
 test("a failover row shows the downtime, the new primary and the new term", () => {
-  expect(incidentRow("SIGKILL", one)).toEqual([
+  expect(formatFailoverRow("SIGKILL", one)).toEqual([
     "SIGKILL",
     "812 ms",
     "shop-0 -> shop-1",
@@ -23,13 +23,13 @@ test("a failover row shows the downtime, the new primary and the new term", () =
 });
 
 test("describes how the old primary rejoined and which transactions it discarded", () => {
-  expect(comebackText({ comeback: { how: "kept" } })).toBe("with all its data");
-  expect(comebackText({ comeback: { how: "clone" } })).toBe("after a new clone");
-  expect(comebackText({ comeback: { how: "clone", gtids: "a:7" } })).toBe(
+  expect(describeRejoinMethod({ comeback: { how: "kept" } })).toBe("with all its data");
+  expect(describeRejoinMethod({ comeback: { how: "clone" } })).toBe("after a new clone");
+  expect(describeRejoinMethod({ comeback: { how: "clone", gtids: "a:7" } })).toBe(
     "after a new clone (discarded unacknowledged transactions: a:7)",
   );
 });
 
 test("the quickstart's next steps include the cluster's current status", () => {
-  expect(nextSteps("NAME\nshop\n")).toContain("    shop");
+  expect(formatQuickstartNextSteps("NAME\nshop\n")).toContain("    shop");
 });

@@ -1,23 +1,29 @@
 /** Formats the quickstart's output. */
-import type { Incident } from "../testkit/faults/incident";
-import { seconds } from "../testkit/command/terminal";
+import type { FaultImpact } from "../testkit/faults/incident";
+import { formatMsAsSeconds } from "../testkit/command/terminal";
 
-export const HEAD = ["fault", "write downtime", "primary", "term", "old primary rejoined"] as const;
+export const FAILOVER_TABLE_HEADER = [
+  "fault",
+  "write downtime",
+  "primary",
+  "term",
+  "old primary rejoined",
+] as const;
 
 /** Formats one table row. It omits the GTIDs, which were already printed above the table. */
-export function incidentRow(title: string, one: Incident): string[] {
-  const { before, after, outage } = one;
+export function formatFailoverRow(title: string, incident: FaultImpact): string[] {
+  const { before, after, outage } = incident;
   return [
     title,
     outage ? `${outage.ms} ms` : "none",
     `${before.primary} -> ${after.primary}`,
     `${before.term} -> ${after.term}`,
-    `${comebackText({ comeback: { how: one.comeback.how } })}, ${seconds(one.wholeAfterMs)} after the fault`,
+    `${describeRejoinMethod({ comeback: { how: incident.comeback.how } })}, ${formatMsAsSeconds(incident.wholeAfterMs)} after the fault`,
   ];
 }
 
 /** Describes how the old primary rejoined the cluster. */
-export function comebackText({ comeback: { how, gtids } }: Pick<Incident, "comeback">): string {
+export function describeRejoinMethod({ comeback: { how, gtids } }: Pick<FaultImpact, "comeback">): string {
   const tail = gtids === undefined ? "" : ` (discarded unacknowledged transactions: ${gtids})`;
   switch (how) {
     case "kept":
@@ -30,7 +36,7 @@ export function comebackText({ comeback: { how, gtids } }: Pick<Incident, "comeb
 }
 
 /** Formats the closing hints. `columns` is the output of `kubectl get mysqlcluster`. */
-export function nextSteps(columns: string): string[] {
+export function formatQuickstartNextSteps(columns: string): string[] {
   const shown = columns
     .trimEnd()
     .split("\n")

@@ -1,15 +1,15 @@
 /** Runs CoreDNS and the volume provisioner as processes alongside the API server. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { loginsAlone } from "../cli/plugin/loginsAlone";
-import { bundleOne } from "../images/bundle";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
+import { trimKubeClientPlugin } from "../cli/plugin/loginsAlone";
+import { bundleEntryPoint } from "../images/bundle";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { SANDBOX_CONTROL_PLANE, SANDBOX_NETWORK, SANDBOX_NODES, getSandboxPaths } from "./config";
 import { applyManifests } from "./kube";
-import { pki } from "./pki";
-import { corefile } from "./render";
-import { put, run, until } from "./run";
-import { startDaemon } from "./daemon";
+import { SANDBOX_PKI_FILES } from "./pki";
+import { renderCorefile } from "./render";
+import { writeFileWithParents, runHostCommand, pollUntilTrue } from "./run";
+import { startSandboxDaemon } from "./daemon";
 
 const PROVISIONER = "porpoise.dev/directories";
 /**
@@ -19,32 +19,32 @@ const PROVISIONER = "porpoise.dev/directories";
 const LIMITED_SIZE = "4G";
 
 /** Starts CoreDNS and creates its Service, whose endpoint is the control plane's address. */
-export async function startDns(): Promise<void> {
-  const config = join(paths().config, "Corefile");
-  put(config, corefile(pki.kubeconfig("addons")));
-  startDaemon({
+export async function startCoreDns(): Promise<void> {
+  const config = join(getSandboxPaths().config, "Corefile");
+  writeFileWithParents(config, renderCorefile(SANDBOX_PKI_FILES.kubeconfig("addons")));
+  startSandboxDaemon({
     name: "coredns",
-    netns: CONTROL_PLANE.netns,
-    command: [join(paths().bin, "coredns"), "-conf", config],
+    netns: SANDBOX_CONTROL_PLANE.netns,
+    command: [join(getSandboxPaths().bin, "coredns"), "-conf", config],
   });
-  await applyManifests(dnsManifests());
+  await applyManifests(buildDnsManifests());
 }
 
-function dnsManifests(): object[] {
+function buildDnsManifests(): object[] {
   const ports = [
     { name: "dns", port: 53, protocol: "UDP" },
     { name: "dns-tcp", port: 53, protocol: "TCP" },
   ];
   const metadata = { name: "kube-dns", namespace: "kube-system" };
   return [
-    { apiVersion: "v1", kind: "Service", metadata, spec: { clusterIP: NETWORK.dns, ports } },
+    { apiVersion: "v1", kind: "Service", metadata, spec: { clusterIP: SANDBOX_NETWORK.dns, ports } },
     {
       apiVersion: "discovery.k8s.io/v1",
       kind: "EndpointSlice",
       metadata: { ...metadata, labels: { "kubernetes.io/service-name": "kube-dns" } },
       addressType: "IPv4",
       ports,
-      endpoints: [{ addresses: [CONTROL_PLANE.ip], conditions: { ready: true } }],
+      endpoints: [{ addresses: [SANDBOX_CONTROL_PLANE.ip], conditions: { ready: true } }],
     },
   ];
 }
@@ -53,20 +53,22 @@ function dnsManifests(): object[] {
  * Starts the provisioner. The default class, `standard`, stores volumes on the host's disk without a size
  * limit. The `limited` class stores them on a small file system per node, which tests can fill.
  */
-export async function startStorage(): Promise<void> {
-  for (const node of NODES) await mountLimited(node.name);
-  await applyManifests(storageClasses());
-  const program = join(paths().bin, "provisioner.js");
-  await bundleOne(CHECKOUT, "sandbox/provisioner.ts", program, { plugins: [loginsAlone] });
-  startDaemon({
-    name: "volumes",
-    netns: CONTROL_PLANE.netns,
-    command: [process.execPath, program, PROVISIONER, JSON.stringify(places())],
-    env: { KUBECONFIG: pki.kubeconfig("addons"), NO_PROXY: "*", no_proxy: "*" },
+export async function startVolumeProvisioner(): Promise<void> {
+  for (const node of SANDBOX_NODES) await mountLimited(node.name);
+  await applyManifests(buildStorageClasses());
+  const program = join(getSandboxPaths().bin, "provisioner.js");
+  await bundleEntryPoint(CHECKOUT_ROOT, "sandbox/provisioner.ts", program, {
+    plugins: [trimKubeClientPlugin],
   });
-  await until("DNS", 20_000, async () => {
-    await run("nsenter", [
-      `--net=/run/netns/${CONTROL_PLANE.netns}`,
+  startSandboxDaemon({
+    name: "volumes",
+    netns: SANDBOX_CONTROL_PLANE.netns,
+    command: [process.execPath, program, PROVISIONER, JSON.stringify(mapVolumeDirectories())],
+    env: { KUBECONFIG: SANDBOX_PKI_FILES.kubeconfig("addons"), NO_PROXY: "*", no_proxy: "*" },
+  });
+  await pollUntilTrue("DNS", 20_000, async () => {
+    await runHostCommand("nsenter", [
+      `--net=/run/netns/${SANDBOX_CONTROL_PLANE.netns}`,
       "--",
       "busybox",
       "nslookup",
@@ -76,28 +78,41 @@ export async function startStorage(): Promise<void> {
   });
 }
 
-const dnsQuery = [`kubernetes.default.svc.${NETWORK.domain}`, CONTROL_PLANE.ip];
+const dnsQuery = [`kubernetes.default.svc.${SANDBOX_NETWORK.domain}`, SANDBOX_CONTROL_PLANE.ip];
 
 /** Mounts a separate file system on a loop device, so that filling it does not affect the host. */
 async function mountLimited(node: string): Promise<void> {
-  const dir = paths().node(node);
+  const dir = getSandboxPaths().node(node);
   const image = join(dir, "limited.ext4");
   const mount = join(dir, "limited");
   if (existsSync(image)) return;
   mkdirSync(mount, { recursive: true });
-  await run("truncate", ["-s", LIMITED_SIZE, image]);
-  await run("mkfs.ext4", ["-q", "-N", "8192", "-J", "size=8", "-E", "nodiscard", "-m", "0", image]);
-  await run("mount", ["-o", "loop", image, mount]);
+  await runHostCommand("truncate", ["-s", LIMITED_SIZE, image]);
+  await runHostCommand("mkfs.ext4", [
+    "-q",
+    "-N",
+    "8192",
+    "-J",
+    "size=8",
+    "-E",
+    "nodiscard",
+    "-m",
+    "0",
+    image,
+  ]);
+  await runHostCommand("mount", ["-o", "loop", image, mount]);
 }
 
 /** Returns the volume directory for each StorageClass and node. */
-function places(): object {
+function mapVolumeDirectories(): object {
   const everyNode = (directory: string) =>
-    Object.fromEntries(NODES.map(({ name }) => [name, join(paths().node(name), directory)]));
+    Object.fromEntries(
+      SANDBOX_NODES.map(({ name }) => [name, join(getSandboxPaths().node(name), directory)]),
+    );
   return { standard: everyNode("volumes"), limited: everyNode("limited") };
 }
 
-function storageClasses(): object[] {
+function buildStorageClasses(): object[] {
   const storageClass = (name: string, annotations: Record<string, string>) => ({
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",

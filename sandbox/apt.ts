@@ -1,15 +1,15 @@
 /** Checks and installs the host prerequisites of the sandbox and of image builds. */
 import { existsSync } from "node:fs";
-import { step } from "./log";
-import { Refusal, run, trySync } from "./run";
+import { runLoggedStep } from "./log";
+import { UserFacingError, runHostCommand, tryHostCommandSync } from "./run";
 
 /** A required file and the Debian package that provides it. */
-export interface Requirement {
+export interface AptRequirement {
   readonly file: string;
   readonly package: string;
 }
 
-const REQUIREMENTS: readonly Requirement[] = [
+const REQUIREMENTS: readonly AptRequirement[] = [
   { file: "/usr/bin/containerd", package: "containerd" },
   { file: "/usr/sbin/runc", package: "runc" },
   { file: "/usr/lib/cni/bridge", package: "containernetworking-plugins" },
@@ -27,40 +27,44 @@ const REQUIREMENTS: readonly Requirement[] = [
 ];
 
 /** Lists the packages whose files do not exist. `extra` adds requirements that only some tests have. */
-export const missingPackages = (
+export const findMissingAptPackages = (
   exists: (file: string) => boolean,
-  more: readonly Requirement[] = [],
+  extra: readonly AptRequirement[] = [],
 ): string[] =>
-  [...REQUIREMENTS, ...more].filter((needed) => !exists(needed.file)).map((needed) => needed.package);
+  [...REQUIREMENTS, ...extra].filter((needed) => !exists(needed.file)).map((needed) => needed.package);
 
 /** @throws UserFacingError if this process cannot create network namespaces and mounts. */
-export function requirePrivileges(): void {
-  const capable = process.getuid?.() === 0 && trySync("unshare", ["--net", "--mount", "true"]) !== undefined;
+export function requireRootPrivileges(): void {
+  const capable =
+    process.getuid?.() === 0 && tryHostCommandSync("unshare", ["--net", "--mount", "true"]) !== undefined;
   if (!capable) {
-    throw new Refusal(
+    throw new UserFacingError(
       "The sandbox creates network namespaces, mounts and cgroups: run it as root with CAP_SYS_ADMIN and CAP_NET_ADMIN.",
     );
   }
 }
 
 /** @throws UserFacingError if packages are missing and this process cannot install them. */
-export async function requirePackages(more: readonly Requirement[] = []): Promise<void> {
-  const missing = missingPackages(existsSync, more);
+export async function installMissingAptPackages(extra: readonly AptRequirement[] = []): Promise<void> {
+  const missing = findMissingAptPackages(existsSync, extra);
   if (missing.length === 0) return;
   const list = missing.join(" ");
   if (process.getuid?.() !== 0 || !existsSync("/usr/bin/apt-get")) {
-    throw new Refusal(`Required packages are missing. On Debian, install them with: apt-get install ${list}`);
+    throw new UserFacingError(
+      `Required packages are missing. On Debian, install them with: apt-get install ${list}`,
+    );
   }
-  await step(`installed ${list}`, async () => {
+  await runLoggedStep(`installed ${list}`, async () => {
     const env = { DEBIAN_FRONTEND: "noninteractive" };
-    await run("apt-get", ["update", "-q"], { env, timeoutMs: 300_000 });
+    await runHostCommand("apt-get", ["update", "-q"], { env, timeoutMs: 300_000 });
     const install = ["install", "-qy", "--no-install-recommends", ...missing];
-    await run("apt-get", install, { env, timeoutMs: 900_000 });
+    await runHostCommand("apt-get", install, { env, timeoutMs: 900_000 });
     stopSystemContainerd();
   });
 }
 
 /** The sandbox runs its own containerd processes, so the package's service would only waste memory. */
 function stopSystemContainerd(): void {
-  if (existsSync("/run/systemd/system")) trySync("systemctl", ["disable", "--now", "containerd.service"]);
+  if (existsSync("/run/systemd/system"))
+    tryHostCommandSync("systemctl", ["disable", "--now", "containerd.service"]);
 }

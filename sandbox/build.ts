@@ -12,20 +12,24 @@ import {
   symlinkSync,
 } from "node:fs";
 import { join } from "node:path";
-import { unpackPackage, type Package } from "../images/archive";
-import { errorText } from "../api/kinds/errorText";
+import { unpackDebianPackage, type DebianPackage } from "../images/archive";
+import { getErrorMessage } from "../api/kinds/errorText";
 import { hasMicromamba, installCondaPackages } from "./conda";
-import { cacheDir } from "../scripts/lib/directories";
-import { paths } from "./config";
-import { chooseOrigin, type KubernetesOrigin } from "./kubernetesOrigin";
-import { exclusively } from "./lock";
-import { goBuild } from "./goBuild";
-import { say, step } from "./log";
-import { askedVersion, moduleOf, OTHER_PROGRAMS } from "./otherKubernetes";
-import { put, Refusal, run, trySync } from "./run";
+import { getBuildCacheDir } from "../scripts/lib/directories";
+import { getSandboxPaths } from "./config";
+import { chooseKubernetesOrigin, type KubernetesOrigin } from "./kubernetesOrigin";
+import { withFileLock } from "./lock";
+import { runGoBuild } from "./goBuild";
+import { logProgress, runLoggedStep } from "./log";
+import {
+  parseKubernetesVersionOverride,
+  renderKubernetesGoMod,
+  KUBERNETES_BINARY_NAMES,
+} from "./otherKubernetes";
+import { writeFileWithParents, UserFacingError, runHostCommand, tryHostCommandSync } from "./run";
 
 /** A program that is built from a folder in `go/`. */
-interface Part {
+interface GoProgram {
   readonly name: string;
   /** The name shown in progress messages. */
   readonly title: string;
@@ -44,8 +48,8 @@ interface Part {
   readonly kept?: { readonly module: string; readonly folder: string };
 }
 
-const KUBERNETES = "1.34.2";
-const kubernetesVersion = (version: string, released: Readonly<Record<string, string>> = {}): string[] => {
+const KUBERNETES_VERSION = "1.34.2";
+const buildVersionLdflags = (version: string, released: Readonly<Record<string, string>> = {}): string[] => {
   const [major, minor] = version.split(".");
   const values = { gitVersion: `v${version}`, gitMajor: major, gitMinor: minor, ...released };
   return Object.entries(values).flatMap(([key, value]) => [
@@ -55,11 +59,11 @@ const kubernetesVersion = (version: string, released: Readonly<Record<string, st
 };
 
 /** All cluster components in one binary, so that their shared code is compiled and linked once. */
-const CLUSTER: Part = {
+const CLUSTER: GoProgram = {
   name: "cluster",
   title: "Kubernetes",
   source: ".",
-  ldflags: kubernetesVersion(KUBERNETES, {
+  ldflags: buildVersionLdflags(KUBERNETES_VERSION, {
     gitCommit: "8cc511e399b929453cd98ae65b419c3cc227ec79",
     gitTreeState: "clean",
     buildDate: "2025-11-11T00:00:00Z",
@@ -76,11 +80,15 @@ const PREBUILT = [
 ];
 
 const prebuiltDir = (): string =>
-  join(cacheDir(), "bin", `conda-${createHash("sha256").update(PREBUILT.join()).digest("hex").slice(0, 12)}`);
+  join(
+    getBuildCacheDir(),
+    "bin",
+    `conda-${createHash("sha256").update(PREBUILT.join()).digest("hex").slice(0, 12)}`,
+  );
 
-function origin(): KubernetesOrigin {
+function resolveOrigin(): KubernetesOrigin {
   const directories = { conda: prebuiltDir(), source: binDir(CLUSTER) };
-  return chooseOrigin({
+  return chooseKubernetesOrigin({
     requested: process.env["KUBERNETES_FROM"],
     cached: (["conda", "source"] as const).filter((name) => existsSync(directories[name])),
     hasMicromamba: hasMicromamba(),
@@ -88,26 +96,26 @@ function origin(): KubernetesOrigin {
 }
 
 /** Programs that Debian has in a compatible version. Using them saves a tenth of the compile time. */
-const READY_MADE: Readonly<Record<string, Package>> = {
+const DEBIAN_PROGRAMS: Readonly<Record<string, DebianPackage>> = {
   etcd: { name: "etcd-server", version: "3.5.16-4" },
   kubectl: { name: "kubectl", version: "1.32.3+ds-2" },
 };
 
 /** Returns the build of the Kubernetes version that `KUBERNETES` requests, if any. */
-function otherPart(): Part | undefined {
-  const version = askedVersion(KUBERNETES);
+function findVersionOverride(): GoProgram | undefined {
+  const version = parseKubernetesVersionOverride(KUBERNETES_VERSION);
   if (version === undefined) return undefined;
   return {
     name: `kubernetes-${version}`,
     title: `Kubernetes ${version}`,
-    source: OTHER_PROGRAMS.map((name) => `k8s.io/kubernetes/cmd/${name}`).join(" "),
-    goMod: moduleOf(version),
-    ldflags: kubernetesVersion(version),
+    source: KUBERNETES_BINARY_NAMES.map((name) => `k8s.io/kubernetes/cmd/${name}`).join(" "),
+    goMod: renderKubernetesGoMod(version),
+    ldflags: buildVersionLdflags(version),
   };
 }
 
 /** Test tools, which are built on first use. */
-const TOOLS: readonly Part[] = [
+const TOOLS: readonly GoProgram[] = [
   { name: "helm", title: "Helm", source: "helm.sh/helm/v3/cmd/helm" },
   {
     name: "schemas-newest",
@@ -142,43 +150,43 @@ const TOOLS: readonly Part[] = [
   },
 ];
 
-const sources = ({ name, folder = name }: Part): string => join(__dirname, "go", folder);
+const getSourceDir = ({ name, folder = name }: GoProgram): string => join(__dirname, "go", folder);
 
 /** Hashes all inputs of a program's build. */
-function keyOf(part: Part): string {
-  const hash = createHash("sha256").update(JSON.stringify(part, ["name", "source", "ldflags", "names"]));
-  if (part.goMod !== undefined) hash.update(part.goMod);
+function computeCacheKey(program: GoProgram): string {
+  const hash = createHash("sha256").update(JSON.stringify(program, ["name", "source", "ldflags", "names"]));
+  if (program.goMod !== undefined) hash.update(program.goMod);
   else
-    for (const file of readdirSync(sources(part)).sort())
-      hash.update(readFileSync(join(sources(part), file)));
-  return `${part.name}-${hash.digest("hex").slice(0, 12)}`;
+    for (const file of readdirSync(getSourceDir(program)).sort())
+      hash.update(readFileSync(join(getSourceDir(program), file)));
+  return `${program.name}-${hash.digest("hex").slice(0, 12)}`;
 }
 
-const binDir = (part: Part): string => join(cacheDir(), "bin", keyOf(part));
+const binDir = (program: GoProgram): string => join(getBuildCacheDir(), "bin", computeCacheKey(program));
 
 /**
  * Provides the binaries that are not cached, which can take minutes. @throws UserFacingError without a usable
  * Go.
  */
-export async function buildBinaries(): Promise<void> {
-  const other = otherPart();
-  await Promise.all([provideKubernetes(), fetchReadyMade()]);
-  if (other !== undefined) await buildPart(other);
+export async function buildSandboxBinaries(): Promise<void> {
+  const other = findVersionOverride();
+  await Promise.all([provideKubernetes(), fetchDebianPrograms()]);
+  if (other !== undefined) await buildProgramIfMissing(other);
 }
 
 async function provideKubernetes(): Promise<void> {
-  if (origin() === "source") return buildPart(CLUSTER);
+  if (resolveOrigin() === "source") return buildProgramIfMissing(CLUSTER);
   try {
-    await exclusively(join(cacheDir(), "conda.lock"), async () => {
+    await withFileLock(join(getBuildCacheDir(), "conda.lock"), async () => {
       if (existsSync(prebuiltDir())) return;
-      await step("downloaded Kubernetes from conda-forge", () =>
+      await runLoggedStep("downloaded Kubernetes from conda-forge", () =>
         installCondaPackages(prebuiltDir(), PREBUILT),
       );
     });
   } catch (error) {
     if (process.env["KUBERNETES_FROM"] === "conda") throw error;
-    say(`Kubernetes could not be downloaded and is compiled instead: ${errorText(error)}`);
-    await buildPart(CLUSTER);
+    logProgress(`Kubernetes could not be downloaded and is compiled instead: ${getErrorMessage(error)}`);
+    await buildProgramIfMissing(CLUSTER);
   }
 }
 
@@ -186,66 +194,69 @@ async function provideKubernetes(): Promise<void> {
  * Returns the path of a tool's binary. Builds it first if it is not cached, which takes minutes.
  * @throws UserFacingError without a usable Go.
  */
-export async function buildTool(name: string): Promise<string> {
-  const part = TOOLS.find((one) => one.name === name);
-  if (!part)
+export async function buildGoTestTool(name: string): Promise<string> {
+  const program = TOOLS.find((one) => one.name === name);
+  if (!program)
     throw new Error(`unknown tool ${name}; the tools are ${TOOLS.map((one) => one.name).join(", ")}`);
-  await buildPart(part);
-  return join(binDir(part), name);
+  await buildProgramIfMissing(program);
+  return join(binDir(program), name);
 }
 
-const readyMadeDir = ({ name, version }: Package): string => join(cacheDir(), "bin", `${name}-${version}`);
+const getDebianProgramDir = ({ name, version }: DebianPackage): string =>
+  join(getBuildCacheDir(), "bin", `${name}-${version}`);
 
-async function fetchReadyMade(): Promise<void> {
-  const missing = Object.values(READY_MADE).filter((one) => !existsSync(readyMadeDir(one)));
+async function fetchDebianPrograms(): Promise<void> {
+  const missing = Object.values(DEBIAN_PROGRAMS).filter((one) => !existsSync(getDebianProgramDir(one)));
   if (missing.length === 0) return;
-  await exclusively(join(cacheDir(), "fetch.lock"), () =>
-    step(`fetched ${missing.map(({ name }) => name).join(" and ")} from Debian`, async () => {
+  await withFileLock(join(getBuildCacheDir(), "fetch.lock"), () =>
+    runLoggedStep(`fetched ${missing.map(({ name }) => name).join(" and ")} from Debian`, async () => {
       for (const one of missing) {
-        const staging = `${readyMadeDir(one)}.tmp`;
+        const staging = `${getDebianProgramDir(one)}.tmp`;
         rmSync(staging, { recursive: true, force: true });
-        await unpackPackage(staging, one, join(cacheDir(), "apt"));
-        rmSync(readyMadeDir(one), { recursive: true, force: true });
-        renameSync(staging, readyMadeDir(one));
+        await unpackDebianPackage(staging, one, join(getBuildCacheDir(), "apt"));
+        rmSync(getDebianProgramDir(one), { recursive: true, force: true });
+        renameSync(staging, getDebianProgramDir(one));
       }
     }),
   );
 }
 
-async function buildPart(part: Part): Promise<void> {
-  if (existsSync(binDir(part))) return;
-  requireGo(part);
-  await exclusively(join(cacheDir(), "build.lock"), async () => {
-    if (existsSync(binDir(part))) return;
-    const work = join(cacheDir(), "go-build");
+async function buildProgramIfMissing(program: GoProgram): Promise<void> {
+  if (existsSync(binDir(program))) return;
+  requireGo(program);
+  await withFileLock(join(getBuildCacheDir(), "build.lock"), async () => {
+    if (existsSync(binDir(program))) return;
+    const work = join(getBuildCacheDir(), "go-build");
     try {
-      await step(`built ${part.title} from Go modules and cached it`, () => compile(part, work));
+      await runLoggedStep(`built ${program.title} from Go modules and cached it`, () =>
+        compile(program, work),
+      );
     } finally {
-      forget(work);
+      removeDirInBackground(work);
     }
   });
 }
 
 /** Deleting gigabytes takes minutes, so this renames the directory and deletes it in a background process. */
-export function forget(work: string): void {
+export function removeDirInBackground(work: string): void {
   if (!existsSync(work)) return;
   const old = `${work}.${process.pid}`;
   renameSync(work, old);
   spawn("nice", ["rm", "-rf", old], { detached: true, stdio: "ignore" }).unref();
 }
 
-function requireGo(part: Part): void {
-  const version = /go1\.(\d+)/.exec(trySync("go", ["version"]) ?? "");
+function requireGo(program: GoProgram): void {
+  const version = /go1\.(\d+)/.exec(tryHostCommandSync("go", ["version"]) ?? "");
   if (Number(version?.[1] ?? 0) >= 24) return;
-  throw new Refusal(`Compiling ${part.title} needs Go 1.24 or later on the PATH.`);
+  throw new UserFacingError(`Compiling ${program.title} needs Go 1.24 or later on the PATH.`);
 }
 
-async function compile(part: Part, work: string): Promise<void> {
-  const target = binDir(part);
+async function compile(program: GoProgram, work: string): Promise<void> {
+  const target = binDir(program);
   const staging = `${target}.tmp`;
   rmSync(staging, { recursive: true, force: true });
   mkdirSync(staging, { recursive: true });
-  const { name, title, source, goMod, goModFile, ldflags = [], names = [], kept } = part;
+  const { name, title, source, goMod, goModFile, ldflags = [], names = [], kept } = program;
   const packages = source.split(" ");
   const modFlags = [goMod && "-mod=mod", goModFile && `-modfile=${goModFile}`].filter(Boolean);
   const env = {
@@ -255,38 +266,39 @@ async function compile(part: Part, work: string): Promise<void> {
     GOFLAGS: ["-buildvcs=false", "-modcacherw", ...modFlags].join(" "),
     CGO_ENABLED: "0",
   };
-  const dir = goMod === undefined ? sources(part) : join(work, "module");
-  if (goMod !== undefined) put(join(dir, "go.mod"), goMod);
+  const dir = goMod === undefined ? getSourceDir(program) : join(work, "module");
+  if (goMod !== undefined) writeFileWithParents(join(dir, "go.mod"), goMod);
   const output = packages.length > 1 ? staging : join(staging, name);
-  await goBuild({ name: title, dir, packages, output, ldflags, env });
+  await runGoBuild({ name: title, dir, packages, output, ldflags, env });
   for (const link of names) symlinkSync(name, join(staging, link));
   if (kept) {
     const options = { cwd: dir, env };
-    const from = (await run("go", ["list", "-m", "-f", "{{.Dir}}", kept.module], options)).trim();
+    const from = (await runHostCommand("go", ["list", "-m", "-f", "{{.Dir}}", kept.module], options)).trim();
     cpSync(join(from, kept.folder), join(staging, kept.folder), { recursive: true });
   }
   renameSync(staging, target);
 }
 
-const PROGRAMS: readonly string[] = [...(CLUSTER.names ?? []), ...Object.keys(READY_MADE)];
+const PROGRAMS: readonly string[] = [...(CLUSTER.names ?? []), ...Object.keys(DEBIAN_PROGRAMS)];
 
 /** Returns the cache path of a cluster component's binary. @throws if the name is unknown. */
-export function binaryOf(name: string): string {
+export function getSandboxBinaryPath(name: string): string {
   if (!PROGRAMS.includes(name)) throw new Error(`the sandbox has no binary named ${name}`);
-  const other = otherPart();
-  if (other !== undefined && OTHER_PROGRAMS.some((one) => one === name)) return join(binDir(other), name);
-  if (name !== "etcd" && origin() === "conda") return join(prebuiltDir(), "bin", name);
-  const readyMade = READY_MADE[name];
-  if (readyMade !== undefined) return join(readyMadeDir(readyMade), "files", "usr", "bin", name);
+  const other = findVersionOverride();
+  if (other !== undefined && KUBERNETES_BINARY_NAMES.some((one) => one === name))
+    return join(binDir(other), name);
+  if (name !== "etcd" && resolveOrigin() === "conda") return join(prebuiltDir(), "bin", name);
+  const readyMade = DEBIAN_PROGRAMS[name];
+  if (readyMade !== undefined) return join(getDebianProgramDir(readyMade), "files", "usr", "bin", name);
   return join(binDir(CLUSTER), name);
 }
 
 /** Links every program into `.sandbox/bin`. */
-export function linkBinaries(): void {
-  const { bin } = paths();
+export function linkSandboxBinaries(): void {
+  const { bin } = getSandboxPaths();
   mkdirSync(bin, { recursive: true });
   for (const name of PROGRAMS) {
     rmSync(join(bin, name), { force: true });
-    symlinkSync(binaryOf(name), join(bin, name));
+    symlinkSync(getSandboxBinaryPath(name), join(bin, name));
   }
 }

@@ -4,14 +4,14 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { NODES } from "./config";
+import { SANDBOX_NODES } from "./config";
 
 const ROOT = "/sys/fs/cgroup";
 
 const isV2 = (): boolean => existsSync(join(ROOT, "cgroup.controllers"));
 
 /** The directories in which a node's cgroup must exist: one per controller in v1, one in v2. */
-function hierarchies(): string[] {
+function listHierarchies(): string[] {
   if (isV2()) return [ROOT];
   return readdirSync(ROOT)
     .map((name) => join(ROOT, name))
@@ -19,13 +19,13 @@ function hierarchies(): string[] {
 }
 
 /** Creates a node's cgroup in every hierarchy. */
-export function createCgroup(name: string): void {
-  for (const hierarchy of hierarchies()) {
+export function createNodeCgroup(name: string): void {
+  for (const hierarchy of listHierarchies()) {
     const dir = join(hierarchy, name);
     mkdirSync(dir, { recursive: true });
     if (!isV2()) copyCpuset(hierarchy, dir);
   }
-  if (isV2()) delegate();
+  if (isV2()) delegateControllers();
 }
 
 /** In v1 a new cpuset is empty and admits no process. */
@@ -36,7 +36,7 @@ function copyCpuset(from: string, to: string): void {
   }
 }
 
-function delegate(): void {
+function delegateControllers(): void {
   for (const controller of readFileSync(join(ROOT, "cgroup.controllers"), "utf8").trim().split(" ")) {
     try {
       writeFileSync(join(ROOT, "cgroup.subtree_control"), `+${controller}`);
@@ -46,11 +46,11 @@ function delegate(): void {
   }
 }
 
-const CGROUPS: readonly string[] = NODES.map((node) => node.netns);
+const CGROUPS: readonly string[] = SANDBOX_NODES.map((node) => node.netns);
 
 /** Removes the sandbox's cgroups, deepest first. They must contain no processes. */
-export function removeCgroups(): void {
-  for (const hierarchy of hierarchies()) {
+export function removeSandboxCgroups(): void {
+  for (const hierarchy of listHierarchies()) {
     for (const name of CGROUPS) removeTree(join(hierarchy, name));
   }
 }
@@ -67,5 +67,7 @@ function removeTree(dir: string): void {
   }
 }
 
-export const leftoverCgroups = (): string[] =>
-  hierarchies().flatMap((dir) => CGROUPS.map((name) => join(dir, name)).filter((path) => existsSync(path)));
+export const listLeftoverCgroups = (): string[] =>
+  listHierarchies().flatMap((dir) =>
+    CGROUPS.map((name) => join(dir, name)).filter((path) => existsSync(path)),
+  );

@@ -1,8 +1,8 @@
 /** Installs prebuilt programs from conda-forge with micromamba. */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { cacheDir } from "../scripts/lib/directories";
-import { run } from "./run";
+import { getBuildCacheDir } from "../scripts/lib/directories";
+import { runHostCommand } from "./run";
 
 export const hasMicromamba = (): boolean =>
   (process.env["PATH"] ?? "").split(delimiter).some((directory) => existsSync(join(directory, "micromamba")));
@@ -15,8 +15,8 @@ export async function installCondaPackages(prefix: string, packages: readonly st
   const staging = `${prefix}.tmp`;
   rmSync(staging, { recursive: true, force: true });
   const channel = ["--override-channels", "--channel", "conda-forge"];
-  const location = ["--root-prefix", join(cacheDir(), "conda"), "--prefix", staging];
-  await run("micromamba", ["create", "--yes", "--no-deps", ...location, ...channel, ...packages], {
+  const location = ["--root-prefix", join(getBuildCacheDir(), "conda"), "--prefix", staging];
+  await runHostCommand("micromamba", ["create", "--yes", "--no-deps", ...location, ...channel, ...packages], {
     timeoutMs: 900_000,
   });
   renameSync(staging, prefix);

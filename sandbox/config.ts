@@ -5,10 +5,10 @@
  * node path includes the node's name.
  */
 import { join } from "node:path";
-import { CHECKOUT } from "../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 
 /** A Kubernetes node. `netns` is its network namespace, and `link` is the host's end of its veth pair. */
-export interface Node {
+export interface SandboxNode {
   readonly name: string;
   readonly netns: string;
   readonly link: string;
@@ -19,7 +19,7 @@ export interface Node {
   readonly zone: string;
 }
 
-const node = (index: number): Node => ({
+const defineNode = (index: number): SandboxNode => ({
   name: `node${index}`,
   netns: `pp-node${index}`,
   link: `v-node${index}`,
@@ -30,12 +30,17 @@ const node = (index: number): Node => ({
   zone: `zone-${index}`,
 });
 
-export const NODES: readonly Node[] = [node(1), node(2), node(3)];
+export const SANDBOX_NODES: readonly SandboxNode[] = [defineNode(1), defineNode(2), defineNode(3)];
 
 /** The network namespace of etcd, the API server, the controllers, DNS and the tests' clients. */
-export const CONTROL_PLANE = { netns: "pp-cp", link: "v-cp", ip: "10.99.0.1", ipv6: "fd99::1" } as const;
+export const SANDBOX_CONTROL_PLANE = {
+  netns: "pp-cp",
+  link: "v-cp",
+  ip: "10.99.0.1",
+  ipv6: "fd99::1",
+} as const;
 
-export const NETWORK = {
+export const SANDBOX_NETWORK = {
   bridge: "pp0",
   host: "10.99.0.254",
   prefix: 24,
@@ -51,25 +56,25 @@ export const NETWORK = {
   domain: "cluster.local",
 } as const;
 
-export const API_SERVER = `https://${CONTROL_PLANE.ip}:6443`;
+export const SANDBOX_API_SERVER_URL = `https://${SANDBOX_CONTROL_PLANE.ip}:6443`;
 
 /** The state directory is ignored by git and removed by `down`. */
-export const stateDir = (checkout: string = CHECKOUT): string => join(checkout, ".sandbox");
+export const getSandboxStateDir = (checkout: string = CHECKOUT_ROOT): string => join(checkout, ".sandbox");
 
 /**
  * Holds sockets and mounts. It is outside the checkout because socket paths are limited to 107 characters.
  */
-export const RUN_DIR = "/run/porpoise";
+export const SANDBOX_RUN_DIR = "/run/porpoise";
 
 /** Records which checkout owns the machine's only sandbox. */
-export const LOCK_FILE = "/run/porpoise-sandbox.json";
+export const SANDBOX_OWNER_FILE = "/run/porpoise-sandbox.json";
 
 /** Held while a process starts or removes the sandbox. */
-export const TURN_FILE = "/run/porpoise-sandbox.turn";
+export const SANDBOX_LIFECYCLE_LOCK_FILE = "/run/porpoise-sandbox.turn";
 
 /** Paths below the state directory. */
-export const paths = (checkout: string = CHECKOUT) => {
-  const state = stateDir(checkout);
+export const getSandboxPaths = (checkout: string = CHECKOUT_ROOT) => {
+  const state = getSandboxStateDir(checkout);
   return {
     state,
     kubeconfig: join(state, "kubeconfig"),
@@ -83,12 +88,13 @@ export const paths = (checkout: string = CHECKOUT) => {
   };
 };
 
-export const containerdSocket = (nodeName: string): string => join(RUN_DIR, nodeName, "containerd.sock");
+export const getContainerdSocketPath = (nodeName: string): string =>
+  join(SANDBOX_RUN_DIR, nodeName, "containerd.sock");
 
 /** Finds a node by its Kubernetes name or its network namespace. @throws if there is no such node. */
-export function nodeNamed(name: string): Node {
-  const found = NODES.find((candidate) => candidate.name === name || candidate.netns === name);
+export function getSandboxNode(name: string): SandboxNode {
+  const found = SANDBOX_NODES.find((candidate) => candidate.name === name || candidate.netns === name);
   if (!found)
-    throw new Error(`no node ${name} in the sandbox; it has ${NODES.map((n) => n.name).join(", ")}`);
+    throw new Error(`no node ${name} in the sandbox; it has ${SANDBOX_NODES.map((n) => n.name).join(", ")}`);
   return found;
 }

@@ -2,16 +2,16 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { paths } from "./config";
-import { processStart } from "./processes";
+import { getSandboxPaths } from "./config";
+import { readProcessStartTime } from "./processes";
 
 /** Builds a command line that runs `command` in a network namespace without changing its PID. */
-export function inNetns(netns: string, command: readonly string[]): string[] {
+export function buildNetnsCommand(netns: string, command: readonly string[]): string[] {
   // `ip netns exec` would also create a mount namespace, but the nodes must share their mounts.
   return ["nsenter", `--net=/run/netns/${netns}`, "--", ...command];
 }
 
-export interface Daemon {
+export interface SandboxDaemonSpec {
   readonly name: string;
   readonly netns: string;
   readonly command: readonly string[];
@@ -19,12 +19,12 @@ export interface Daemon {
 }
 
 /** Starts a long-lived process in a namespace, with its log and pid file in the state directory. */
-export function startDaemon(daemon: Daemon): ChildProcess {
-  const { logs, pids } = paths();
+export function startSandboxDaemon(daemon: SandboxDaemonSpec): ChildProcess {
+  const { logs, pids } = getSandboxPaths();
   mkdirSync(logs, { recursive: true });
   mkdirSync(pids, { recursive: true });
   const log = openSync(join(logs, `${daemon.name}.log`), "a");
-  const [command = "", ...args] = inNetns(daemon.netns, daemon.command);
+  const [command = "", ...args] = buildNetnsCommand(daemon.netns, daemon.command);
   const child = spawn(command, args, {
     cwd: "/",
     detached: true,
@@ -35,7 +35,7 @@ export function startDaemon(daemon: Daemon): ChildProcess {
   child.on("error", () => undefined); // The caller's readiness check reports the failure.
   child.unref();
   if (child.pid !== undefined) {
-    const record = { pid: child.pid, start: processStart(child.pid) };
+    const record = { pid: child.pid, start: readProcessStartTime(child.pid) };
     writeFileSync(join(pids, `${daemon.name}.json`), JSON.stringify(record));
   }
   return child;

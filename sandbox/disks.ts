@@ -4,19 +4,19 @@
  */
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { requirePackages } from "./apt";
-import { buildTool } from "./build";
-import { CONTROL_PLANE, NODES, paths, RUN_DIR } from "./config";
+import { installMissingAptPackages } from "./apt";
+import { buildGoTestTool } from "./build";
+import { SANDBOX_CONTROL_PLANE, SANDBOX_NODES, getSandboxPaths, SANDBOX_RUN_DIR } from "./config";
 import { applyManifests, kubectl } from "./kube";
-import { pki } from "./pki";
-import { daemonPid } from "./processes";
-import { startDaemon } from "./daemon";
-import { until } from "./run";
+import { SANDBOX_PKI_FILES } from "./pki";
+import { findDaemonPid } from "./processes";
+import { startSandboxDaemon } from "./daemon";
+import { pollUntilTrue } from "./run";
 
 const DRIVER = "disks.porpoise.dev";
 
 /** The driver's StorageClasses. The minimum volume size is 300 Mi. */
-export const DISKS = {
+export const CSI_STORAGE_CLASSES = {
   /** Supports online expansion and snapshots of mounted volumes. */
   growing: "disks",
   /** `allowVolumeExpansion: false`. */
@@ -28,7 +28,7 @@ export const DISKS = {
 } as const;
 
 /** The VolumeSnapshotClass for all of the driver's StorageClasses. */
-export const SNAPSHOT_CLASS = "disks";
+export const CSI_SNAPSHOT_CLASS = "disks";
 
 const NAME = "csi";
 
@@ -36,59 +36,59 @@ const NAME = "csi";
  * Starts the driver unless it is running, and waits until every node can mount its volumes. The first call
  * builds it, which takes minutes.
  */
-export async function startDisks(): Promise<void> {
-  await requirePackages([{ file: "/usr/sbin/mkfs.xfs", package: "xfsprogs" }]);
-  const program = await buildTool(NAME);
-  if (daemonPid(NAME) !== undefined) return;
-  await addKinds(dirname(program));
-  await applyManifests([driver(), ...storageClasses(), snapshotClass()]);
-  const kubelets = NODES.map(({ name }) => [name, join(paths().node(name), "kubelet")]);
-  startDaemon({
+export async function startCsiDriver(): Promise<void> {
+  await installMissingAptPackages([{ file: "/usr/sbin/mkfs.xfs", package: "xfsprogs" }]);
+  const program = await buildGoTestTool(NAME);
+  if (findDaemonPid(NAME) !== undefined) return;
+  await applySnapshotCrds(dirname(program));
+  await applyManifests([buildCsiDriver(), ...buildStorageClasses(), buildSnapshotClass()]);
+  const kubelets = SANDBOX_NODES.map(({ name }) => [name, join(getSandboxPaths().node(name), "kubelet")]);
+  startSandboxDaemon({
     name: NAME,
-    netns: CONTROL_PLANE.netns,
+    netns: SANDBOX_CONTROL_PLANE.netns,
     command: [
       program,
       `--name=${DRIVER}`,
-      `--kubeconfig=${pki.kubeconfig("addons")}`,
+      `--kubeconfig=${SANDBOX_PKI_FILES.kubeconfig("addons")}`,
       // `down` looks for mounts and loop devices under the state directory.
-      `--directory=${join(paths().state, "disks")}`,
-      `--sockets=${join(RUN_DIR, "csi")}`,
+      `--directory=${join(getSandboxPaths().state, "disks")}`,
+      `--sockets=${join(SANDBOX_RUN_DIR, "csi")}`,
       `--nodes=${JSON.stringify(Object.fromEntries(kubelets))}`,
     ],
   });
-  await until("the CSI driver to register on every node", 60_000, everyNodeKnowsIt);
+  await pollUntilTrue("the CSI driver to register on every node", 60_000, isRegisteredOnAllNodes);
 }
 
-async function addKinds(beside: string): Promise<void> {
-  const folder = join(beside, "config/crd");
+async function applySnapshotCrds(binaryDir: string): Promise<void> {
+  const folder = join(binaryDir, "config/crd");
   const files = readdirSync(folder).filter((file) => file.startsWith("snapshot.storage.k8s.io_"));
   const crds = files.flatMap((file) => ["-f", join(folder, file)]);
   await kubectl(["apply", "--server-side", ...crds]);
   await kubectl(["wait", "--for=condition=Established", "--timeout=30s", ...crds]);
 }
 
-async function everyNodeKnowsIt(): Promise<boolean> {
+async function isRegisteredOnAllNodes(): Promise<boolean> {
   const path = '{range .items[*]}{.spec.drivers[*].name}{"\\n"}{end}';
   const lines = (await kubectl(["get", "csinodes", "-o", `jsonpath=${path}`])).trim().split("\n");
-  return lines.filter((line) => line.split(" ").includes(DRIVER)).length === NODES.length;
+  return lines.filter((line) => line.split(" ").includes(DRIVER)).length === SANDBOX_NODES.length;
 }
 
-const driver = () => ({
+const buildCsiDriver = () => ({
   apiVersion: "storage.k8s.io/v1",
   kind: "CSIDriver",
   metadata: { name: DRIVER },
   spec: { attachRequired: false, podInfoOnMount: false, fsGroupPolicy: "File" },
 });
 
-const snapshotClass = () => ({
+const buildSnapshotClass = () => ({
   apiVersion: "snapshot.storage.k8s.io/v1",
   kind: "VolumeSnapshotClass",
-  metadata: { name: SNAPSHOT_CLASS },
+  metadata: { name: CSI_SNAPSHOT_CLASS },
   driver: DRIVER,
   deletionPolicy: "Delete",
 });
 
-function storageClasses(): object[] {
+function buildStorageClasses(): object[] {
   const storageClass = (name: string, parameters: Record<string, string> = {}) => ({
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",
@@ -96,13 +96,13 @@ function storageClasses(): object[] {
     provisioner: DRIVER,
     volumeBindingMode: "WaitForFirstConsumer",
     reclaimPolicy: "Delete",
-    allowVolumeExpansion: name !== DISKS.fixed,
+    allowVolumeExpansion: name !== CSI_STORAGE_CLASSES.fixed,
     parameters,
   });
   return [
-    storageClass(DISKS.growing),
-    storageClass(DISKS.fixed),
-    storageClass(DISKS.capped, { expandsTo: String(2 ** 30) }),
-    storageClass(DISKS.detachedSnapshots, { snapshotsDetachedOnly: "true" }),
+    storageClass(CSI_STORAGE_CLASSES.growing),
+    storageClass(CSI_STORAGE_CLASSES.fixed),
+    storageClass(CSI_STORAGE_CLASSES.capped, { expandsTo: String(2 ** 30) }),
+    storageClass(CSI_STORAGE_CLASSES.detachedSnapshots, { snapshotsDetachedOnly: "true" }),
   ];
 }

@@ -1,51 +1,58 @@
 /** Removes a sandbox, and finds what is left of one. */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { leftoverCgroups, removeCgroups } from "./cgroups";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { CONTROL_PLANE, NETWORK, NODES, paths, RUN_DIR, stateDir } from "./config";
-import { step } from "./log";
-import { removeNetwork } from "./network";
-import { anyProcess, processOf, sandboxProcesses } from "./processes";
-import { trySync, until } from "./run";
+import { listLeftoverCgroups, removeSandboxCgroups } from "./cgroups";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import {
+  SANDBOX_CONTROL_PLANE,
+  SANDBOX_NETWORK,
+  SANDBOX_NODES,
+  getSandboxPaths,
+  SANDBOX_RUN_DIR,
+  getSandboxStateDir,
+} from "./config";
+import { runLoggedStep } from "./log";
+import { removeSandboxNetwork } from "./network";
+import { hasProcessNamed, readHostProcess, listSandboxProcesses } from "./processes";
+import { tryHostCommandSync, pollUntilTrue } from "./run";
 
 /**
  * Removes a complete or partial sandbox of the given checkout. It inspects the machine instead of trusting
  * records from an earlier run. Kubelets are killed first, because they would restart the containers.
  */
-export async function removeSandbox(
-  checkout: string = CHECKOUT,
+export async function removeSandboxResources(
+  checkout: string = CHECKOUT_ROOT,
   options = { keepLogs: false },
 ): Promise<void> {
-  await step("  processes stopped", endProcesses);
-  await step("  mounts removed", () => {
+  await runLoggedStep("  processes stopped", killAllProcesses);
+  await runLoggedStep("  mounts removed", () => {
     thawDisks(checkout);
-    for (const mount of ourMounts(checkout)) trySync("umount", ["-l", mount]);
+    for (const mount of listMounts(checkout)) tryHostCommandSync("umount", ["-l", mount]);
     removeLoops(checkout);
   });
-  await step("  network removed", removeNetwork);
-  await step("  cgroups removed", endCgroups);
-  await step("  files removed", () => removeFiles(checkout, options.keepLogs));
+  await runLoggedStep("  network removed", removeSandboxNetwork);
+  await runLoggedStep("  cgroups removed", removeCgroupsWithRetry);
+  await runLoggedStep("  files removed", () => removeFiles(checkout, options.keepLogs));
 }
 
-async function endProcesses(): Promise<void> {
-  kill((pid) => processOf(pid)?.comm === "kubelet");
-  await until("all sandbox processes to exit", 60_000, () => {
-    kill(() => true);
-    return sandboxProcesses().length === 0;
+async function killAllProcesses(): Promise<void> {
+  killMatching((pid) => readHostProcess(pid)?.comm === "kubelet");
+  await pollUntilTrue("all sandbox processes to exit", 60_000, () => {
+    killMatching(() => true);
+    return listSandboxProcesses().length === 0;
   });
 }
 
-async function endCgroups(): Promise<void> {
-  await until("all sandbox cgroups to be removed", 30_000, () => {
-    removeCgroups();
-    return leftoverCgroups().length === 0;
+async function removeCgroupsWithRetry(): Promise<void> {
+  await pollUntilTrue("all sandbox cgroups to be removed", 30_000, () => {
+    removeSandboxCgroups();
+    return listLeftoverCgroups().length === 0;
   });
 }
 
-function kill(which: (pid: number) => boolean): void {
-  for (const { pid } of sandboxProcesses()) {
-    if (pid === process.pid || !which(pid)) continue;
+function killMatching(matches: (pid: number) => boolean): void {
+  for (const { pid } of listSandboxProcesses()) {
+    if (pid === process.pid || !matches(pid)) continue;
     try {
       process.kill(pid, "SIGKILL");
     } catch {
@@ -55,8 +62,8 @@ function kill(which: (pid: number) => boolean): void {
 }
 
 /** Lists the mount points under the sandbox's directories, deepest first. */
-function ourMounts(checkout: string): string[] {
-  const prefixes = [`${stateDir(checkout)}/`, `${RUN_DIR}/`];
+function listMounts(checkout: string): string[] {
+  const prefixes = [`${getSandboxStateDir(checkout)}/`, `${SANDBOX_RUN_DIR}/`];
   return readFileSync("/proc/self/mounts", "utf8")
     .split("\n")
     .map((line) => (line.split(" ")[1] ?? "").replace(/\\040/g, " "))
@@ -71,33 +78,34 @@ function thawDisks(checkout: string): void {
   const xfs = readFileSync("/proc/self/mounts", "utf8")
     .split("\n")
     .filter((line) => line.split(" ")[2] === "xfs");
-  for (const mount of ourMounts(checkout))
-    if (xfs.some((line) => line.includes(` ${mount} `))) trySync("fsfreeze", ["--unfreeze", mount]);
+  for (const mount of listMounts(checkout))
+    if (xfs.some((line) => line.includes(` ${mount} `)))
+      tryHostCommandSync("fsfreeze", ["--unfreeze", mount]);
 }
 
 /** Lists loop devices that are backed by files in the state directory. They can outlive a lazy unmount. */
-function ourLoops(checkout: string): string[] {
-  const list = trySync("losetup", ["--list", "--noheadings", "--output", "NAME,BACK-FILE"]) ?? "";
+function listLoopDevices(checkout: string): string[] {
+  const list = tryHostCommandSync("losetup", ["--list", "--noheadings", "--output", "NAME,BACK-FILE"]) ?? "";
   return list
     .split("\n")
-    .filter((line) => line.includes(`${stateDir(checkout)}/`))
+    .filter((line) => line.includes(`${getSandboxStateDir(checkout)}/`))
     .map((line) => line.split(/\s+/)[0] ?? "");
 }
 
 function removeLoops(checkout: string): void {
-  for (const device of ourLoops(checkout)) trySync("losetup", ["-d", device]);
+  for (const device of listLoopDevices(checkout)) tryHostCommandSync("losetup", ["-d", device]);
 }
 
 function removeFiles(checkout: string, keepLogs: boolean): void {
-  const state = stateDir(checkout);
+  const state = getSandboxStateDir(checkout);
   const saved = `${state}-logs`;
-  if (keepLogs && existsSync(paths(checkout).logs)) {
+  if (keepLogs && existsSync(getSandboxPaths(checkout).logs)) {
     rmSync(saved, { recursive: true, force: true });
-    renameSync(paths(checkout).logs, saved);
+    renameSync(getSandboxPaths(checkout).logs, saved);
   }
-  for (const dir of [state, RUN_DIR]) rmSync(dir, { recursive: true, force: true });
+  for (const dir of [state, SANDBOX_RUN_DIR]) rmSync(dir, { recursive: true, force: true });
   if (existsSync(saved))
-    trySync("sh", ["-c", `mkdir -p ${state} && mv ${saved} ${join(state, "logs.before")}`]);
+    tryHostCommandSync("sh", ["-c", `mkdir -p ${state} && mv ${saved} ${join(state, "logs.before")}`]);
   removeCniResults();
   removeRuntimeState();
 }
@@ -107,7 +115,7 @@ function removeFiles(checkout: string, keepLogs: boolean): void {
  * they all belong to the sandbox.
  */
 function removeRuntimeState(): void {
-  if (!anyProcess("containerd") && !anyProcess("dockerd"))
+  if (!hasProcessNamed("containerd") && !hasProcessNamed("dockerd"))
     rmSync("/run/containerd", { recursive: true, force: true });
 }
 
@@ -121,17 +129,21 @@ function removeCniResults(): void {
 }
 
 /** Describes what remains of a sandbox on the machine. The list is empty after a successful `down`. */
-export function leftovers(checkout: string = CHECKOUT): string[] {
-  const links = [NETWORK.bridge, CONTROL_PLANE.link, ...NODES.map((node) => node.link)];
-  const spaces = [CONTROL_PLANE.netns, ...NODES.map((node) => node.netns)];
+export function listSandboxLeftovers(checkout: string = CHECKOUT_ROOT): string[] {
+  const links = [
+    SANDBOX_NETWORK.bridge,
+    SANDBOX_CONTROL_PLANE.link,
+    ...SANDBOX_NODES.map((node) => node.link),
+  ];
+  const spaces = [SANDBOX_CONTROL_PLANE.netns, ...SANDBOX_NODES.map((node) => node.netns)];
   return [
-    ...sandboxProcesses().map(
-      ({ pid, netns }) => `process ${pid} (${processOf(pid)?.comm ?? "?"}) in ${netns}`,
+    ...listSandboxProcesses().map(
+      ({ pid, netns }) => `process ${pid} (${readHostProcess(pid)?.comm ?? "?"}) in ${netns}`,
     ),
-    ...ourMounts(checkout).map((path) => `mount ${path}`),
-    ...ourLoops(checkout).map((device) => `loop device ${device}`),
+    ...listMounts(checkout).map((path) => `mount ${path}`),
+    ...listLoopDevices(checkout).map((device) => `loop device ${device}`),
     ...spaces.filter((name) => existsSync(`/run/netns/${name}`)).map((name) => `network namespace ${name}`),
     ...links.filter((name) => existsSync(`/sys/class/net/${name}`)).map((name) => `network link ${name}`),
-    ...leftoverCgroups().map((path) => `cgroup ${path}`),
+    ...listLeftoverCgroups().map((path) => `cgroup ${path}`),
   ];
 }

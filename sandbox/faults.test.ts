@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { missingPackages } from "./apt";
-import { parseTasks } from "./containers";
-import { cutRules, isProcess } from "./faults";
-import { podRef } from "./kube";
+import { findMissingAptPackages } from "./apt";
+import { parseContainerdTasks } from "./containers";
+import { buildPartitionRules, matchesProcessName } from "./faults";
+import { parsePodReference } from "./kube";
 
 describe("matching a fault's target process by name", () => {
   const node = (script: string) => ({
@@ -18,18 +18,18 @@ describe("matching a fault's target process by name", () => {
     { name: "supervisor", process: node("/porpoise/supervisor.js"), is: true },
     { name: "supervisor", process: { comm: "bash", cmdline: ["bash", "-c", "echo supervisor"] }, is: false },
   ])("$name: $process.cmdline → $is", ({ name, process, is }) => {
-    expect(isProcess(process, name)).toBe(is);
+    expect(matchesProcessName(process, name)).toBe(is);
   });
 });
 
 describe("a pod's network partition", () => {
   test("drops only incoming traffic from the given peer", () => {
-    expect(cutRules("in", "10.244.1.7")).toEqual([
+    expect(buildPartitionRules("in", "10.244.1.7")).toEqual([
       ["INPUT", "!", "-i", "lo", "-s", "10.244.1.7", "-j", "DROP"],
     ]);
   });
   test("exempts loopback traffic in both directions, so that the agent can reach mysqld", () => {
-    expect(cutRules("both")).toEqual([
+    expect(buildPartitionRules("both")).toEqual([
       ["INPUT", "!", "-i", "lo", "-j", "DROP"],
       ["OUTPUT", "!", "-o", "lo", "-j", "DROP"],
     ]);
@@ -38,15 +38,15 @@ describe("a pod's network partition", () => {
 
 test("ignores containerd tasks that are not running", () => {
   const table = "TASK    PID      STATUS    \nabc     4711     RUNNING\ndef     4712     STOPPED\n";
-  expect(parseTasks(table)).toEqual(new Map([["abc", 4711]]));
+  expect(parseContainerdTasks(table)).toEqual(new Map([["abc", 4711]]));
 });
 
 test("a pod reference without a namespace uses the default namespace", () => {
-  expect(podRef("c-0-0")).toEqual({ namespace: "default", name: "c-0-0" });
-  expect(podRef("team/c-0-0")).toEqual({ namespace: "team", name: "c-0-0" });
+  expect(parsePodReference("c-0-0")).toEqual({ namespace: "default", name: "c-0-0" });
+  expect(parsePodReference("team/c-0-0")).toEqual({ namespace: "team", name: "c-0-0" });
 });
 
 test("only packages whose files are missing are installed", () => {
-  expect(missingPackages(() => true)).toEqual([]);
-  expect(missingPackages((file) => file !== "/usr/bin/mmdebstrap")).toEqual(["mmdebstrap"]);
+  expect(findMissingAptPackages(() => true)).toEqual([]);
+  expect(findMissingAptPackages((file) => file !== "/usr/bin/mmdebstrap")).toEqual(["mmdebstrap"]);
 });

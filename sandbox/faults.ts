@@ -5,26 +5,29 @@
  */
 import { appendFileSync, existsSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { nodeNamed, paths } from "./config";
-import { findPod, processesOf, type PodOnNode } from "./containers";
-import { kubectl, podIp, podRef } from "./kube";
-import { daemonPid, type Process } from "./processes";
-import { Refusal, run } from "./run";
+import { getSandboxNode, getSandboxPaths } from "./config";
+import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
+import { kubectl, getPodIp, parsePodReference } from "./kube";
+import { findDaemonPid, type HostProcess } from "./processes";
+import { UserFacingError, runHostCommand } from "./run";
 
-export const PROCESSES = ["mysqld", "agent", "supervisor"] as const;
-export type ProcessKind = (typeof PROCESSES)[number];
+export const MYSQL_POD_PROCESSES = ["mysqld", "agent", "supervisor"] as const;
+export type MysqlPodProcess = (typeof MYSQL_POD_PROCESSES)[number];
 
 /** One of a MySQL pod's processes, or any process name from /proc/PID/comm. */
-export type ProcessName = ProcessKind | (string & {});
+export type ProcessName = MysqlPodProcess | (string & {});
 
 /** The processes that received a signal, and the time in epoch milliseconds. */
-export interface Hit {
+export interface SignalledProcesses {
   readonly pids: readonly number[];
   readonly at: number;
 }
 
 /** The agent and the supervisor are both Node.js processes, so they are identified by their script. */
-export function isProcess(process: Pick<Process, "comm" | "cmdline">, name: ProcessName): boolean {
+export function matchesProcessName(
+  process: Pick<HostProcess, "comm" | "cmdline">,
+  name: ProcessName,
+): boolean {
   if (name === "agent" || name === "supervisor") {
     // During a canary update, the agent runs from agent.next.js (agent/supervisor/protocol.ts).
     const script = new RegExp(`(^|/)${name}(\\.next)?\\.js$`);
@@ -34,29 +37,34 @@ export function isProcess(process: Pick<Process, "comm" | "cmdline">, name: Proc
 }
 
 /** Sends a signal to a process inside a pod, from outside. @throws when the pod has no such process. */
-export async function killInPod(
+export async function killPodProcess(
   pod: string,
   name: ProcessName,
   signal: NodeJS.Signals = "SIGKILL",
-): Promise<Hit> {
-  return signalAll(await findPod(pod), { pod, name, signal });
+): Promise<SignalledProcesses> {
+  return signalAll(await findRunningPod(pod), { pod, name, signal });
 }
 
-function signalAll(found: PodOnNode, what: { pod: string; name: ProcessName; signal: NodeJS.Signals }): Hit {
-  const hit = processesOf(found).filter((candidate) => isProcess(candidate, what.name));
-  if (hit.length === 0) throw new Error(`no process ${what.name} in pod ${what.pod}`);
+function signalAll(
+  found: RunningPod,
+  target: { pod: string; name: ProcessName; signal: NodeJS.Signals },
+): SignalledProcesses {
+  const hit = listContainerProcesses(found).filter((candidate) => matchesProcessName(candidate, target.name));
+  if (hit.length === 0) throw new Error(`no process ${target.name} in pod ${target.pod}`);
   const at = Date.now();
-  for (const { pid } of hit) process.kill(pid, what.signal);
+  for (const { pid } of hit) process.kill(pid, target.signal);
   return { pids: hit.map(({ pid }) => pid), at };
 }
 
 /** Freezes a process with SIGSTOP. It keeps its connections open but stops responding. */
-export const freezeInPod = (pod: string, name: ProcessName): Promise<Hit> => killInPod(pod, name, "SIGSTOP");
+export const freezePodProcess = (pod: string, name: ProcessName): Promise<SignalledProcesses> =>
+  killPodProcess(pod, name, "SIGSTOP");
 
-export const thawInPod = (pod: string, name: ProcessName): Promise<Hit> => killInPod(pod, name, "SIGCONT");
+export const resumePodProcess = (pod: string, name: ProcessName): Promise<SignalledProcesses> =>
+  killPodProcess(pod, name, "SIGCONT");
 
-export async function podProcesses(pod: string): Promise<Process[]> {
-  return processesOf(await findPod(pod));
+export async function listPodProcesses(pod: string): Promise<HostProcess[]> {
+  return listContainerProcesses(await findRunningPod(pod));
 }
 
 /**
@@ -64,7 +72,7 @@ export async function podProcesses(pod: string): Promise<Process[]> {
  * of 0 forces immediate deletion.
  */
 export async function deletePod(pod: string, options: { graceSeconds?: number } = {}): Promise<void> {
-  const { namespace, name } = podRef(pod);
+  const { namespace, name } = parsePodReference(pod);
   const grace = options.graceSeconds;
   const force = grace === 0 ? ["--force"] : [];
   const args = grace === undefined ? [] : [`--grace-period=${grace}`, ...force];
@@ -72,13 +80,13 @@ export async function deletePod(pod: string, options: { graceSeconds?: number } 
 }
 
 /** Disconnects a node without closing any connection. Its pods keep running and can reach each other. */
-export async function nodeDown(node: string): Promise<void> {
+export async function disconnectNode(node: string): Promise<void> {
   // Use the host's end. Taking down the node's end would remove its routes and fail connections immediately.
-  await run("ip", ["link", "set", nodeNamed(node).link, "down"]);
+  await runHostCommand("ip", ["link", "set", getSandboxNode(node).link, "down"]);
 }
 
-export async function nodeUp(node: string): Promise<void> {
-  await run("ip", ["link", "set", nodeNamed(node).link, "up"]);
+export async function reconnectNode(node: string): Promise<void> {
+  await runHostCommand("ip", ["link", "set", getSandboxNode(node).link, "up"]);
 }
 
 /**
@@ -94,7 +102,7 @@ export async function uncordonNode(node: string): Promise<void> {
   await kubectl(["uncordon", node]);
 }
 
-export interface Cut {
+export interface PodPartition {
   /** "in": nothing reaches the pod; "out": nothing leaves it. */
   readonly direction: "both" | "in" | "out";
   /**
@@ -106,17 +114,18 @@ export interface Cut {
 /**
  * Drops a pod's traffic, including that of open connections. Partitions accumulate until `healPodPartitions`.
  */
-export async function cutPod(pod: string, cut: Cut): Promise<void> {
-  const { pausePid } = await findPod(pod);
-  const peer = cut.peer === undefined ? undefined : await address(cut.peer);
-  for (const rule of cutRules(cut.direction, peer)) await inPod(pausePid, ["iptables", "-w", "-I", ...rule]);
+export async function partitionPod(pod: string, partition: PodPartition): Promise<void> {
+  const { pausePid } = await findRunningPod(pod);
+  const peer = partition.peer === undefined ? undefined : await resolvePeerAddress(partition.peer);
+  for (const rule of buildPartitionRules(partition.direction, peer))
+    await runInPodNetwork(pausePid, ["iptables", "-w", "-I", ...rule]);
 }
 
 /**
  * Builds the arguments that follow `iptables -I`. Loopback traffic is exempt, because the agent uses it to
  * reach mysqld.
  */
-export function cutRules(direction: Cut["direction"], peer?: string): string[][] {
+export function buildPartitionRules(direction: PodPartition["direction"], peer?: string): string[][] {
   const incoming = ["INPUT", "!", "-i", "lo", ...(peer === undefined ? [] : ["-s", peer]), "-j", "DROP"];
   const outgoing = ["OUTPUT", "!", "-o", "lo", ...(peer === undefined ? [] : ["-d", peer]), "-j", "DROP"];
   if (direction === "in") return [incoming];
@@ -124,18 +133,19 @@ export function cutRules(direction: Cut["direction"], peer?: string): string[][]
   return [incoming, outgoing];
 }
 
-export async function healPod(pod: string): Promise<void> {
-  const { pausePid } = await findPod(pod);
-  await inPod(pausePid, ["iptables", "-w", "-F"]);
+export async function healPodPartitions(pod: string): Promise<void> {
+  const { pausePid } = await findRunningPod(pod);
+  await runInPodNetwork(pausePid, ["iptables", "-w", "-F"]);
 }
 
 const isAddress = (text: string): boolean => /^\d+\.\d+\.\d+\.\d+(\/\d+)?$/.test(text);
 
-const address = (peer: string): Promise<string> => (isAddress(peer) ? Promise.resolve(peer) : podIp(peer));
+const resolvePeerAddress = (peer: string): Promise<string> =>
+  isAddress(peer) ? Promise.resolve(peer) : getPodIp(peer);
 
 // The pause process's network namespace survives container restarts.
-const inPod = (pausePid: number, command: readonly string[]): Promise<string> =>
-  run("nsenter", [`--net=/proc/${pausePid}/ns/net`, "--", ...command]);
+const runInPodNetwork = (pausePid: number, command: readonly string[]): Promise<string> =>
+  runHostCommand("nsenter", [`--net=/proc/${pausePid}/ns/net`, "--", ...command]);
 
 const FILLER = ".porpoise-fill";
 
@@ -145,9 +155,9 @@ const FILLER = ".porpoise-fill";
  * @throws UserFacingError if the path is on the host's disk.
  */
 export async function fillVolume(pod: string, path: string, leaveBytes = 0): Promise<number> {
-  const dir = await insidePod(pod, path);
-  if (statSync(dir).dev === statSync(paths().state).dev) {
-    throw new Refusal(
+  const dir = await resolvePodPathOnHost(pod, path);
+  if (statSync(dir).dev === statSync(getSandboxPaths().state).dev) {
+    throw new UserFacingError(
       `Cannot fill ${path} in pod ${pod}, because it is on this machine's own disk: use the storage class limited.`,
     );
   }
@@ -155,19 +165,20 @@ export async function fillVolume(pod: string, path: string, leaveBytes = 0): Pro
   const { bavail, bsize } = statfsSync(dir);
   const bytes = Math.max(0, Number(bavail) * Number(bsize) - leaveBytes);
   // Leave a margin for concurrent writers and for file system metadata.
-  const sure = leaveBytes > 0 ? bytes : bytes - LAST_BYTES;
+  const allocateBytes = leaveBytes > 0 ? bytes : bytes - FILL_MARGIN_BYTES;
   // Allocating instead of writing uses no space in the underlying sparse file.
-  if (sure > 0) await run("fallocate", ["-l", String(sure), file]);
-  if (leaveBytes === 0) fillUp(file);
+  if (allocateBytes > 0) await runHostCommand("fallocate", ["-l", String(allocateBytes), file]);
+  if (leaveBytes === 0) appendUntilFull(file);
   return bytes;
 }
 
-const LAST_BYTES = 4 * 2 ** 20;
+const FILL_MARGIN_BYTES = 4 * 2 ** 20;
 
-function fillUp(file: string): void {
+function appendUntilFull(file: string): void {
   const block = Buffer.alloc(4_096);
   try {
-    for (let written = 0; written < 4 * LAST_BYTES; written += block.length) appendFileSync(file, block);
+    for (let written = 0; written < 4 * FILL_MARGIN_BYTES; written += block.length)
+      appendFileSync(file, block);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOSPC") return;
     throw error;
@@ -176,16 +187,16 @@ function fillUp(file: string): void {
 }
 
 /** Frees the space that `fillVolume` took. */
-export async function emptyVolume(pod: string, path: string): Promise<void> {
-  rmSync(join(await insidePod(pod, path), FILLER), { force: true });
+export async function removeVolumeFiller(pod: string, path: string): Promise<void> {
+  rmSync(join(await resolvePodPathOnHost(pod, path), FILLER), { force: true });
 }
 
 /**
  * Returns the host path of a directory in a pod. The path goes through one of the pod's processes, and is
  * valid only while that process runs.
  */
-export async function insidePod(pod: string, path: string): Promise<string> {
-  for (const { pid } of processesOf(await findPod(pod))) {
+export async function resolvePodPathOnHost(pod: string, path: string): Promise<string> {
+  for (const { pid } of listContainerProcesses(await findRunningPod(pod))) {
     const dir = `/proc/${pid}/root${path}`;
     if (existsSync(dir)) return dir;
   }
@@ -193,12 +204,12 @@ export async function insidePod(pod: string, path: string): Promise<string> {
 }
 
 function signalApi(signal: NodeJS.Signals): void {
-  const pid = daemonPid("kube-apiserver");
+  const pid = findDaemonPid("kube-apiserver");
   if (pid === undefined) throw new Error("the sandbox's API server is not running");
   process.kill(pid, signal);
 }
 
 /** Freezes the API server. It keeps its connections open but stops responding. */
-export const freezeApi = (): void => signalApi("SIGSTOP");
+export const freezeApiServer = (): void => signalApi("SIGSTOP");
 
-export const thawApi = (): void => signalApi("SIGCONT");
+export const resumeApiServer = (): void => signalApi("SIGCONT");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { progressText } from "./goBuild";
+import { formatCompileProgress } from "./goBuild";
 
 test.each([
   [0, 0, "0 % compiled"],
@@ -9,5 +9,5 @@ test.each([
   [0.9, 300_000, "90 % compiled, about 40 s left"],
   [1, 300_000, "100 % compiled, about 0 s left"],
 ])('formats compile progress %d after %d ms as "%s"', (share, elapsedMs, text) => {
-  expect(progressText(share, elapsedMs)).toBe(text);
+  expect(formatCompileProgress(share, elapsedMs)).toBe(text);
 });

@@ -4,9 +4,9 @@ import { statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { heartbeat } from "./log";
+import { startProgressHeartbeat } from "./log";
 
-export interface GoBuild {
+export interface GoBuildOptions {
   /** The name shown in progress messages. */
   readonly name: string;
   readonly dir: string;
@@ -18,22 +18,25 @@ export interface GoBuild {
   readonly env: Readonly<Record<string, string>>;
 }
 
-const LIMIT_MS = 3_600_000;
+const GO_TIMEOUT_MS = 3_600_000;
 /** Linking takes about as long as compiling this many bytes of source. */
 const LINK_BYTES = 6_000_000;
 
 /** Downloads the sources, then compiles and links. @throws with the compiler's message. */
-export async function goBuild(build: GoBuild): Promise<void> {
-  const sizes = await sourceSizes(build);
+export async function runGoBuild(build: GoBuildOptions): Promise<void> {
+  const sizes = await measureSourceSizes(build);
   const total = [...sizes.values()].reduce((sum, size) => sum + size, LINK_BYTES * build.packages.length);
   const from = Date.now();
   let compiled = 0;
-  const stop = heartbeat(build.name, () => `: ${progressText(compiled / total, Date.now() - from)}`);
+  const stop = startProgressHeartbeat(
+    build.name,
+    () => `: ${formatCompileProgress(compiled / total, Date.now() - from)}`,
+  );
   const ldflags = ["-s", "-w", ...build.ldflags].join(" ");
   // The linker strips debug information, so the compiler need not generate it.
   const args = [
     "-v",
-    ...parallel(),
+    ...buildParallelismFlags(),
     "-trimpath",
     "-gcflags=all=-dwarf=false",
     "-ldflags",
@@ -43,7 +46,7 @@ export async function goBuild(build: GoBuild): Promise<void> {
   ];
   try {
     // With -v, Go prints each package as it starts to compile it.
-    await go(["build", ...args, ...build.packages], build, {
+    await runGo(["build", ...args, ...build.packages], build, {
       onError: (line) => (compiled += sizes.get(line) ?? 0),
     });
   } finally {
@@ -52,10 +55,10 @@ export async function goBuild(build: GoBuild): Promise<void> {
 }
 
 /** Runs one more compiler than there are cores, because each sometimes waits for the disk. */
-const parallel = (): string[] => ["-p", String(availableParallelism() + 1)];
+const buildParallelismFlags = (): string[] => ["-p", String(availableParallelism() + 1)];
 
 /** Formats progress such as `43 % compiled, about 4 min left`. Below 5%, an estimate would be unreliable. */
-export function progressText(share: number, elapsedMs: number): string {
+export function formatCompileProgress(share: number, elapsedMs: number): string {
   const percent = `${Math.floor(share * 100)} %`;
   if (share < 0.05) return `${percent} compiled`;
   const leftMs = (elapsedMs * (1 - share)) / share;
@@ -65,9 +68,12 @@ export function progressText(share: number, elapsedMs: number): string {
 }
 
 /** Returns the source size in bytes of every package in the program, and downloads missing modules. */
-async function sourceSizes(build: GoBuild): Promise<ReadonlyMap<string, number>> {
+async function measureSourceSizes(build: GoBuildOptions): Promise<ReadonlyMap<string, number>> {
   let modules = 0;
-  const stop = heartbeat(build.name, () => `: downloading the sources (modules so far: ${modules})`);
+  const stop = startProgressHeartbeat(
+    build.name,
+    () => `: downloading the sources (modules so far: ${modules})`,
+  );
   const format = '{{.ImportPath}}|{{.Dir}}|{{join .GoFiles "|"}}';
   const sizes = new Map<string, number>();
   const onOutput = (line: string): void => {
@@ -79,34 +85,38 @@ async function sourceSizes(build: GoBuild): Promise<ReadonlyMap<string, number>>
   };
   try {
     const onError = (line: string): void => void (modules += line.startsWith("go: downloading ") ? 1 : 0);
-    await go(["list", "-deps", "-f", format, ...build.packages], build, { onOutput, onError });
+    await runGo(["list", "-deps", "-f", format, ...build.packages], build, { onOutput, onError });
   } finally {
     stop();
   }
   return sizes;
 }
 
-interface Lines {
+interface LineHandlers {
   readonly onOutput?: (line: string) => void;
   readonly onError: (line: string) => void;
 }
 
 /** The number of trailing output lines to show when the compiler fails. */
-const LAST_LINES = 20;
+const MAX_ERROR_LINES = 20;
 
-function go(args: readonly string[], { dir, env, name }: GoBuild, lines: Lines): Promise<void> {
+function runGo(
+  args: readonly string[],
+  { dir, env, name }: GoBuildOptions,
+  lines: LineHandlers,
+): Promise<void> {
   return new Promise((done, fail) => {
     const child = spawn("go", [...args], {
       cwd: dir,
       env: { ...process.env, ...env },
       stdio: ["ignore", "pipe", "pipe"],
-      timeout: LIMIT_MS,
+      timeout: GO_TIMEOUT_MS,
       killSignal: "SIGKILL",
     });
     const last: string[] = [];
     createInterface(child.stderr).on("line", (line) => {
       last.push(line);
-      if (last.length > LAST_LINES) last.shift();
+      if (last.length > MAX_ERROR_LINES) last.shift();
       lines.onError(line);
     });
     createInterface(child.stdout).on("line", (line) => lines.onOutput?.(line));

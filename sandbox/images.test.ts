@@ -5,10 +5,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { packLayer, writeImage } from "../images/pack";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { IMAGES } from "../images/names";
-import { builtDir, saveEngine } from "./images";
+import { packImageLayer, writeOciLayout } from "../images/pack";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { LOCAL_IMAGE_NAMES } from "../images/names";
+import { getImageCacheDir, saveMysqlImage } from "./images";
 
 let dir: string;
 beforeEach(() => {
@@ -24,20 +24,20 @@ afterEach(() => {
 const sha256 = (content: Buffer): string => `sha256:${createHash("sha256").update(content).digest("hex")}`;
 
 test("saving the MySQL image writes a complete OCI archive and warns about an untested patch release", async () => {
-  const image = builtDir("mysql");
+  const image = getImageCacheDir("mysql");
   mkdirSync(join(dir, "root"), { recursive: true });
   writeFileSync(join(dir, "root", "mysqld"), "an engine");
-  const layer = await packLayer(join(dir, "root"), join(image, "layer.tar"));
+  const layer = await packImageLayer(join(dir, "root"), join(image, "layer.tar"));
   const ship = { ship: [layer] };
   const say = vi.spyOn(console, "log").mockReturnValue();
   const file = join(dir, "mysql.tar");
   for (const version of ["9.7.5", "9.7.4"]) {
     const labels = { "porpoise.dev/mysql-version": version };
-    await writeImage(join(image, "oci"), { name: IMAGES.mysql, labels }, ship);
-    await saveEngine(file);
+    await writeOciLayout(join(image, "oci"), { name: LOCAL_IMAGE_NAMES.mysql, labels }, ship);
+    await saveMysqlImage(file);
   }
-  const said = say.mock.calls.map(([line]) => String(line));
-  expect(said).toEqual([
+  const printed = say.mock.calls.map(([line]) => String(line));
+  expect(printed).toEqual([
     expect.stringContaining("Debian has MySQL 9.7.5 now; this release was tested with 9.7.4."),
   ]);
   const [unpacked, of] = [join(dir, "unpacked"), (name: string) => readFileSync(join(dir, "unpacked", name))];
@@ -62,7 +62,7 @@ test.each([
   ["an unknown image", ["x.tar", "nginx"]],
 ])("save with %s prints its usage", (_what, args) => {
   const command = ["--import", "tsx", "sandbox/main.ts", "save", ...args];
-  const { status, stderr } = spawnSync(process.execPath, command, { cwd: CHECKOUT, encoding: "utf8" });
+  const { status, stderr } = spawnSync(process.execPath, command, { cwd: CHECKOUT_ROOT, encoding: "utf8" });
   expect(status).toBe(1);
   expect(stderr).toContain("Usage: save <image.tar> [porpoise|mysql [arm64]]");
 });

@@ -5,109 +5,121 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { seriesOf, shippedPatch } from "../api/mysql/versions";
-import type { Architecture } from "../images/architecture";
-import { baseKey, buildBase } from "../images/base";
-import { buildPorpoise } from "../images/porpoise";
-import { buildEngine } from "../images/engine";
-import { buildOfficial, unpackLayer } from "../images/official";
-import { buildOfficialNode } from "../images/officialNode";
-import { labelsOf, writeTar } from "../images/pack";
-import { buildPause } from "../images/pause";
-import { forget } from "./build";
-import { cacheDir, CHECKOUT } from "../scripts/lib/directories";
-import { containerdSocket, NODES, paths } from "./config";
-import { exclusively } from "./lock";
-import { heartbeat, say, step } from "./log";
-import { buildGolden } from "./store";
-import { Refusal, run } from "./run";
+import { getMysqlSeriesName, getShippedPatchVersion } from "../api/mysql/versions";
+import type { CpuArchitecture } from "../images/architecture";
+import { hashBaseImageInputs, buildBaseImage } from "../images/base";
+import { buildPorpoiseImage } from "../images/porpoise";
+import { buildMysqlImage } from "../images/engine";
+import { buildOfficialMysqlStandIn, unpackImageLayer } from "../images/official";
+import { buildOfficialNodejsStandIn } from "../images/officialNode";
+import { readImageLabels, writeOciArchive } from "../images/pack";
+import { buildPauseImage } from "../images/pause";
+import { removeDirInBackground } from "./build";
+import { getBuildCacheDir, CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { getContainerdSocketPath, SANDBOX_NODES, getSandboxPaths } from "./config";
+import { withFileLock } from "./lock";
+import { startProgressHeartbeat, logProgress, runLoggedStep } from "./log";
+import { buildGoldenImageStore } from "./store";
+import { UserFacingError, runHostCommand } from "./run";
 
-interface Recipe {
+interface ImageRecipe {
   readonly name: string;
   readonly key: string;
   readonly build: (dir: string) => Promise<string>;
 }
 
-const hashOf = (...files: string[]): string => {
+const hashFiles = (...files: string[]): string => {
   const hash = createHash("sha256");
-  for (const file of files) hash.update(readFileSync(join(CHECKOUT, file)));
+  for (const file of files) hash.update(readFileSync(join(CHECKOUT_ROOT, file)));
   return hash.digest("hex").slice(0, 12);
 };
 
-const recipes = (): Recipe[] => [
-  { name: "pause", key: hashOf("images/pause.c", "images/pause.ts"), build: buildPause },
-  { name: "mysql", key: hashOf("images/engine.ts", "images/debian.ts"), build: buildEngine },
+const listRecipes = (): ImageRecipe[] => [
+  { name: "pause", key: hashFiles("images/pause.c", "images/pause.ts"), build: buildPauseImage },
+  { name: "mysql", key: hashFiles("images/engine.ts", "images/debian.ts"), build: buildMysqlImage },
   {
     name: "official",
-    key: hashOf("images/official.ts", "images/engine.ts", "images/debian.ts"),
-    build: async (dir) => buildOfficial(dir, join(await make(recipeOf("mysql")), "layer.tar")),
+    key: hashFiles("images/official.ts", "images/engine.ts", "images/debian.ts"),
+    build: async (dir) =>
+      buildOfficialMysqlStandIn(dir, join(await ensureImage(getRecipe("mysql")), "layer.tar")),
   },
-  { name: "base", key: baseKey(), build: buildBase },
-  { name: "node", key: hashOf("images/officialNode.ts", "images/debian.ts"), build: buildOfficialNode },
+  { name: "base", key: hashBaseImageInputs(), build: buildBaseImage },
+  {
+    name: "node",
+    key: hashFiles("images/officialNode.ts", "images/debian.ts"),
+    build: buildOfficialNodejsStandIn,
+  },
 ];
 
 /** These images are for other clusters. The sandbox's nodes do not run them. */
-const foreignRecipes = (): Recipe[] => [
+const listArm64Recipes = (): ImageRecipe[] => [
   {
     name: "mysql-arm64",
-    key: hashOf("images/engine.ts", "images/debian.ts"),
-    build: (dir) => buildEngine(dir, "arm64"),
+    key: hashFiles("images/engine.ts", "images/debian.ts"),
+    build: (dir) => buildMysqlImage(dir, "arm64"),
   },
-  { name: "base-arm64", key: baseKey(), build: (dir) => buildBase(dir, "arm64") },
+  { name: "base-arm64", key: hashBaseImageInputs(), build: (dir) => buildBaseImage(dir, "arm64") },
 ];
 
-const recipeNamed = (what: "mysql" | "base", architecture: Architecture): string =>
+const getRecipeName = (what: "mysql" | "base", architecture: CpuArchitecture): string =>
   architecture === "amd64" ? what : `${what}-${architecture}`;
 
 /** The package list that `extractDebianRoot` writes next to the layout. */
-const PACKAGES = "root.packages";
+const PACKAGE_LIST_FILE = "root.packages";
 
-const dirOf = (recipe: Recipe): string => join(cacheDir(), "images", `${recipe.name}-${recipe.key}`);
+const getRecipeDir = (recipe: ImageRecipe): string =>
+  join(getBuildCacheDir(), "images", `${recipe.name}-${recipe.key}`);
 
 /** Nodes start with only public images or their stand-ins, and none of Porpoise's. */
-const onNodes = (): Recipe[] => recipes().filter(({ name }) => ["pause", "official", "node"].includes(name));
+const listPreloadedRecipes = (): ImageRecipe[] =>
+  listRecipes().filter(({ name }) => ["pause", "official", "node"].includes(name));
 
 function goldenDir(): string {
-  const all = onNodes().map((recipe) => `${recipe.name}-${recipe.key}`);
-  return join(cacheDir(), "golden", createHash("sha256").update(all.join()).digest("hex").slice(0, 12));
+  const all = listPreloadedRecipes().map((recipe) => `${recipe.name}-${recipe.key}`);
+  return join(
+    getBuildCacheDir(),
+    "golden",
+    createHash("sha256").update(all.join()).digest("hex").slice(0, 12),
+  );
 }
 
 /**
  * Builds the images and the golden store unless they are cached, and returns the store's directory. The first
  * call takes a minute or two.
  */
-export async function buildImages(): Promise<string> {
+export async function buildSandboxImages(): Promise<string> {
   const golden = goldenDir();
   if (existsSync(golden)) return golden;
-  return exclusively(join(cacheDir(), "images.lock"), async () => {
-    await Promise.all(onNodes().map(make));
-    const layouts = onNodes().map((recipe) => join(dirOf(recipe), "oci"));
-    if (!existsSync(golden)) await step("golden image store", () => buildGolden(golden, layouts));
-    forgetOld();
+  return withFileLock(join(getBuildCacheDir(), "images.lock"), async () => {
+    await Promise.all(listPreloadedRecipes().map(ensureImage));
+    const layouts = listPreloadedRecipes().map((recipe) => join(getRecipeDir(recipe), "oci"));
+    if (!existsSync(golden))
+      await runLoggedStep("golden image store", () => buildGoldenImageStore(golden, layouts));
+    pruneImageCache();
     return golden;
   });
 }
 
 /** Ensures that an image is built only once when another image depends on it. */
-const inTheMaking = new Map<string, Promise<void>>();
+const pendingBuilds = new Map<string, Promise<void>>();
 
 /** Builds an image unless it is cached, and returns its directory. */
-async function make(recipe: Recipe): Promise<string> {
-  const dir = dirOf(recipe);
+async function ensureImage(recipe: ImageRecipe): Promise<string> {
+  const dir = getRecipeDir(recipe);
   if (existsSync(dir)) return dir;
-  const making = inTheMaking.get(dir) ?? buildImage(recipe, dir).finally(() => inTheMaking.delete(dir));
-  inTheMaking.set(dir, making);
+  const making = pendingBuilds.get(dir) ?? buildImage(recipe, dir).finally(() => pendingBuilds.delete(dir));
+  pendingBuilds.set(dir, making);
   await making;
   return dir;
 }
 
-async function buildImage(recipe: Recipe, dir: string): Promise<void> {
+async function buildImage(recipe: ImageRecipe, dir: string): Promise<void> {
   const staging = `${dir}.tmp`;
   rmSync(staging, { recursive: true, force: true });
   mkdirSync(staging, { recursive: true });
-  const stop = heartbeat(`image ${recipe.name}`);
+  const stop = startProgressHeartbeat(`image ${recipe.name}`);
   try {
-    await step(`image ${recipe.name}`, () => recipe.build(staging));
+    await runLoggedStep(`image ${recipe.name}`, () => recipe.build(staging));
   } finally {
     stop();
   }
@@ -118,25 +130,25 @@ async function buildImage(recipe: Recipe, dir: string): Promise<void> {
  * Outdated images and stores take a gigabyte each and rebuild in a minute. A few are kept for other
  * checkouts.
  */
-const KEPT_FORMER = { images: 4, golden: 2 } as const;
+const MAX_OUTDATED_ENTRIES = { images: 4, golden: 2 } as const;
 
-function forgetOld(): void {
-  const current = new Set([goldenDir(), ...[...recipes(), ...foreignRecipes()].map(dirOf)]);
+function pruneImageCache(): void {
+  const current = new Set([goldenDir(), ...[...listRecipes(), ...listArm64Recipes()].map(getRecipeDir)]);
   for (const kind of ["images", "golden"] as const) {
-    const dir = join(cacheDir(), kind);
+    const dir = join(getBuildCacheDir(), kind);
     const former = readdirSync(dir)
       .map((name) => join(dir, name))
       .filter((path) => !current.has(path) && !path.endsWith(".tmp"))
       .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
-    former.slice(KEPT_FORMER[kind]).forEach(forget);
+    former.slice(MAX_OUTDATED_ENTRIES[kind]).forEach(removeDirInBackground);
   }
 }
 
 /** Builds the Porpoise image from this checkout and imports it into every node. */
-export async function loadPorpoise(): Promise<void> {
-  const file = join(paths().state, "image.tar");
-  await step("image porpoise", () => savePorpoise(file));
-  await loadTar(file);
+export async function loadPorpoiseImage(): Promise<void> {
+  const file = join(getSandboxPaths().state, "image.tar");
+  await runLoggedStep("image porpoise", () => savePorpoiseImage(file));
+  await loadImageArchive(file);
   rmSync(file);
 }
 
@@ -144,12 +156,16 @@ export async function loadPorpoise(): Promise<void> {
  * Builds the Porpoise image and writes it with all its layers to an archive, for a registry or another
  * cluster.
  */
-export async function savePorpoise(file: string, architecture: Architecture = "amd64"): Promise<void> {
-  const dir = join(paths().state, "image-full");
-  const base = await built(recipeNamed("base", architecture));
-  const { layout, missing } = await buildPorpoise(dir, { base, architecture });
-  for (const source of missing) say(`  left ${source} out of the image because the file does not exist`);
-  await writeTar(layout, file);
+export async function savePorpoiseImage(
+  file: string,
+  architecture: CpuArchitecture = "amd64",
+): Promise<void> {
+  const dir = join(getSandboxPaths().state, "image-full");
+  const base = await ensureImageUnderLock(getRecipeName("base", architecture));
+  const { layout, missing } = await buildPorpoiseImage(dir, { base, architecture });
+  for (const source of missing)
+    logProgress(`  left ${source} out of the image because the file does not exist`);
+  await writeOciArchive(layout, file);
   rmSync(dir, { recursive: true, force: true });
 }
 
@@ -159,57 +175,62 @@ interface ReleasedImage {
   readonly packages: string;
 }
 
-export async function releasedPorpoise(dir: string, architecture: Architecture): Promise<ReleasedImage> {
-  const base = await built(recipeNamed("base", architecture));
-  const { layout } = await buildPorpoise(dir, { base, architecture });
-  return { layout, packages: readFileSync(join(base, PACKAGES), "utf8") };
+export async function buildPorpoiseReleaseImage(
+  dir: string,
+  architecture: CpuArchitecture,
+): Promise<ReleasedImage> {
+  const base = await ensureImageUnderLock(getRecipeName("base", architecture));
+  const { layout } = await buildPorpoiseImage(dir, { base, architecture });
+  return { layout, packages: readFileSync(join(base, PACKAGE_LIST_FILE), "utf8") };
 }
 
-export async function releasedEngine(
-  architecture: Architecture,
+export async function buildMysqlReleaseImage(
+  architecture: CpuArchitecture,
 ): Promise<ReleasedImage & { readonly version: string }> {
-  const dir = await built(recipeNamed("mysql", architecture));
+  const dir = await ensureImageUnderLock(getRecipeName("mysql", architecture));
   const layout = join(dir, "oci");
-  const version = labelsOf(layout)["porpoise.dev/mysql-version"] ?? "";
-  return { layout, version, packages: readFileSync(join(dir, PACKAGES), "utf8") };
+  const version = readImageLabels(layout)["porpoise.dev/mysql-version"] ?? "";
+  return { layout, version, packages: readFileSync(join(dir, PACKAGE_LIST_FILE), "utf8") };
 }
 
 /**
  * Writes the MySQL image to an archive. Debian keeps only one patch release, so this prints a warning if it
  * is not the tested one.
  */
-export async function saveEngine(file: string, architecture: Architecture = "amd64"): Promise<void> {
-  const layout = join(await built(recipeNamed("mysql", architecture)), "oci");
-  const made = labelsOf(layout)["porpoise.dev/mysql-version"] ?? "";
-  const tested = shippedPatch(seriesOf(made));
-  if (made !== tested)
-    say(`Debian has MySQL ${made} now; this release was tested with ${tested ?? "another series"}.`);
-  await writeTar(layout, file);
+export async function saveMysqlImage(file: string, architecture: CpuArchitecture = "amd64"): Promise<void> {
+  const layout = join(await ensureImageUnderLock(getRecipeName("mysql", architecture)), "oci");
+  const builtVersion = readImageLabels(layout)["porpoise.dev/mysql-version"] ?? "";
+  const tested = getShippedPatchVersion(getMysqlSeriesName(builtVersion));
+  if (builtVersion !== tested)
+    logProgress(
+      `Debian has MySQL ${builtVersion} now; this release was tested with ${tested ?? "another series"}.`,
+    );
+  await writeOciArchive(layout, file);
 }
 
-function recipeOf(name: string): Recipe {
-  const recipe = [...recipes(), ...foreignRecipes()].find((one) => one.name === name);
+function getRecipe(name: string): ImageRecipe {
+  const recipe = [...listRecipes(), ...listArm64Recipes()].find((one) => one.name === name);
   if (!recipe) throw new Error(`there is no recipe for the image ${name}`);
   return recipe;
 }
 
 /** Returns an image's cache directory. Its OCI layout is in the subdirectory `oci`. */
-export const builtDir = (name: string): string => dirOf(recipeOf(name));
+export const getImageCacheDir = (name: string): string => getRecipeDir(getRecipe(name));
 
 /** Builds only this image, unless it is cached. Saving an image needs neither nodes nor the golden store. */
-async function built(name: string): Promise<string> {
-  if (!existsSync(builtDir(name)))
-    await exclusively(join(cacheDir(), "images.lock"), () => make(recipeOf(name)));
-  return builtDir(name);
+async function ensureImageUnderLock(name: string): Promise<string> {
+  if (!existsSync(getImageCacheDir(name)))
+    await withFileLock(join(getBuildCacheDir(), "images.lock"), () => ensureImage(getRecipe(name)));
+  return getImageCacheDir(name);
 }
 
 /** Unpacks and caches the root file system of a single-layer image, for tests that run without containers. */
-export async function rootOf(name: "mysql" | "mysql-arm64" | "official"): Promise<string> {
-  const dir = await built(name);
+export async function unpackImageRoot(name: "mysql" | "mysql-arm64" | "official"): Promise<string> {
+  const dir = await ensureImageUnderLock(name);
   const root = join(dir, "root");
   if (existsSync(root)) return root;
   const partial = `${root}.${process.pid}`;
-  await unpackLayer(join(dir, "layer.tar"), partial);
+  await unpackImageLayer(join(dir, "layer.tar"), partial);
   renameSync(partial, root);
   return root;
 }
@@ -217,26 +238,30 @@ export async function rootOf(name: "mysql" | "mysql-arm64" | "official"): Promis
 /**
  * Imports an OCI archive into every node's containerd. @throws UserFacingError if the file does not exist.
  */
-export async function loadTar(file: string): Promise<void> {
-  if (!existsSync(file)) throw new Refusal(`The image archive ${file} does not exist.`);
-  await step(`loaded into ${NODES.length} nodes`, () =>
+export async function loadImageArchive(file: string): Promise<void> {
+  if (!existsSync(file)) throw new UserFacingError(`The image archive ${file} does not exist.`);
+  await runLoggedStep(`loaded into ${SANDBOX_NODES.length} nodes`, () =>
     Promise.all(
-      NODES.map((node) =>
-        run("ctr", ["-a", containerdSocket(node.name), "-n", "k8s.io", "images", "import", file], {
-          timeoutMs: 300_000,
-        }),
+      SANDBOX_NODES.map((node) =>
+        runHostCommand(
+          "ctr",
+          ["-a", getContainerdSocketPath(node.name), "-n", "k8s.io", "images", "import", file],
+          {
+            timeoutMs: 300_000,
+          },
+        ),
       ),
     ),
   );
 }
 
 /** Adds another name to an image that the nodes already have. */
-export async function nameAgain(image: string, name: string): Promise<void> {
+export async function tagImageOnNodes(image: string, name: string): Promise<void> {
   await Promise.all(
-    NODES.map((node) =>
-      run(
+    SANDBOX_NODES.map((node) =>
+      runHostCommand(
         "ctr",
-        ["-a", containerdSocket(node.name), "-n", "k8s.io", "images", "tag", "--force", image, name],
+        ["-a", getContainerdSocketPath(node.name), "-n", "k8s.io", "images", "tag", "--force", image, name],
         {
           timeoutMs: 60_000,
         },

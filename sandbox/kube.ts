@@ -1,43 +1,49 @@
 /** Runs kubectl and client processes against the sandbox or another cluster. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { paths } from "./config";
-import { inNetns } from "./daemon";
-import { run, type RunOptions } from "./run";
+import { getSandboxPaths } from "./config";
+import { buildNetnsCommand } from "./daemon";
+import { runHostCommand, type RunCommandOptions } from "./run";
 
 /** The kubectl binary and the KUBECONFIG with which to administer a cluster. */
-export interface Admin {
+export interface KubectlTarget {
   readonly kubectl: string;
   readonly kubeconfig: string;
 }
 
-let other: Admin | undefined;
+let targetOverride: KubectlTarget | undefined;
 
 /** Returns the sandbox, unless `setKubectlTarget` selected another cluster. */
-export const admin = (): Admin =>
-  other ?? { kubectl: join(paths().bin, "kubectl"), kubeconfig: paths().kubeconfig };
+export const getKubectlTarget = (): KubectlTarget =>
+  targetOverride ?? {
+    kubectl: join(getSandboxPaths().bin, "kubectl"),
+    kubeconfig: getSandboxPaths().kubeconfig,
+  };
 
 /** Directs all later kubectl calls of this process to the given cluster. */
-export function administer(cluster: Admin): void {
-  other = cluster;
+export function setKubectlTarget(cluster: KubectlTarget): void {
+  targetOverride = cluster;
 }
 
-const environment = () => ({ KUBECONFIG: admin().kubeconfig });
+const environment = () => ({ KUBECONFIG: getKubectlTarget().kubeconfig });
 
 /** Runs kubectl as administrator and returns its output. @throws with kubectl's message. */
-export function kubectl(args: readonly string[], options: RunOptions = {}): Promise<string> {
-  return run(admin().kubectl, args, { ...options, env: { ...environment(), ...options.env } });
+export function kubectl(args: readonly string[], options: RunCommandOptions = {}): Promise<string> {
+  return runHostCommand(getKubectlTarget().kubectl, args, {
+    ...options,
+    env: { ...environment(), ...options.env },
+  });
 }
 
 /** Runs kubectl with `-o json` and parses the output. The type is not checked. */
-export async function kubectlJson<T>(args: readonly string[], options: RunOptions = {}): Promise<T> {
+export async function kubectlJson<T>(args: readonly string[], options: RunCommandOptions = {}): Promise<T> {
   return JSON.parse(await kubectl([...args, "-o", "json"], options)) as T;
 }
 
 /** Applies manifests given as objects or as YAML text. */
 export function applyManifests(
   manifests: string | readonly object[],
-  options: RunOptions = {},
+  options: RunCommandOptions = {},
 ): Promise<string> {
   const input =
     typeof manifests === "string"
@@ -47,22 +53,22 @@ export function applyManifests(
 }
 
 /** Parses `name` (in the default namespace) or `namespace/name`. */
-export function podRef(pod: string): { namespace: string; name: string } {
+export function parsePodReference(pod: string): { namespace: string; name: string } {
   const [first = "", second] = pod.split("/");
   return second === undefined ? { namespace: "default", name: first } : { namespace: first, name: second };
 }
 
 /** @throws if the pod does not exist or is not scheduled. */
-export async function podNode(pod: string): Promise<string> {
-  const { namespace, name } = podRef(pod);
+export async function getPodNodeName(pod: string): Promise<string> {
+  const { namespace, name } = parsePodReference(pod);
   const node = await kubectl(["-n", namespace, "get", "pod", name, "-o", "jsonpath={.spec.nodeName}"]);
   if (node === "") throw new Error(`pod ${pod} is not scheduled yet`);
   return node;
 }
 
 /** @throws if the pod has no IP address yet. */
-export async function podIp(pod: string): Promise<string> {
-  const { namespace, name } = podRef(pod);
+export async function getPodIp(pod: string): Promise<string> {
+  const { namespace, name } = parsePodReference(pod);
   const ip = await kubectl(["-n", namespace, "get", "pod", name, "-o", "jsonpath={.status.podIP}"]);
   if (ip === "") throw new Error(`pod ${pod} has no address yet`);
   return ip;
@@ -70,12 +76,12 @@ export async function podIp(pod: string): Promise<string> {
 
 /** Starts a command in a pod. The returned process carries the command's standard streams. */
 export function execInPod(pod: string, container: string, command: readonly string[]): ChildProcess {
-  const { namespace, name } = podRef(pod);
+  const { namespace, name } = parsePodReference(pod);
   const args = ["-n", namespace, "exec", "-i", name, "-c", container, "--", ...command];
-  return spawn(admin().kubectl, args, { env: { ...process.env, ...environment() } });
+  return spawn(getKubectlTarget().kubectl, args, { env: { ...process.env, ...environment() } });
 }
 
-export interface NetnsOptions {
+export interface NetnsSpawnOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
   /** Applies to all three streams. Defaults to "pipe". */
@@ -86,12 +92,12 @@ export interface NetnsOptions {
  * Starts a client process in a network namespace, with KUBECONFIG set. From `pp-cp` it can reach Service and
  * pod addresses, as a process in a cluster would. To resolve names, it must use the DNS server 10.96.0.10.
  */
-export function inNamespace(
+export function spawnInNetns(
   netns: string,
   command: readonly string[],
-  options: NetnsOptions = {},
+  options: NetnsSpawnOptions = {},
 ): ChildProcess {
-  const [program = "", ...args] = inNetns(netns, command);
+  const [program = "", ...args] = buildNetnsCommand(netns, command);
   return spawn(program, args, {
     cwd: options.cwd,
     stdio: options.stdio ?? "pipe",
@@ -100,11 +106,11 @@ export function inNamespace(
 }
 
 /** Like `spawnInNetns`, but waits for the command and returns its standard output. */
-export function runInNamespace(
+export function runInNetns(
   netns: string,
   command: readonly string[],
-  options: RunOptions = {},
+  options: RunCommandOptions = {},
 ): Promise<string> {
-  const [program = "", ...args] = inNetns(netns, command);
-  return run(program, args, { ...options, env: { ...environment(), ...options.env } });
+  const [program = "", ...args] = buildNetnsCommand(netns, command);
+  return runHostCommand(program, args, { ...options, env: { ...environment(), ...options.env } });
 }

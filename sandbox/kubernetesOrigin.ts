@@ -1,5 +1,5 @@
 /** Decides whether the sandbox downloads Kubernetes or compiles it. Pure. */
-import { Refusal } from "./run";
+import { UserFacingError } from "./run";
 
 export type KubernetesOrigin = "conda" | "source";
 
@@ -12,12 +12,18 @@ interface OriginFacts {
 }
 
 /** Chooses the origin that needs the least work. @throws UserFacingError if the requested one is unusable. */
-export function chooseOrigin({ requested = "", cached, hasMicromamba }: OriginFacts): KubernetesOrigin {
+export function chooseKubernetesOrigin({
+  requested = "",
+  cached,
+  hasMicromamba,
+}: OriginFacts): KubernetesOrigin {
   if (!["", "conda", "source"].includes(requested))
-    throw new Refusal(`KUBERNETES_FROM must be conda or source; got ${JSON.stringify(requested)}.`);
+    throw new UserFacingError(`KUBERNETES_FROM must be conda or source; got ${JSON.stringify(requested)}.`);
   if (requested === "source") return "source";
   if (cached.includes("conda")) return "conda";
   if (requested === "") return hasMicromamba && !cached.includes("source") ? "conda" : "source";
   if (hasMicromamba) return "conda";
-  throw new Refusal("KUBERNETES_FROM=conda needs micromamba on the PATH. Install it, or unset the variable.");
+  throw new UserFacingError(
+    "KUBERNETES_FROM=conda needs micromamba on the PATH. Install it, or unset the variable.",
+  );
 }

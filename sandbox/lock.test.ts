@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { decideLock, exclusively } from "./lock";
-import { isAlive, processStart, usersOf } from "./processes";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { classifySandboxLock, withFileLock } from "./lock";
+import { isProcessAlive, readProcessStartTime, listCheckoutProcesses } from "./processes";
 
 const dir = mkdtempSync(join(tmpdir(), "porpoise-lock-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -19,19 +19,19 @@ test.each([
   { name: "another checkout holds it", holder: held, checkout: "/b", alive: true, verdict: "refused" },
   { name: "another checkout crashed", holder: held, checkout: "/b", alive: false, verdict: "stale" },
 ])("the sandbox lock is $verdict when $name", ({ holder, checkout, alive, verdict }) => {
-  expect(decideLock(holder, { checkout, alive })).toBe(verdict);
+  expect(classifySandboxLock(holder, { checkout, alive })).toBe(verdict);
 });
 
 test("a process does not count as alive when its PID has been reused", () => {
-  expect(isAlive(process.pid, processStart(process.pid))).toBe(true);
-  expect(isAlive(process.pid, "1")).toBe(false);
+  expect(isProcessAlive(process.pid, readProcessStartTime(process.pid))).toBe(true);
+  expect(isProcessAlive(process.pid, "1")).toBe(false);
 });
 
 test("two tasks that need the same file lock run one after the other", async () => {
   const file = join(dir, "both.lock");
   const trace: string[] = [];
   const work = (name: string) =>
-    exclusively(file, async () => {
+    withFileLock(file, async () => {
       trace.push(`${name} begins`);
       await sleep(30);
       trace.push(`${name} ends`);
@@ -44,10 +44,10 @@ test("two tasks that need the same file lock run one after the other", async () 
 test("a lock whose holder died is taken over", async () => {
   const file = join(dir, "dead.lock");
   writeFileSync(file, JSON.stringify({ checkout: "/gone", pid: 2 ** 22 + 1 }));
-  expect(await exclusively(file, () => Promise.resolve("done"))).toBe("done");
+  expect(await withFileLock(file, () => Promise.resolve("done"))).toBe("done");
 });
 
 test("finds the processes that run in a checkout, but not in a directory with the same prefix", () => {
-  expect(usersOf(CHECKOUT)).toContain(process.pid);
-  expect(usersOf(`${CHECKOUT}-other`)).toEqual([]);
+  expect(listCheckoutProcesses(CHECKOUT_ROOT)).toContain(process.pid);
+  expect(listCheckoutProcesses(`${CHECKOUT_ROOT}-other`)).toEqual([]);
 });

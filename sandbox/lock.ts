@@ -5,13 +5,13 @@
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { LOCK_FILE } from "./config";
-import { say } from "./log";
-import { isAlive, processStart } from "./processes";
-import { Refusal } from "./run";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { SANDBOX_OWNER_FILE } from "./config";
+import { logProgress } from "./log";
+import { isProcessAlive, readProcessStartTime } from "./processes";
+import { UserFacingError } from "./run";
 
-export interface Holder {
+export interface LockHolder {
   readonly checkout: string;
   readonly pid: number;
   /** Distinguishes the process from a later one with the same pid. */
@@ -19,18 +19,18 @@ export interface Holder {
 }
 
 /** Returns undefined if the lock is free or its file is incomplete. */
-export function holder(file: string = LOCK_FILE): Holder | undefined {
+export function readLockHolder(file: string = SANDBOX_OWNER_FILE): LockHolder | undefined {
   try {
-    return JSON.parse(readFileSync(file, "utf8")) as Holder;
+    return JSON.parse(readFileSync(file, "utf8")) as LockHolder;
   } catch {
     return undefined;
   }
 }
 
-export const holderAlive = (held: Holder): boolean => isAlive(held.pid, held.start);
+export const isLockHolderAlive = (held: LockHolder): boolean => isProcessAlive(held.pid, held.start);
 
-export function decideLock(
-  held: Holder | undefined,
+export function classifySandboxLock(
+  held: LockHolder | undefined,
   facts: { readonly checkout: string; readonly alive: boolean },
 ): "free" | "ours" | "stale" | "refused" {
   if (!held) return "free";
@@ -42,11 +42,14 @@ export function decideLock(
  * Returns the checkout of a crashed sandbox that needs cleaning up, if there is one.
  * @throws UserFacingError if another checkout's sandbox is running.
  */
-export function checkMachine(): string | undefined {
-  const held = holder();
-  const verdict = decideLock(held, { checkout: CHECKOUT, alive: held !== undefined && holderAlive(held) });
+export function checkSandboxOwnership(): string | undefined {
+  const held = readLockHolder();
+  const verdict = classifySandboxLock(held, {
+    checkout: CHECKOUT_ROOT,
+    alive: held !== undefined && isLockHolderAlive(held),
+  });
   if (verdict === "refused" && held) {
-    throw new Refusal(
+    throw new UserFacingError(
       `This machine's sandbox is held by the checkout ${held.checkout} (process ${held.pid}). ` +
         "To remove it, run make sandbox-down in that checkout.",
     );
@@ -55,27 +58,28 @@ export function checkMachine(): string | undefined {
 }
 
 /** Claims the machine's sandbox for this checkout. The claim becomes stale when the process `pid` exits. */
-export function takeMachine(pid: number): void {
-  const record: Holder = { checkout: CHECKOUT, pid, start: processStart(pid) };
-  const file = openSync(LOCK_FILE, "w", 0o644);
+export function claimSandboxOwnership(pid: number): void {
+  const record: LockHolder = { checkout: CHECKOUT_ROOT, pid, start: readProcessStartTime(pid) };
+  const file = openSync(SANDBOX_OWNER_FILE, "w", 0o644);
   writeSync(file, JSON.stringify(record));
   closeSync(file);
 }
 
-export const releaseMachine = (): void => rmSync(LOCK_FILE, { force: true });
+export const releaseSandboxOwnership = (): void => rmSync(SANDBOX_OWNER_FILE, { force: true });
 
 /** Waits for the lock, runs `work` and releases the lock. */
-export async function exclusively<T>(file: string, work: () => Promise<T>): Promise<T> {
+export async function withFileLock<T>(file: string, work: () => Promise<T>): Promise<T> {
   mkdirSync(dirname(file), { recursive: true });
-  let told = false;
-  while (!tryTake(file)) {
-    const held = holder(file);
-    if (held && !holderAlive(held)) {
+  let hasLoggedWait = false;
+  while (!tryAcquireLock(file)) {
+    const held = readLockHolder(file);
+    if (held && !isLockHolderAlive(held)) {
       rmSync(file, { force: true });
       continue;
     }
-    if (!told && held) say(`waiting for process ${held.pid} in ${held.checkout} to release ${file}`);
-    told = true;
+    if (!hasLoggedWait && held)
+      logProgress(`waiting for process ${held.pid} in ${held.checkout} to release ${file}`);
+    hasLoggedWait = true;
     await sleep(500);
   }
   try {
@@ -85,12 +89,12 @@ export async function exclusively<T>(file: string, work: () => Promise<T>): Prom
   }
 }
 
-function tryTake(file: string): boolean {
+function tryAcquireLock(file: string): boolean {
   try {
     const handle = openSync(file, "wx");
     writeSync(
       handle,
-      JSON.stringify({ checkout: CHECKOUT, pid: process.pid, start: processStart(process.pid) }),
+      JSON.stringify({ checkout: CHECKOUT_ROOT, pid: process.pid, start: readProcessStartTime(process.pid) }),
     );
     closeSync(handle);
     return true;

@@ -3,82 +3,97 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import config from "../package.json";
-import { ARCHITECTURES, isArchitecture, type Architecture } from "../images/architecture";
-import { requirePackages } from "./apt";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { LOCK_FILE, NODES, paths } from "./config";
-import { apiReady } from "./controlplane";
-import { leftovers } from "./down";
-import { runFault, FAULT_USAGE } from "./faults-cli";
-import { loadPorpoise, loadTar, saveEngine, savePorpoise } from "./images";
+import { CPU_ARCHITECTURES, isCpuArchitecture, type CpuArchitecture } from "../images/architecture";
+import { installMissingAptPackages } from "./apt";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { SANDBOX_OWNER_FILE, SANDBOX_NODES, getSandboxPaths } from "./config";
+import { isApiServerReady } from "./controlplane";
+import { listSandboxLeftovers } from "./down";
+import { runFaultCommand, FAULT_COMMAND_USAGE } from "./faults-cli";
+import { loadPorpoiseImage, loadImageArchive, saveMysqlImage, savePorpoiseImage } from "./images";
 import { kubectl } from "./kube";
-import { holder, holderAlive } from "./lock";
-import { say } from "./log";
-import { daemonPid } from "./processes";
-import { Refusal } from "./run";
-import { build, DAEMONS, down, isUp, up } from "./up";
+import { readLockHolder, isLockHolderAlive } from "./lock";
+import { logProgress } from "./log";
+import { findDaemonPid } from "./processes";
+import { UserFacingError } from "./run";
+import {
+  fillSandboxCache,
+  REQUIRED_SANDBOX_DAEMONS,
+  tearDownSandbox,
+  isSandboxRunning,
+  startSandbox,
+} from "./up";
 
 const COMMANDS: Record<string, { readonly help: string; readonly run: (args: string[]) => Promise<void> }> = {
-  up: { help: "Start the sandbox, unless it is already running", run: up },
+  up: { help: "Start the sandbox, unless it is already running", run: startSandbox },
   down: {
     help: "[--force]: Remove the sandbox. With --force, remove it even if another checkout owns it",
-    run: (args) => down({ force: args.includes("--force") }),
+    run: (args) => tearDownSandbox({ force: args.includes("--force") }),
   },
-  status: { help: "Show the owning checkout, the processes and the nodes", run: status },
-  build: { help: "Build all binaries and images without starting the sandbox", run: build },
+  status: { help: "Show the owning checkout, the processes and the nodes", run: printStatus },
+  build: { help: "Build all binaries and images without starting the sandbox", run: fillSandboxCache },
   load: {
     help: "[image.tar]: Import an image into the nodes. By default, build and import the Porpoise image",
-    run: load,
+    run: loadImage,
   },
   save: {
     help: "<image.tar> [porpoise|mysql [arm64]]: Write an image to an OCI archive, for a registry or another cluster",
-    run: save,
+    run: saveImage,
   },
-  shell: { help: "[command …]: Open a shell, or run a command, with KUBECONFIG and PATH set", run: shell },
-  fault: { help: FAULT_USAGE, run: runFault },
+  shell: {
+    help: "[command …]: Open a shell, or run a command, with KUBECONFIG and PATH set",
+    run: openShell,
+  },
+  fault: { help: FAULT_COMMAND_USAGE, run: runFaultCommand },
 };
 
-async function status(): Promise<void> {
-  const held = holder();
-  if (!held) return say(`the sandbox is not running (no process holds ${LOCK_FILE})`);
-  say(`held by ${held.checkout} (process ${held.pid}, ${holderAlive(held) ? "alive" : "dead"})`);
-  if (held.checkout !== CHECKOUT) return;
-  for (const name of DAEMONS) {
-    const pid = daemonPid(name);
-    say(`  ${name}: ${pid === undefined ? "NOT RUNNING" : `process ${pid}`}`);
+async function printStatus(): Promise<void> {
+  const held = readLockHolder();
+  if (!held) return logProgress(`the sandbox is not running (no process holds ${SANDBOX_OWNER_FILE})`);
+  logProgress(
+    `held by ${held.checkout} (process ${held.pid}, ${isLockHolderAlive(held) ? "alive" : "dead"})`,
+  );
+  if (held.checkout !== CHECKOUT_ROOT) return;
+  for (const name of REQUIRED_SANDBOX_DAEMONS) {
+    const pid = findDaemonPid(name);
+    logProgress(`  ${name}: ${pid === undefined ? "NOT RUNNING" : `process ${pid}`}`);
   }
-  if (!(await apiReady()))
-    return say(`the API server is not responding; sandbox resources on this machine: ${leftovers().length}`);
+  if (!(await isApiServerReady()))
+    return logProgress(
+      `the API server is not responding; sandbox resources on this machine: ${listSandboxLeftovers().length}`,
+    );
   console.log(await kubectl(["get", "nodes", "-o", "wide"]));
 }
 
-async function load([file]: string[]): Promise<void> {
+async function loadImage([file]: string[]): Promise<void> {
   await requireUp();
-  await (file === undefined ? loadPorpoise() : loadTar(file));
+  await (file === undefined ? loadPorpoiseImage() : loadImageArchive(file));
 }
 
-const SAVED: Readonly<Record<string, (file: string, architecture?: Architecture) => Promise<void>>> = {
-  porpoise: savePorpoise,
-  mysql: saveEngine,
+const IMAGE_WRITERS: Readonly<
+  Record<string, (file: string, architecture?: CpuArchitecture) => Promise<void>>
+> = {
+  porpoise: savePorpoiseImage,
+  mysql: saveMysqlImage,
 };
 
-async function save([file, what = "porpoise", architecture = "amd64"]: string[]): Promise<void> {
-  const write = SAVED[what];
+async function saveImage([file, image = "porpoise", architecture = "amd64"]: string[]): Promise<void> {
+  const write = IMAGE_WRITERS[image];
   if (file === undefined || !write) {
-    const names = Object.keys(SAVED).join("|");
-    throw new Refusal(`Usage: save <image.tar> [${names} [arm64]]`);
+    const names = Object.keys(IMAGE_WRITERS).join("|");
+    throw new UserFacingError(`Usage: save <image.tar> [${names} [arm64]]`);
   }
-  if (!isArchitecture(architecture))
-    throw new Refusal(
-      `The architecture must be ${Object.keys(ARCHITECTURES).join(" or ")}; got ${architecture}.`,
+  if (!isCpuArchitecture(architecture))
+    throw new UserFacingError(
+      `The architecture must be ${Object.keys(CPU_ARCHITECTURES).join(" or ")}; got ${architecture}.`,
     );
-  await requirePackages();
+  await installMissingAptPackages();
   await write(file, architecture);
 }
 
-async function shell(command: string[]): Promise<void> {
+async function openShell(command: string[]): Promise<void> {
   await requireUp();
-  const { kubeconfig, bin } = paths();
+  const { kubeconfig, bin } = getSandboxPaths();
   const [program = process.env.SHELL ?? "/bin/sh", ...args] = command;
   const env = {
     ...process.env,
@@ -90,30 +105,30 @@ async function shell(command: string[]): Promise<void> {
 
 /** Links this checkout's `porpoise` and kubectl plugin into a directory for the PATH, and returns it. */
 function linkCommands(): string {
-  const directory = join(paths().state, "commands");
+  const directory = join(getSandboxPaths().state, "commands");
   mkdirSync(directory, { recursive: true });
   for (const [name, file] of Object.entries(config.bin)) {
     rmSync(join(directory, name), { force: true });
-    symlinkSync(join(CHECKOUT, file), join(directory, name));
+    symlinkSync(join(CHECKOUT_ROOT, file), join(directory, name));
   }
   return directory;
 }
 
 async function requireUp(): Promise<void> {
-  if (!existsSync(paths().kubeconfig) || !(await isUp())) {
-    throw new Refusal("This checkout's sandbox is not running. Start it with: make sandbox-up");
+  if (!existsSync(getSandboxPaths().kubeconfig) || !(await isSandboxRunning())) {
+    throw new UserFacingError("This checkout's sandbox is not running. Start it with: make sandbox-up");
   }
 }
 
-function usage(): string {
+function formatUsage(): string {
   const lines = Object.entries(COMMANDS).map(([name, { help }]) => `  ${name.padEnd(7)} ${help}`);
-  return `Run a ${NODES.length}-node Kubernetes cluster on this machine.\n\nUsage: npx tsx sandbox/main.ts <command>\n\nCommands:\n${lines.join("\n")}`;
+  return `Run a ${SANDBOX_NODES.length}-node Kubernetes cluster on this machine.\n\nUsage: npx tsx sandbox/main.ts <command>\n\nCommands:\n${lines.join("\n")}`;
 }
 
 async function main([name = "", ...args]: string[]): Promise<void> {
   const command = COMMANDS[name];
   if (!command) {
-    console.log(usage());
+    console.log(formatUsage());
     process.exitCode = name === "" || name === "help" ? 0 : 2;
     return;
   }
@@ -121,6 +136,6 @@ async function main([name = "", ...args]: string[]): Promise<void> {
 }
 
 main(process.argv.slice(2)).catch((cause: unknown) => {
-  console.error(cause instanceof Refusal ? cause.message : cause);
+  console.error(cause instanceof UserFacingError ? cause.message : cause);
   process.exitCode = 1;
 });

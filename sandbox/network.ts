@@ -4,36 +4,36 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CONTROL_PLANE, NETWORK, NODES, RUN_DIR } from "./config";
-import { put, runSync, trySync } from "./run";
+import { SANDBOX_CONTROL_PLANE, SANDBOX_NETWORK, SANDBOX_NODES, SANDBOX_RUN_DIR } from "./config";
+import { writeFileWithParents, runHostCommandSync, tryHostCommandSync } from "./run";
 
-interface End {
+interface NetworkAttachment {
   readonly netns: string;
   readonly link: string;
   readonly ip: string;
   readonly ipv6: string;
 }
 
-const ENDS: readonly End[] = [CONTROL_PLANE, ...NODES];
+const ATTACHMENTS: readonly NetworkAttachment[] = [SANDBOX_CONTROL_PLANE, ...SANDBOX_NODES];
 
 /** Requires root, and that any earlier sandbox has been removed completely. */
-export function createNetwork(): void {
-  const { bridge, host, prefix, host6, prefix6 } = NETWORK;
-  runSync("ip", ["link", "add", bridge, "type", "bridge"]);
-  runSync("ip", ["addr", "add", `${host}/${prefix}`, "dev", bridge]);
-  runSync("ip", ["link", "set", bridge, "up"]);
-  runSync("ip", ["addr", "add", `${host6}/${prefix6}`, "dev", bridge, "nodad"]);
-  for (const end of ENDS) connect(end);
-  for (const node of NODES) {
-    runSync("ip", ["route", "replace", node.podCidr, "via", node.ip]);
-    runSync("ip", ["route", "replace", node.podCidr6, "via", node.ipv6]);
+export function createSandboxNetwork(): void {
+  const { bridge, host, prefix, host6, prefix6 } = SANDBOX_NETWORK;
+  runHostCommandSync("ip", ["link", "add", bridge, "type", "bridge"]);
+  runHostCommandSync("ip", ["addr", "add", `${host}/${prefix}`, "dev", bridge]);
+  runHostCommandSync("ip", ["link", "set", bridge, "up"]);
+  runHostCommandSync("ip", ["addr", "add", `${host6}/${prefix6}`, "dev", bridge, "nodad"]);
+  for (const attachment of ATTACHMENTS) connect(attachment);
+  for (const node of SANDBOX_NODES) {
+    runHostCommandSync("ip", ["route", "replace", node.podCidr, "via", node.ip]);
+    runHostCommandSync("ip", ["route", "replace", node.podCidr6, "via", node.ipv6]);
   }
   openForwarding();
 }
 
 const IP_FORWARD = "/proc/sys/net/ipv4/ip_forward";
 /** Stores the host's original forwarding settings, so that `down` can restore them. */
-const BEFORE = join(RUN_DIR, "host.json");
+const HOST_SETTINGS_FILE = join(SANDBOX_RUN_DIR, "host.json");
 
 interface HostSettings {
   readonly ipForward: string;
@@ -41,41 +41,53 @@ interface HostSettings {
 }
 
 function openForwarding(): void {
-  const forwardPolicy = /^-P FORWARD (\w+)/m.exec(runSync("iptables", ["-S", "FORWARD"]))?.[1] ?? "ACCEPT";
+  const forwardPolicy =
+    /^-P FORWARD (\w+)/m.exec(runHostCommandSync("iptables", ["-S", "FORWARD"]))?.[1] ?? "ACCEPT";
   const before: HostSettings = { ipForward: readFileSync(IP_FORWARD, "utf8").trim(), forwardPolicy };
-  put(BEFORE, JSON.stringify(before));
+  writeFileWithParents(HOST_SETTINGS_FILE, JSON.stringify(before));
   writeFileSync(IP_FORWARD, "1");
   // With br_netfilter loaded, bridged frames pass through iptables, where a host with Docker drops them.
-  runSync("iptables", ["-P", "FORWARD", "ACCEPT"]);
+  runHostCommandSync("iptables", ["-P", "FORWARD", "ACCEPT"]);
 }
 
 function restoreForwarding(): void {
-  if (!existsSync(BEFORE)) return;
-  const before = JSON.parse(readFileSync(BEFORE, "utf8")) as HostSettings;
+  if (!existsSync(HOST_SETTINGS_FILE)) return;
+  const before = JSON.parse(readFileSync(HOST_SETTINGS_FILE, "utf8")) as HostSettings;
   writeFileSync(IP_FORWARD, before.ipForward);
-  trySync("iptables", ["-P", "FORWARD", before.forwardPolicy]);
+  tryHostCommandSync("iptables", ["-P", "FORWARD", before.forwardPolicy]);
 }
 
-function connect(end: End): void {
-  runSync("ip", ["netns", "add", end.netns]);
-  runSync("ip", ["link", "add", end.link, "type", "veth", "peer", "name", "eth0", "netns", end.netns]);
-  runSync("ip", ["link", "set", end.link, "master", NETWORK.bridge, "up"]);
-  const inside = (...args: string[]) => runSync("ip", ["-n", end.netns, ...args]);
+function connect(attachment: NetworkAttachment): void {
+  runHostCommandSync("ip", ["netns", "add", attachment.netns]);
+  runHostCommandSync("ip", [
+    "link",
+    "add",
+    attachment.link,
+    "type",
+    "veth",
+    "peer",
+    "name",
+    "eth0",
+    "netns",
+    attachment.netns,
+  ]);
+  runHostCommandSync("ip", ["link", "set", attachment.link, "master", SANDBOX_NETWORK.bridge, "up"]);
+  const inside = (...args: string[]) => runHostCommandSync("ip", ["-n", attachment.netns, ...args]);
   inside("link", "set", "lo", "up");
-  inside("addr", "add", `${end.ip}/${NETWORK.prefix}`, "dev", "eth0");
+  inside("addr", "add", `${attachment.ip}/${SANDBOX_NETWORK.prefix}`, "dev", "eth0");
   inside("link", "set", "eth0", "up");
-  inside("addr", "add", `${end.ipv6}/${NETWORK.prefix6}`, "dev", "eth0", "nodad");
+  inside("addr", "add", `${attachment.ipv6}/${SANDBOX_NETWORK.prefix6}`, "dev", "eth0", "nodad");
   // A Service address is translated only after a route to it is found, so a default route is needed.
-  inside("route", "add", "default", "via", NETWORK.host);
-  inside("-6", "route", "add", "default", "via", NETWORK.host6);
-  for (const node of NODES.filter(({ netns }) => netns !== end.netns)) {
+  inside("route", "add", "default", "via", SANDBOX_NETWORK.host);
+  inside("-6", "route", "add", "default", "via", SANDBOX_NETWORK.host6);
+  for (const node of SANDBOX_NODES.filter(({ netns }) => netns !== attachment.netns)) {
     inside("route", "add", node.podCidr, "via", node.ip);
     inside("route", "add", node.podCidr6, "via", node.ipv6);
   }
-  sysctls(end.netns);
+  applySysctls(attachment.netns);
 }
 
-function sysctls(netns: string): void {
+function applySysctls(netns: string): void {
   const settings: Record<string, string> = {
     "net/ipv4/ip_forward": "1",
     "net/ipv6/conf/all/forwarding": "1",
@@ -84,16 +96,24 @@ function sysctls(netns: string): void {
     "net/bridge/bridge-nf-call-ip6tables": "1",
   };
   for (const [key, value] of Object.entries(settings)) {
-    trySync("nsenter", [`--net=/run/netns/${netns}`, "sh", "-c", `echo ${value} > /proc/sys/${key}`]);
+    tryHostCommandSync("nsenter", [
+      `--net=/run/netns/${netns}`,
+      "sh",
+      "-c",
+      `echo ${value} > /proc/sys/${key}`,
+    ]);
   }
 }
 
 /** Removes whichever links and namespaces exist. */
-export function removeNetwork(): void {
-  for (const end of ENDS) {
-    if (existsSync(`/sys/class/net/${end.link}`)) trySync("ip", ["link", "del", end.link]);
-    if (existsSync(`/run/netns/${end.netns}`)) trySync("ip", ["netns", "del", end.netns]);
+export function removeSandboxNetwork(): void {
+  for (const attachment of ATTACHMENTS) {
+    if (existsSync(`/sys/class/net/${attachment.link}`))
+      tryHostCommandSync("ip", ["link", "del", attachment.link]);
+    if (existsSync(`/run/netns/${attachment.netns}`))
+      tryHostCommandSync("ip", ["netns", "del", attachment.netns]);
   }
-  if (existsSync(`/sys/class/net/${NETWORK.bridge}`)) trySync("ip", ["link", "del", NETWORK.bridge]);
+  if (existsSync(`/sys/class/net/${SANDBOX_NETWORK.bridge}`))
+    tryHostCommandSync("ip", ["link", "del", SANDBOX_NETWORK.bridge]);
   restoreForwarding();
 }

@@ -3,25 +3,27 @@
  */
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { createCgroup } from "./cgroups";
-import { containerdSocket, type Node, paths, RUN_DIR } from "./config";
-import { IMAGES } from "../images/names";
+import { createNodeCgroup } from "./cgroups";
+import { getContainerdSocketPath, type SandboxNode, getSandboxPaths, SANDBOX_RUN_DIR } from "./config";
+import { LOCAL_IMAGE_NAMES } from "../images/names";
 import { startKubeProxy } from "./controlplane";
-import { pki } from "./pki";
-import { cniConfig, containerdConfig, kubeletConfig, runcScript } from "./render";
-import { put, run, until } from "./run";
-import { startDaemon } from "./daemon";
+import { SANDBOX_PKI_FILES } from "./pki";
+import { renderCniConfig, renderContainerdConfig, renderKubeletConfig, renderRuncWrapper } from "./render";
+import { writeFileWithParents, runHostCommand, pollUntilTrue } from "./run";
+import { startSandboxDaemon } from "./daemon";
 
 /** Hard-links the golden image store into a node. Only the databases are really copied. */
-export async function copyStore(golden: string, node: Node): Promise<void> {
-  const root = join(paths().node(node.name), "containerd");
+export async function copyImageStoreToNode(golden: string, node: SandboxNode): Promise<void> {
+  const root = join(getSandboxPaths().node(node.name), "containerd");
   mkdirSync(root, { recursive: true });
   const from = `${golden}/.`;
   // Hard links cannot cross file systems. The fallback copy is slower and takes 1 GB.
-  await run("cp", ["-al", from, root]).catch(() => run("cp", ["-a", from, root], { timeoutMs: 300_000 }));
-  for (const file of databases(root)) {
+  await runHostCommand("cp", ["-al", from, root]).catch(() =>
+    runHostCommand("cp", ["-a", from, root], { timeoutMs: 300_000 }),
+  );
+  for (const file of listDatabaseFiles(root)) {
     const source = join(golden, file);
-    await run("cp", ["--remove-destination", "-a", source, join(root, file)]);
+    await runHostCommand("cp", ["--remove-destination", "-a", source, join(root, file)]);
   }
 }
 
@@ -29,7 +31,7 @@ export async function copyStore(golden: string, node: Node): Promise<void> {
  * Lists the databases, relative to a containerd root. They are the only files that containerd modifies in
  * place.
  */
-function databases(root: string): string[] {
+function listDatabaseFiles(root: string): string[] {
   return readdirSync(root).flatMap((plugin) =>
     readdirSync(join(root, plugin))
       .filter((file) => file.endsWith(".db"))
@@ -38,41 +40,54 @@ function databases(root: string): string[] {
 }
 
 /** The node's network namespace and image store must already exist. */
-export async function startContainerd(node: Node): Promise<void> {
-  const dir = paths().node(node.name);
-  const socket = containerdSocket(node.name);
+export async function startContainerd(node: SandboxNode): Promise<void> {
+  const dir = getSandboxPaths().node(node.name);
+  const socket = getContainerdSocketPath(node.name);
   const cniConf = join(dir, "cni", "net.d");
-  put(join(cniConf, "10-porpoise.conflist"), cniConfig(node, join(RUN_DIR, node.name, "cni")));
-  const state = join(RUN_DIR, node.name, "containerd");
+  writeFileWithParents(
+    join(cniConf, "10-porpoise.conflist"),
+    renderCniConfig(node, join(SANDBOX_RUN_DIR, node.name, "cni")),
+  );
+  const state = join(SANDBOX_RUN_DIR, node.name, "containerd");
   mkdirSync(state, { recursive: true });
   const config = join(dir, "containerd.toml");
   const root = join(dir, "containerd");
   const runc = join(dir, "runc");
-  put(runc, runcScript(), 0o755);
-  put(config, containerdConfig({ root, state, socket, cniConf, pauseImage: IMAGES.pause, runc }));
-  startDaemon({
+  writeFileWithParents(runc, renderRuncWrapper(), 0o755);
+  writeFileWithParents(
+    config,
+    renderContainerdConfig({ root, state, socket, cniConf, pauseImage: LOCAL_IMAGE_NAMES.pause, runc }),
+  );
+  startSandboxDaemon({
     name: `containerd-${node.name}`,
     netns: node.netns,
     command: ["/usr/bin/containerd", "--config", config],
   });
-  await until(`containerd to start on ${node.name}`, 30_000, () => existsSync(socket));
+  await pollUntilTrue(`containerd to start on ${node.name}`, 30_000, () => existsSync(socket));
 }
 
 /** Starts the kubelet and kube-proxy. The API server must be running. */
-export function startKubelet(node: Node): void {
-  const dir = paths().node(node.name);
-  createCgroup(node.netns);
+export function startKubelet(node: SandboxNode): void {
+  const dir = getSandboxPaths().node(node.name);
+  createNodeCgroup(node.netns);
   mkdirSync(join(dir, "volume-plugins"), { recursive: true });
   mkdirSync(join(dir, "volumes"), { recursive: true });
   const config = join(dir, "kubelet.json");
-  put(config, kubeletConfig(node, { clientCa: pki.cert("ca"), socket: containerdSocket(node.name), dir }));
-  startDaemon({
+  writeFileWithParents(
+    config,
+    renderKubeletConfig(node, {
+      clientCa: SANDBOX_PKI_FILES.cert("ca"),
+      socket: getContainerdSocketPath(node.name),
+      dir,
+    }),
+  );
+  startSandboxDaemon({
     name: `kubelet-${node.name}`,
     netns: node.netns,
     command: [
-      join(paths().bin, "kubelet"),
+      join(getSandboxPaths().bin, "kubelet"),
       `--config=${config}`,
-      `--kubeconfig=${pki.kubeconfig(node.name)}`,
+      `--kubeconfig=${SANDBOX_PKI_FILES.kubeconfig(node.name)}`,
       `--root-dir=${join(dir, "kubelet")}`,
       `--cert-dir=${join(dir, "kubelet-pki")}`,
       `--hostname-override=${node.name}`,

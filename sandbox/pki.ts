@@ -6,20 +6,26 @@ import { webcrypto } from "node:crypto";
 import { join } from "node:path";
 import "reflect-metadata"; // @peculiar/x509 throws without this import.
 import * as x509 from "@peculiar/x509";
-import { API_SERVER, CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
-import { put } from "./run";
+import {
+  SANDBOX_API_SERVER_URL,
+  SANDBOX_CONTROL_PLANE,
+  SANDBOX_NETWORK,
+  SANDBOX_NODES,
+  getSandboxPaths,
+} from "./config";
+import { writeFileWithParents } from "./run";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 /** A clock set back a little must not make a new certificate "not yet valid". */
 const BACKDATED_MS = 3600 * 1000;
 
-export interface KeyPair {
+export interface CertificateWithKeys {
   readonly cert: x509.X509Certificate;
   readonly keys: webcrypto.CryptoKeyPair;
 }
 
-export interface Leaf {
+export interface LeafCertificateSpec {
   readonly file: string;
   /** User name for a client, host name for a server. */
   readonly cn: string;
@@ -32,12 +38,12 @@ export interface Leaf {
 
 const MASTERS = "system:masters";
 
-const LEAVES: readonly Leaf[] = [
+const LEAVES: readonly LeafCertificateSpec[] = [
   {
     file: "apiserver",
     cn: "kube-apiserver",
     dns: ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"],
-    ips: [CONTROL_PLANE.ip, NETWORK.apiService, "127.0.0.1"],
+    ips: [SANDBOX_CONTROL_PLANE.ip, SANDBOX_NETWORK.apiService, "127.0.0.1"],
   },
   { file: "apiserver-kubelet", cn: "kube-apiserver-kubelet-client", group: MASTERS },
   { file: "admin", cn: "porpoise-sandbox-admin", group: MASTERS },
@@ -45,57 +51,75 @@ const LEAVES: readonly Leaf[] = [
   { file: "scheduler", cn: "system:kube-scheduler" },
   { file: "kube-proxy", cn: "system:kube-proxy" },
   { file: "addons", cn: "porpoise-sandbox-addons", group: MASTERS },
-  ...NODES.map((node) => ({ file: node.name, cn: `system:node:${node.name}`, group: "system:nodes" })),
+  ...SANDBOX_NODES.map((node) => ({
+    file: node.name,
+    cn: `system:node:${node.name}`,
+    group: "system:nodes",
+  })),
 ];
 
-export interface PkiFiles {
+export interface PkiFilePaths {
   readonly cert: (name: string) => string;
   readonly key: (name: string) => string;
   readonly kubeconfig: (name: string) => string;
 }
 
-export const pkiIn = (directory: string): PkiFiles => ({
+export const getPkiFilePaths = (directory: string): PkiFilePaths => ({
   cert: (name) => join(directory, `${name}.crt`),
   key: (name) => join(directory, `${name}.key`),
   kubeconfig: (name) => join(directory, `${name}.kubeconfig`),
 });
 
-export const pki = pkiIn(paths().pki);
+export const SANDBOX_PKI_FILES = getPkiFilePaths(getSandboxPaths().pki);
 
 /** Creates the CA, all certificates and all kubeconfigs, including the administrator's. */
-export async function createPki(): Promise<void> {
-  const ca = await makePki(pki, LEAVES, API_SERVER);
+export async function createSandboxPki(): Promise<void> {
+  const ca = await createKubernetesPki(SANDBOX_PKI_FILES, LEAVES, SANDBOX_API_SERVER_URL);
   const admin = LEAVES.find((leaf) => leaf.file === "admin");
-  if (admin) put(paths().kubeconfig, await kubeconfig(ca, admin.cn, await issue(ca, admin)), 0o600);
+  if (admin)
+    writeFileWithParents(
+      getSandboxPaths().kubeconfig,
+      await buildKubeconfig(ca, admin.cn, await issueCertificate(ca, admin)),
+      0o600,
+    );
 }
 
 /**
  * Writes a CA, its leaf certificates, the service account key, and a kubeconfig per client that points to the
  * URL `server`.
  */
-export async function makePki(files: PkiFiles, leaves: readonly Leaf[], server: string): Promise<KeyPair> {
+export async function createKubernetesPki(
+  files: PkiFilePaths,
+  leaves: readonly LeafCertificateSpec[],
+  server: string,
+): Promise<CertificateWithKeys> {
   x509.cryptoProvider.set(webcrypto);
-  const ca = await authority();
-  await write(files, "ca", ca);
+  const ca = await createCa();
+  await writeCertificateAndKey(files, "ca", ca);
   await writeServiceAccountKey(files);
   for (const leaf of leaves) {
-    const made = await issue(ca, leaf);
-    await write(files, leaf.file, made);
-    if (!leaf.ips) put(files.kubeconfig(leaf.file), await kubeconfig(ca, leaf.cn, made, server), 0o600);
+    const made = await issueCertificate(ca, leaf);
+    await writeCertificateAndKey(files, leaf.file, made);
+    if (!leaf.ips)
+      writeFileWithParents(
+        files.kubeconfig(leaf.file),
+        await buildKubeconfig(ca, leaf.cn, made, server),
+        0o600,
+      );
   }
   return ca;
 }
 
-const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+const generateKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 
-async function authority(): Promise<KeyPair> {
-  const keys = await newKeys();
+async function createCa(): Promise<CertificateWithKeys> {
+  const keys = await generateKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
     ...validity(),
     name: "CN=porpoise-sandbox-ca",
     signingAlgorithm: ALGORITHM,
-    keys: keys,
+    keys,
     extensions: [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.digitalSignature, true),
@@ -105,8 +129,11 @@ async function authority(): Promise<KeyPair> {
   return { cert, keys };
 }
 
-async function issue(ca: KeyPair, leaf: Leaf): Promise<KeyPair> {
-  const keys = await newKeys();
+async function issueCertificate(
+  ca: CertificateWithKeys,
+  leaf: LeafCertificateSpec,
+): Promise<CertificateWithKeys> {
+  const keys = await generateKeys();
   const names = [
     ...(leaf.dns ?? []).map((value) => ({ type: "dns" as const, value })),
     ...(leaf.ips ?? []).map((value) => ({ type: "ip" as const, value })),
@@ -134,24 +161,37 @@ const validity = () => ({
   notAfter: new Date(Date.now() + YEAR_MS),
 });
 
-async function pem(label: string, format: "pkcs8" | "spki", key: webcrypto.CryptoKey): Promise<string> {
+async function exportPem(label: string, format: "pkcs8" | "spki", key: webcrypto.CryptoKey): Promise<string> {
   const der = Buffer.from(await webcrypto.subtle.exportKey(format, key)).toString("base64");
   return `-----BEGIN ${label}-----\n${der.replace(/(.{64})/g, "$1\n").trimEnd()}\n-----END ${label}-----\n`;
 }
 
-async function write(files: PkiFiles, name: string, pair: KeyPair): Promise<void> {
-  put(files.cert(name), `${pair.cert.toString("pem")}\n`);
-  put(files.key(name), await pem("PRIVATE KEY", "pkcs8", pair.keys.privateKey), 0o600);
+async function writeCertificateAndKey(
+  files: PkiFilePaths,
+  name: string,
+  pair: CertificateWithKeys,
+): Promise<void> {
+  writeFileWithParents(files.cert(name), `${pair.cert.toString("pem")}\n`);
+  writeFileWithParents(files.key(name), await exportPem("PRIVATE KEY", "pkcs8", pair.keys.privateKey), 0o600);
 }
 
-async function writeServiceAccountKey(files: PkiFiles): Promise<void> {
-  const keys = await newKeys();
-  put(files.key("service-account"), await pem("PRIVATE KEY", "pkcs8", keys.privateKey), 0o600);
-  put(files.cert("service-account"), await pem("PUBLIC KEY", "spki", keys.publicKey));
+async function writeServiceAccountKey(files: PkiFilePaths): Promise<void> {
+  const keys = await generateKeys();
+  writeFileWithParents(
+    files.key("service-account"),
+    await exportPem("PRIVATE KEY", "pkcs8", keys.privateKey),
+    0o600,
+  );
+  writeFileWithParents(files.cert("service-account"), await exportPem("PUBLIC KEY", "spki", keys.publicKey));
 }
 
-async function kubeconfig(ca: KeyPair, user: string, client: KeyPair, server = API_SERVER): Promise<string> {
-  const key = await pem("PRIVATE KEY", "pkcs8", client.keys.privateKey);
+async function buildKubeconfig(
+  ca: CertificateWithKeys,
+  user: string,
+  client: CertificateWithKeys,
+  server = SANDBOX_API_SERVER_URL,
+): Promise<string> {
+  const key = await exportPem("PRIVATE KEY", "pkcs8", client.keys.privateKey);
   const texts = { ca: ca.cert.toString("pem"), cert: client.cert.toString("pem"), key };
   return renderKubeconfig({ user, ...texts, server });
 }
@@ -167,7 +207,7 @@ export function renderKubeconfig(client: {
   /** The API server's URL. Defaults to the sandbox's. */
   server?: string;
 }): string {
-  const { server = API_SERVER } = client;
+  const { server = SANDBOX_API_SERVER_URL } = client;
   const config = {
     apiVersion: "v1",
     kind: "Config",

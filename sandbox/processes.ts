@@ -1,10 +1,10 @@
 /** Reads the host's processes from /proc, and identifies those that belong to a sandbox. */
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { CONTROL_PLANE, NODES, paths } from "./config";
+import { SANDBOX_CONTROL_PLANE, SANDBOX_NODES, getSandboxPaths } from "./config";
 
 /** A process as /proc describes it. */
-export interface Process {
+export interface HostProcess {
   readonly pid: number;
   readonly comm: string;
   readonly cmdline: readonly string[];
@@ -22,21 +22,21 @@ function read(path: string): string | undefined {
  * Returns the start time in clock ticks since boot. PIDs are reused, so only both values together identify a
  * process.
  */
-export function processStart(pid: number): string | undefined {
+export function readProcessStartTime(pid: number): string | undefined {
   const stat = read(`/proc/${pid}/stat`);
   // The start time is field 22. Count from after the command name, which can contain any character.
   return stat?.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
 }
 
 /** Checks that the process with this PID and start time is running and is not a zombie. */
-export function isAlive(pid: number, start: string | undefined): boolean {
+export function isProcessAlive(pid: number, start: string | undefined): boolean {
   const stat = read(`/proc/${pid}/stat`);
   if (stat === undefined || stat.charAt(stat.lastIndexOf(")") + 2) === "Z") return false;
-  return start === undefined || processStart(pid) === start;
+  return start === undefined || readProcessStartTime(pid) === start;
 }
 
 /** Returns undefined if the process has exited. */
-export function processOf(pid: number): Process | undefined {
+export function readHostProcess(pid: number): HostProcess | undefined {
   const comm = read(`/proc/${pid}/comm`);
   const cmdline = read(`/proc/${pid}/cmdline`);
   if (comm === undefined || cmdline === undefined) return undefined;
@@ -44,45 +44,45 @@ export function processOf(pid: number): Process | undefined {
 }
 
 /** Returns the PID of a sandbox daemon, if it is still running. */
-export function daemonPid(name: string, checkout?: string): number | undefined {
-  const text = read(join(paths(checkout).pids, `${name}.json`));
+export function findDaemonPid(name: string, checkout?: string): number | undefined {
+  const text = read(join(getSandboxPaths(checkout).pids, `${name}.json`));
   if (text === undefined) return undefined;
   const record = JSON.parse(text) as { pid: number; start?: string };
-  return isAlive(record.pid, record.start) ? record.pid : undefined;
+  return isProcessAlive(record.pid, record.start) ? record.pid : undefined;
 }
 
-const allPids = (): number[] =>
+const listPids = (): number[] =>
   readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
 
-function netnsIds(): Map<number, string> {
+function mapNetnsByInode(): Map<number, string> {
   const ids = new Map<number, string>();
-  for (const netns of [CONTROL_PLANE.netns, ...NODES.map((node) => node.netns)]) {
+  for (const netns of [SANDBOX_CONTROL_PLANE.netns, ...SANDBOX_NODES.map((node) => node.netns)]) {
     const file = `/run/netns/${netns}`;
     if (existsSync(file)) ids.set(statSync(file).ino, netns);
   }
   return ids;
 }
 
-export const anyProcess = (comm: string): boolean =>
-  allPids().some((pid) => isAlive(pid, undefined) && processOf(pid)?.comm === comm);
+export const hasProcessNamed = (comm: string): boolean =>
+  listPids().some((pid) => isProcessAlive(pid, undefined) && readHostProcess(pid)?.comm === comm);
 
 /**
  * Lists the sandbox processes of any checkout. Daemons, shims and test clients are found by network
  * namespace. Containers have their own namespaces, so they are found by cgroup.
  */
-export function sandboxProcesses(): { pid: number; netns: string }[] {
-  const ids = netnsIds();
+export function listSandboxProcesses(): { pid: number; netns: string }[] {
+  const ids = mapNetnsByInode();
   const found: { pid: number; netns: string }[] = [];
-  for (const pid of allPids()) {
-    const owner = netnsOf(pid, ids) ?? cgroupOf(pid);
+  for (const pid of listPids()) {
+    const owner = findProcessNetns(pid, ids) ?? findNodeCgroup(pid);
     if (owner !== undefined) found.push({ pid, netns: owner });
   }
   return found;
 }
 
-function netnsOf(pid: number, ids: ReadonlyMap<number, string>): string | undefined {
+function findProcessNetns(pid: number, ids: ReadonlyMap<number, string>): string | undefined {
   try {
     const inode = /\[(\d+)\]/.exec(readlinkSync(`/proc/${pid}/ns/net`))?.[1];
     return inode === undefined ? undefined : ids.get(Number(inode));
@@ -91,7 +91,7 @@ function netnsOf(pid: number, ids: ReadonlyMap<number, string>): string | undefi
   }
 }
 
-function cgroupOf(pid: number): string | undefined {
+function findNodeCgroup(pid: number): string | undefined {
   return /:\/(pp-node\d+)(\/|$)/m.exec(read(`/proc/${pid}/cgroup`) ?? "")?.[1];
 }
 
@@ -99,12 +99,14 @@ function cgroupOf(pid: number): string | undefined {
  * Lists the Node.js processes that run in a checkout, such as tests, benchmarks and builds. Shells and the
  * sandbox's own processes are excluded.
  */
-export function usersOf(checkout: string): number[] {
-  const ours = new Set(sandboxProcesses().map(({ pid }) => pid));
-  return allPids().filter((pid) => {
-    const program = processOf(pid)?.cmdline[0] ?? "";
+export function listCheckoutProcesses(checkout: string): number[] {
+  const sandboxPids = new Set(listSandboxProcesses().map(({ pid }) => pid));
+  return listPids().filter((pid) => {
+    const program = readHostProcess(pid)?.cmdline[0] ?? "";
     return (
-      /(^|\/)(node|npm)( |$)/.test(program) && !ours.has(pid) && isBelow(workingDirectory(pid), checkout)
+      /(^|\/)(node|npm)( |$)/.test(program) &&
+      !sandboxPids.has(pid) &&
+      isBelow(workingDirectory(pid), checkout)
     );
   });
 }

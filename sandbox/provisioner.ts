@@ -8,10 +8,10 @@
 import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { V1PersistentVolume, V1PersistentVolumeClaim, V1StorageClass } from "@kubernetes/client-node";
-import { errorText } from "../api/kinds/errorText";
-import { HttpKube } from "../kube/client";
-import { Informer } from "../kube/informer";
-import { refOf, type KubeObject } from "../kube/objects";
+import { getErrorMessage } from "../api/kinds/errorText";
+import { HttpKubeClient } from "../kube/client";
+import { KubeInformer } from "../kube/informer";
+import { toObjectRef, type KubeObject } from "../kube/objects";
 
 type Claim = V1PersistentVolumeClaim & KubeObject;
 type Volume = V1PersistentVolume & KubeObject;
@@ -21,7 +21,7 @@ const RETRY_MS = 2_000;
 
 const [provisioner = "", directoriesJson = "{}"] = process.argv.slice(2);
 const directories = JSON.parse(directoriesJson) as Record<string, Record<string, string>>;
-const kube = HttpKube.fromEnvironment("sandbox-provisioner");
+const kube = HttpKubeClient.fromEnvironment("sandbox-provisioner");
 
 /** Creates a claim's volume once the scheduler has selected a node for it. */
 async function provisionVolume({ metadata, spec = {} }: Claim): Promise<void> {
@@ -65,7 +65,7 @@ async function reclaimVolume(volume: Volume): Promise<void> {
   if (metadata.annotations?.[PROVISIONED_BY] !== provisioner || status?.phase !== "Released") return;
   if (spec?.persistentVolumeReclaimPolicy !== "Delete" || spec.hostPath === undefined) return;
   await rm(spec.hostPath.path, { recursive: true, force: true });
-  await kube.delete(refOf(volume), metadata.uid);
+  await kube.delete(toObjectRef(volume), metadata.uid);
 }
 
 /** Calls `reconcile` with the current state of each object that changes, and retries until it succeeds. */
@@ -75,17 +75,17 @@ function watch(kind: string, reconcile: (object: KubeObject) => Promise<void>): 
     const current = informer.get(namespace, name);
     if (!current) return;
     reconcile(current).catch((error: unknown) => {
-      console.error(`${kind} ${name}: ${errorText(error)}`);
+      console.error(`${kind} ${name}: ${getErrorMessage(error)}`);
       setTimeout(handle, RETRY_MS, object);
     });
   };
-  const informer = new Informer(
+  const informer = new KubeInformer(
     kube,
     { apiVersion: "v1", kind },
     {
       listed: handle,
       changed: handle,
-      failed: (_, error) => console.error(`The watch of ${kind} failed: ${errorText(error)}`),
+      failed: (_, error) => console.error(`The watch of ${kind} failed: ${getErrorMessage(error)}`),
     },
   );
   informer.start();

@@ -3,15 +3,22 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { nodeNamed, NODES } from "./config";
-import { cniConfig, containerdConfig, corefile, kubeletConfig, kubeProxyConfig, runcScript } from "./render";
+import { getSandboxNode, SANDBOX_NODES } from "./config";
+import {
+  renderCniConfig,
+  renderContainerdConfig,
+  renderCorefile,
+  renderKubeletConfig,
+  renderKubeProxyConfig,
+  renderRuncWrapper,
+} from "./render";
 
 // Update the golden files with `npx vitest run --project unit sandbox -u`, and review every changed line.
 const golden = (name: string): string => join(__dirname, "testdata", name);
-const node = nodeNamed("node2");
+const node = getSandboxNode("node2");
 
 test("the containerd configuration matches its golden file", async () => {
-  const text = containerdConfig({
+  const text = renderContainerdConfig({
     root: "/state/nodes/node2/containerd",
     state: "/run/porpoise/node2/containerd",
     socket: "/run/porpoise/node2/containerd.sock",
@@ -31,9 +38,9 @@ describe("the runc wrapper", () => {
     args: readonly string[],
     code = 0,
   ): { status: number | null; stdout: string; moved: string } => {
-    const said = `#!/bin/sh\necho "$@"; printf 4711 >${at("pid")}; exit ${code}\n`;
-    writeFileSync(at("runc"), said, { mode: 0o755 });
-    writeFileSync(at("script"), runcScript(at("runc"), dir), { mode: 0o755 });
+    const fakeRunc = `#!/bin/sh\necho "$@"; printf 4711 >${at("pid")}; exit ${code}\n`;
+    writeFileSync(at("runc"), fakeRunc, { mode: 0o755 });
+    writeFileSync(at("script"), renderRuncWrapper(at("runc"), dir), { mode: 0o755 });
     writeFileSync(at("cgroup.procs"), "");
     const { status, stdout } = spawnSync(at("script"), args, { encoding: "utf8" });
     return { status, stdout, moved: readFileSync(at("cgroup.procs"), "utf8") };
@@ -53,34 +60,34 @@ describe("the runc wrapper", () => {
 });
 
 test("the CNI configuration matches its golden file", async () => {
-  await expect(cniConfig(node, "/run/porpoise/node2/cni")).toMatchFileSnapshot(golden("cni.conflist"));
+  await expect(renderCniConfig(node, "/run/porpoise/node2/cni")).toMatchFileSnapshot(golden("cni.conflist"));
 });
 
 test("the kubelet configuration matches its golden file", async () => {
   const where = { clientCa: "/pki/ca.crt", socket: "/run/c.sock", dir: "/state/nodes/node2" };
-  await expect(kubeletConfig(node, where)).toMatchFileSnapshot(golden("kubelet.json"));
+  await expect(renderKubeletConfig(node, where)).toMatchFileSnapshot(golden("kubelet.json"));
 });
 
 test("the kube-proxy configuration with the production sync period matches its golden file", async () => {
   const options = { hostname: "node2", kubeconfig: "/pki/kube-proxy.kubeconfig", minSync: "1s" };
-  await expect(kubeProxyConfig(options)).toMatchFileSnapshot(golden("kube-proxy.json"));
+  await expect(renderKubeProxyConfig(options)).toMatchFileSnapshot(golden("kube-proxy.json"));
 });
 
 test("the CoreDNS configuration matches its golden file", async () => {
-  await expect(corefile("/pki/addons.kubeconfig")).toMatchFileSnapshot(golden("Corefile"));
+  await expect(renderCorefile("/pki/addons.kubeconfig")).toMatchFileSnapshot(golden("Corefile"));
 });
 
 test("nodes have disjoint names, addresses and pod networks", () => {
   for (const field of ["name", "netns", "link", "ip", "podCidr", "ipv6", "podCidr6"] as const) {
-    expect(new Set(NODES.map((each) => each[field])).size).toBe(NODES.length);
+    expect(new Set(SANDBOX_NODES.map((each) => each[field])).size).toBe(SANDBOX_NODES.length);
   }
 });
 
 test("finds a node by its name or network namespace, and rejects unknown names", () => {
-  expect(nodeNamed("pp-node3")).toBe(nodeNamed("node3"));
-  expect(() => nodeNamed("node4")).toThrow("no node node4 in the sandbox; it has node1, node2, node3");
+  expect(getSandboxNode("pp-node3")).toBe(getSandboxNode("node3"));
+  expect(() => getSandboxNode("node4")).toThrow("no node node4 in the sandbox; it has node1, node2, node3");
 });
 
 test("a network link's name fits the kernel's 15 characters", () => {
-  for (const each of NODES) expect(each.link.length).toBeLessThanOrEqual(15);
+  for (const each of SANDBOX_NODES) expect(each.link.length).toBeLessThanOrEqual(15);
 });

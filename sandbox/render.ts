@@ -1,10 +1,10 @@
 /** Renders the configuration files of the cluster's components. Golden files test the output. */
-import { NETWORK, type Node } from "./config";
+import { SANDBOX_NETWORK, type SandboxNode } from "./config";
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
 /** Configures containerd 1.6 for a host with a shared kernel and some missing capabilities. */
-export function containerdConfig(where: {
+export function renderContainerdConfig(locations: {
   root: string;
   state: string;
   socket: string;
@@ -13,23 +13,23 @@ export function containerdConfig(where: {
   runc: string;
 }): string {
   return `version = 2
-root = "${where.root}"
-state = "${where.state}"
+root = "${locations.root}"
+state = "${locations.state}"
 oom_score = 0
 disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.tracing.processor.v1.otlp", "io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.zfs", "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.devmapper"]
 
 [grpc]
-  address = "${where.socket}"
+  address = "${locations.socket}"
 
 [plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = "${where.pauseImage}"
+  sandbox_image = "${locations.pauseImage}"
   # No CAP_SYS_RESOURCE in many containers: a lower oom_score_adj than ours cannot be set.
   restrict_oom_score_adj = true
   disable_apparmor = true
   netns_mounts_under_state_dir = true
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
-    conf_dir = "${where.cniConf}"
+    conf_dir = "${locations.cniConf}"
   [plugins."io.containerd.grpc.v1.cri".containerd]
     snapshotter = "overlayfs"
     default_runtime_name = "runc"
@@ -37,7 +37,7 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.tracing.proc
       runtime_type = "io.containerd.runc.v2"
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         SystemdCgroup = false
-        BinaryName = "${where.runc}"
+        BinaryName = "${locations.runc}"
 `;
 }
 
@@ -51,7 +51,7 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.tracing.proc
  * (`sched_autogroup_enabled=0`), agents waited for a core a tenth as often, but replicas got less CPU than
  * the primary with its many threads, and lagged by 16 s.
  */
-export const runcScript = (runc = "/usr/sbin/runc", group = "/sys/fs/cgroup/cpu"): string => `#!/bin/sh
+export const renderRuncWrapper = (runc = "/usr/sbin/runc", group = "/sys/fs/cgroup/cpu"): string => `#!/bin/sh
 for word in "$@"; do
   [ "$last" = --pid-file ] && file=$word
   last=$word
@@ -65,7 +65,7 @@ exit 0
 /**
  * Configures a node's pod network: a bridge in the node's namespace, with addresses from the node's subnet.
  */
-export function cniConfig(node: Node, dataDir: string): string {
+export function renderCniConfig(node: SandboxNode, dataDir: string): string {
   return json({
     cniVersion: "0.4.0",
     name: "porpoise",
@@ -89,20 +89,23 @@ export function cniConfig(node: Node, dataDir: string): string {
 }
 
 /** Configures a kubelet that shares its host. It has its own cgroup root and enforces no host-wide limits. */
-export function kubeletConfig(node: Node, where: { clientCa: string; socket: string; dir: string }): string {
+export function renderKubeletConfig(
+  node: SandboxNode,
+  locations: { clientCa: string; socket: string; dir: string },
+): string {
   return json({
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     authentication: {
       anonymous: { enabled: false },
       webhook: { enabled: true, cacheTTL: "2m0s" },
-      x509: { clientCAFile: where.clientCa },
+      x509: { clientCAFile: locations.clientCa },
     },
     authorization: { mode: "Webhook" },
     address: "0.0.0.0",
-    clusterDNS: [NETWORK.dns],
-    clusterDomain: NETWORK.domain,
-    containerRuntimeEndpoint: `unix://${where.socket}`,
+    clusterDNS: [SANDBOX_NETWORK.dns],
+    clusterDomain: SANDBOX_NETWORK.domain,
+    containerRuntimeEndpoint: `unix://${locations.socket}`,
     cgroupDriver: "cgroupfs",
     cgroupRoot: `/${node.netns}`,
     enforceNodeAllocatable: [],
@@ -110,8 +113,8 @@ export function kubeletConfig(node: Node, where: { clientCa: string; socket: str
     failCgroupV1: false,
     makeIPTablesUtilChains: false,
     resolvConf: "",
-    podLogsDir: `${where.dir}/pod-logs`,
-    volumePluginDir: `${where.dir}/volume-plugins`,
+    podLogsDir: `${locations.dir}/pod-logs`,
+    volumePluginDir: `${locations.dir}/volume-plugins`,
     registerNode: true,
     serializeImagePulls: false,
     // Image garbage collection is off: the nodes share the host's disk, and their images are hard links.
@@ -129,13 +132,17 @@ export function kubeletConfig(node: Node, where: { clientCa: string; socket: str
  * With the production default `minSync` of "1s", a change that closely follows another is delayed by up to a
  * second. kube-proxy treats "0s" as the default, as `/configz` shows.
  */
-export function kubeProxyConfig(options: { hostname: string; kubeconfig: string; minSync: string }): string {
+export function renderKubeProxyConfig(options: {
+  hostname: string;
+  kubeconfig: string;
+  minSync: string;
+}): string {
   return json({
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
     kind: "KubeProxyConfiguration",
     clientConnection: { kubeconfig: options.kubeconfig },
     mode: "iptables",
-    clusterCIDR: `${NETWORK.pods},${NETWORK.pods6}`,
+    clusterCIDR: `${SANDBOX_NETWORK.pods},${SANDBOX_NETWORK.pods6}`,
     hostnameOverride: options.hostname,
     healthzBindAddress: "0.0.0.0:10256",
     metricsBindAddress: "127.0.0.1:10249",
@@ -146,13 +153,13 @@ export function kubeProxyConfig(options: { hostname: string; kubeconfig: string;
 }
 
 /** Configures CoreDNS with a TTL of 1 s, because tests observe changes within seconds. */
-export function corefile(kubeconfig: string): string {
+export function renderCorefile(kubeconfig: string): string {
   return `.:53 {
     errors
     health :8080
     ready :8181
     cache 1
-    kubernetes ${NETWORK.domain} in-addr.arpa ip6.arpa {
+    kubernetes ${SANDBOX_NETWORK.domain} in-addr.arpa ip6.arpa {
         kubeconfig ${kubeconfig}
         pods insecure
         ttl 1

@@ -3,12 +3,12 @@ import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CHECKOUT } from "../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 
 /** An error that the user can fix. It is printed without a stack trace. */
-export class Refusal extends Error {}
+export class UserFacingError extends Error {}
 
-export interface RunOptions {
+export interface RunCommandOptions {
   /** Written to the command's standard input. */
   readonly input?: string;
   /** Defaults to 60,000. */
@@ -20,7 +20,11 @@ export interface RunOptions {
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
 
 /** Runs a command and returns its standard output. @throws with its standard error in the message. */
-export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
+export function runHostCommand(
+  command: string,
+  args: readonly string[],
+  options: RunCommandOptions = {},
+): Promise<string> {
   return new Promise((done, fail) => {
     const child = execFile(
       command,
@@ -44,21 +48,21 @@ export function run(command: string, args: readonly string[], options: RunOption
 }
 
 /** Runs a short command synchronously and returns its standard output. */
-export function runSync(command: string, args: readonly string[]): string {
+export function runHostCommandSync(command: string, args: readonly string[]): string {
   return execFileSync(command, [...args], { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
 }
 
 /** Like `runHostCommandSync`, but returns undefined if the command fails. */
-export function trySync(command: string, args: readonly string[]): string | undefined {
+export function tryHostCommandSync(command: string, args: readonly string[]): string | undefined {
   try {
-    return runSync(command, args);
+    return runHostCommandSync(command, args);
   } catch {
     return undefined;
   }
 }
 
 /** Polls until `probe` is true. @throws after the deadline, naming what was awaited and the last failure. */
-export async function until(
+export async function pollUntilTrue(
   what: string,
   deadlineMs: number,
   probe: () => Promise<boolean> | boolean,
@@ -75,11 +79,11 @@ export async function until(
   }
   const why = last instanceof Error ? `: ${last.message}` : "";
   throw new Error(
-    `timed out after ${deadlineMs / 1000} s waiting for ${what}${why} (logs: ${join(CHECKOUT, ".sandbox/logs")})`,
+    `timed out after ${deadlineMs / 1000} s waiting for ${what}${why} (logs: ${join(CHECKOUT_ROOT, ".sandbox/logs")})`,
   );
 }
 
-export function put(path: string, content: string, mode = 0o644): void {
+export function writeFileWithParents(path: string, content: string, mode = 0o644): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content, { mode });
 }

@@ -1,108 +1,126 @@
 /** Starts and stops the sandbox, and checks whether it is running. */
 import { existsSync, mkdirSync } from "node:fs";
-import { buildModule } from "../images/porpoise";
-import { requirePackages, requirePrivileges } from "./apt";
-import { startDns, startStorage } from "./addons";
-import { buildBinaries, linkBinaries } from "./build";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { NODES, paths, TURN_FILE } from "./config";
-import { apiReady, startApiServer, startControllers } from "./controlplane";
-import { leftovers, removeSandbox } from "./down";
-import { thawApi } from "./faults";
-import { buildImages } from "./images";
+import { buildPeprModuleIfStale } from "../images/porpoise";
+import { installMissingAptPackages, requireRootPrivileges } from "./apt";
+import { startCoreDns, startVolumeProvisioner } from "./addons";
+import { buildSandboxBinaries, linkSandboxBinaries } from "./build";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { SANDBOX_NODES, getSandboxPaths, SANDBOX_LIFECYCLE_LOCK_FILE } from "./config";
+import { isApiServerReady, startSandboxApiServer, startKubernetesControllers } from "./controlplane";
+import { listSandboxLeftovers, removeSandboxResources } from "./down";
+import { resumeApiServer } from "./faults";
+import { buildSandboxImages } from "./images";
 import { kubectl } from "./kube";
-import { checkMachine, exclusively, holder, holderAlive, releaseMachine, takeMachine } from "./lock";
-import { say, step } from "./log";
-import { createNetwork } from "./network";
-import { copyStore, startContainerd, startKubelet } from "./node";
-import { createPki } from "./pki";
-import { daemonPid, usersOf } from "./processes";
-import { until } from "./run";
+import {
+  checkSandboxOwnership,
+  withFileLock,
+  readLockHolder,
+  isLockHolderAlive,
+  releaseSandboxOwnership,
+  claimSandboxOwnership,
+} from "./lock";
+import { logProgress, runLoggedStep } from "./log";
+import { createSandboxNetwork } from "./network";
+import { copyImageStoreToNode, startContainerd, startKubelet } from "./node";
+import { createSandboxPki } from "./pki";
+import { findDaemonPid, listCheckoutProcesses } from "./processes";
+import { pollUntilTrue } from "./run";
 
 /**
  * Builds anything that is missing, cleans up after a crash, starts the sandbox and waits until it is ready.
  */
-export async function up(): Promise<void> {
-  requirePrivileges();
-  await exclusively(TURN_FILE, bringUp);
+export async function startSandbox(): Promise<void> {
+  requireRootPrivileges();
+  await withFileLock(SANDBOX_LIFECYCLE_LOCK_FILE, startUnlessRunning);
 }
 
-async function bringUp(): Promise<void> {
-  if (await isUp()) {
-    say(`the sandbox is already running; export KUBECONFIG=${paths().kubeconfig}`);
+async function startUnlessRunning(): Promise<void> {
+  if (await isSandboxRunning()) {
+    logProgress(`the sandbox is already running; export KUBECONFIG=${getSandboxPaths().kubeconfig}`);
     return;
   }
-  const dead = checkMachine();
+  const dead = checkSandboxOwnership();
   // Pepr's build takes 15 s after a source change, so it runs concurrently with the other builds.
-  const module = buildModule();
+  const module = buildPeprModuleIfStale();
   module.catch(() => undefined); // The promise is awaited below, but another step may fail first.
-  await build();
-  if (dead !== undefined) await step(`cleaned up the crashed sandbox of ${dead}`, () => removeSandbox(dead));
-  if (holder() !== undefined || leftovers().length > 0 || existsSync(paths().state)) {
-    await step("cleaned up the previous sandbox", () => removeSandbox(CHECKOUT, { keepLogs: true }));
+  await fillSandboxCache();
+  if (dead !== undefined)
+    await runLoggedStep(`cleaned up the crashed sandbox of ${dead}`, () => removeSandboxResources(dead));
+  if (
+    readLockHolder() !== undefined ||
+    listSandboxLeftovers().length > 0 ||
+    existsSync(getSandboxPaths().state)
+  ) {
+    await runLoggedStep("cleaned up the previous sandbox", () =>
+      removeSandboxResources(CHECKOUT_ROOT, { keepLogs: true }),
+    );
   }
-  takeMachine(process.pid);
-  await start();
-  await step("module built", () => module);
-  say(
-    `the sandbox is running. To use it, run make sandbox-shell, or: export KUBECONFIG=${paths().kubeconfig} PATH=${paths().bin}:$PATH`,
+  claimSandboxOwnership(process.pid);
+  await startComponents();
+  await runLoggedStep("module built", () => module);
+  logProgress(
+    `the sandbox is running. To use it, run make sandbox-shell, or: export KUBECONFIG=${getSandboxPaths().kubeconfig} PATH=${getSandboxPaths().bin}:$PATH`,
   );
 }
 
 /** Builds all binaries and images that are not cached. */
-export async function build(): Promise<void> {
+export async function fillSandboxCache(): Promise<void> {
   // The builds overlap well: the compiler first waits for the network, while images wait for the disk.
-  await Promise.all([buildBinaries(), requirePackages().then(buildImages)]);
+  await Promise.all([buildSandboxBinaries(), installMissingAptPackages().then(buildSandboxImages)]);
 }
 
-async function start(): Promise<void> {
-  const golden = await buildImages();
-  mkdirSync(paths().state, { recursive: true });
-  linkBinaries();
-  await step("network", createNetwork);
-  await step("certificates", createPki);
-  const stores = Promise.all(NODES.map((node) => copyStore(golden, node).then(() => startContainerd(node))));
+async function startComponents(): Promise<void> {
+  const golden = await buildSandboxImages();
+  mkdirSync(getSandboxPaths().state, { recursive: true });
+  linkSandboxBinaries();
+  await runLoggedStep("network", createSandboxNetwork);
+  await runLoggedStep("certificates", createSandboxPki);
+  const stores = Promise.all(
+    SANDBOX_NODES.map((node) => copyImageStoreToNode(golden, node).then(() => startContainerd(node))),
+  );
   stores.catch(() => undefined); // The promise is awaited below, but the API server may fail first.
-  takeMachine(await step("API server", startApiServer));
-  startControllers();
-  await step("containerd", () => stores);
-  for (const node of NODES) startKubelet(node);
-  await step("DNS and volumes", async () => {
-    await startDns();
-    await startStorage();
+  claimSandboxOwnership(await runLoggedStep("API server", startSandboxApiServer));
+  startKubernetesControllers();
+  await runLoggedStep("containerd", () => stores);
+  for (const node of SANDBOX_NODES) startKubelet(node);
+  await runLoggedStep("DNS and volumes", async () => {
+    await startCoreDns();
+    await startVolumeProvisioner();
   });
-  await step(`${NODES.length} nodes Ready`, () => until("all nodes to become Ready", 120_000, nodesReady));
-  await until("the default ServiceAccount to be created", 30_000, async () => {
+  await runLoggedStep(`${SANDBOX_NODES.length} nodes Ready`, () =>
+    pollUntilTrue("all nodes to become Ready", 120_000, areAllNodesReady),
+  );
+  await pollUntilTrue("the default ServiceAccount to be created", 30_000, async () => {
     await kubectl(["get", "serviceaccount", "default"]);
     return true;
   });
 }
 
-async function nodesReady(): Promise<boolean> {
+async function areAllNodesReady(): Promise<boolean> {
   const path = '{range .items[*]}{.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
   const states = (await kubectl(["get", "nodes", "-o", `jsonpath=${path}`])).trim().split("\n");
-  return states.length === NODES.length && states.every((state) => state === "True");
+  return states.length === SANDBOX_NODES.length && states.every((state) => state === "True");
 }
 
-export const DAEMONS = [
+export const REQUIRED_SANDBOX_DAEMONS = [
   "etcd",
   "kube-apiserver",
   "kube-controller-manager",
   "kube-scheduler",
   "coredns",
   "volumes",
-  ...NODES.flatMap((node) => [`containerd-${node.name}`, `kubelet-${node.name}`]),
+  ...SANDBOX_NODES.flatMap((node) => [`containerd-${node.name}`, `kubelet-${node.name}`]),
 ];
 
 /** Checks that this checkout owns the machine's sandbox and that the sandbox works. */
-export async function isUp(): Promise<boolean> {
-  const held = holder();
-  if (!held || held.checkout !== CHECKOUT || !holderAlive(held)) return false;
-  if (!existsSync(paths().kubeconfig)) return false;
-  if (!DAEMONS.every((name) => daemonPid(name) !== undefined)) return false;
-  thawApi(); // An interrupted test may have left the API server frozen.
+export async function isSandboxRunning(): Promise<boolean> {
+  const held = readLockHolder();
+  if (!held || held.checkout !== CHECKOUT_ROOT || !isLockHolderAlive(held)) return false;
+  if (!existsSync(getSandboxPaths().kubeconfig)) return false;
+  if (!REQUIRED_SANDBOX_DAEMONS.every((name) => findDaemonPid(name) !== undefined)) return false;
+  resumeApiServer(); // An interrupted test may have left the API server frozen.
   // Allow for a busy API server. Mistaking it for a dead one would remove the user's cluster.
-  return until("API server", 20_000, apiReady).then(
+  return pollUntilTrue("API server", 20_000, isApiServerReady).then(
     () => true,
     () => false,
   );
@@ -113,35 +131,42 @@ export async function isUp(): Promise<boolean> {
  * that would block CI.
  * @throws if any resource remains.
  */
-export async function down({ force = false } = {}): Promise<void> {
-  requirePrivileges();
-  await exclusively(TURN_FILE, async () => {
-    if (force) await evict();
+export async function tearDownSandbox({ force = false } = {}): Promise<void> {
+  requireRootPrivileges();
+  await withFileLock(SANDBOX_LIFECYCLE_LOCK_FILE, async () => {
+    if (force) await evictOtherCheckout();
     await takeDown();
   });
 }
 
 /** How long to wait for the other checkout's processes to exit. A longer wait would block CI. */
-const EVICTION_MS = 600_000;
+const EVICTION_TIMEOUT_MS = 600_000;
 
-async function evict(): Promise<void> {
-  const held = holder();
-  if (!held || held.checkout === CHECKOUT) return;
-  const users = (): number[] => usersOf(held.checkout);
-  if (users().length > 0) say(`waiting for the processes in ${held.checkout} to exit: ${users().join(", ")}`);
-  const gone = until("the other checkout's processes to exit", EVICTION_MS, () => users().length === 0);
-  await gone.catch(() =>
-    say(`the processes did not exit within ${EVICTION_MS / 60_000} minutes; removing the sandbox anyway`),
+async function evictOtherCheckout(): Promise<void> {
+  const held = readLockHolder();
+  if (!held || held.checkout === CHECKOUT_ROOT) return;
+  const users = (): number[] => listCheckoutProcesses(held.checkout);
+  if (users().length > 0)
+    logProgress(`waiting for the processes in ${held.checkout} to exit: ${users().join(", ")}`);
+  const gone = pollUntilTrue(
+    "the other checkout's processes to exit",
+    EVICTION_TIMEOUT_MS,
+    () => users().length === 0,
   );
-  await step(`removed the sandbox of ${held.checkout}`, () => removeSandbox(held.checkout));
-  releaseMachine();
+  await gone.catch(() =>
+    logProgress(
+      `the processes did not exit within ${EVICTION_TIMEOUT_MS / 60_000} minutes; removing the sandbox anyway`,
+    ),
+  );
+  await runLoggedStep(`removed the sandbox of ${held.checkout}`, () => removeSandboxResources(held.checkout));
+  releaseSandboxOwnership();
 }
 
 async function takeDown(): Promise<void> {
-  const dead = checkMachine();
-  if (dead !== undefined) await removeSandbox(dead);
-  await step("sandbox removed", () => removeSandbox());
-  releaseMachine();
-  const left = leftovers();
+  const dead = checkSandboxOwnership();
+  if (dead !== undefined) await removeSandboxResources(dead);
+  await runLoggedStep("sandbox removed", () => removeSandboxResources());
+  releaseSandboxOwnership();
+  const left = listSandboxLeftovers();
   if (left.length > 0) throw new Error(`failed to remove parts of the sandbox: ${left.join("; ")}`);
 }

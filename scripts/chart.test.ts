@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { PART_IMAGES } from "../api/mysql/images";
+import { COMPONENT_IMAGES } from "../api/mysql/images";
 import config from "../package.json";
-import { generatedSample } from "../test/samples/peprBuild";
-import { options } from "./build";
-import { writeChart, type ManifestsFor } from "./chart";
-import { installManifests } from "./manifests";
+import { readSamplePeprBuild } from "../test/samples/peprBuild";
+import { readInstallOptionsFromEnv } from "./build";
+import { writeHelmChart, type InstallManifestBuilder } from "./chart";
+import { buildInstallManifests } from "./manifests";
 
 let directory: string;
 beforeEach(() => (directory = mkdtempSync(join(tmpdir(), "porpoise-chart-"))));
@@ -17,9 +17,9 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const manifestsFor: ManifestsFor = (wanted) =>
-  installManifests({
-    generated: generatedSample(),
+const manifestsFor: InstallManifestBuilder = (wanted) =>
+  buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: [],
     rbac: config.pepr,
     revision: "",
@@ -27,9 +27,9 @@ const manifestsFor: ManifestsFor = (wanted) =>
   });
 
 /** Writes the chart and returns the text of its generated templates. */
-function written(name: string): string {
+function generateTemplates(name: string): string {
   const chart = join(directory, name);
-  writeChart(chart, manifestsFor, config);
+  writeHelmChart(chart, manifestsFor, config);
   return ["deployments", "network", "webhooks", "accounts"]
     .map((file) => readFileSync(join(chart, "templates", `${file}.yaml`), "utf8"))
     .join("");
@@ -37,20 +37,20 @@ function written(name: string): string {
 
 test("values.yaml documents each image and its default", () => {
   const values = readFileSync(join(__dirname, "..", "charts", "porpoise", "values.yaml"), "utf8");
-  for (const { value, standard } of Object.values(PART_IMAGES)) {
+  for (const { value, standard } of Object.values(COMPONENT_IMAGES)) {
     expect(values).toMatch(new RegExp(`^${value}:`, "m"));
     expect(values).toContain(standard);
   }
 });
 
 test("the build's environment variables do not affect the chart", () => {
-  const before = written("before");
+  const before = generateTemplates("before");
   vi.stubEnv("PORPOISE_MYSQL_IMAGE", "registry.example/mysql");
   vi.stubEnv("PORPOISE_CLUSTER_DOMAIN", "k8s.example");
   vi.stubEnv("PORPOISE_NAMESPACES", "retail");
   vi.stubEnv("PORPOISE_IMAGE", "registry.example/porpoise:7");
   vi.stubEnv("PORPOISE_API_SERVER_PORTS", "16443");
-  expect(options().mysqlImage).toBe("registry.example/mysql"); // The variables do affect the plain manifest.
-  expect(written("after")).toBe(before);
+  expect(readInstallOptionsFromEnv().mysqlImage).toBe("registry.example/mysql"); // The variables do affect the plain manifest.
+  expect(generateTemplates("after")).toBe(before);
   expect(before).not.toContain("PORPOISE_MYSQL_IMAGE");
 });

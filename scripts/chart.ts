@@ -6,89 +6,102 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dump, load } from "js-yaml";
-import { PART_IMAGES } from "../api/mysql/images";
-import { accounts, type Rbac } from "./install/accounts";
+import { COMPONENT_IMAGES } from "../api/mysql/images";
+import { buildOperatorRbac, type OperatorRbacRules } from "./install/accounts";
 import {
-  PART_OF,
-  WATCHER,
-  WEBHOOK_PORT,
+  PART_OF_PORPOISE_LABEL,
+  CONTROLLER_DEPLOYMENT_NAME,
+  DEFAULT_WEBHOOK_PORT,
   WEBHOOK_PORT_NAME,
-  isWebhook,
+  isWebhookConfiguration,
   type InstallOptions,
-  type Manifest,
+  type KubernetesManifest,
 } from "./install/manifest";
-import { openshiftRights } from "./install/openshift";
-import { readOptions } from "./install/options";
+import { OPENSHIFT_NONROOT_BINDING } from "./install/openshift";
+import { parseInstallOptions } from "./install/options";
 import type { DeploymentSpec } from "./install/workloads";
 
-const SOURCES = join(__dirname, "..", "charts", "porpoise");
+const CHART_SOURCE_DIR = join(__dirname, "..", "charts", "porpoise");
 /** The CRDs are not in crds/, because Helm never upgrades the files in that directory. */
-const KINDS = "kinds";
+const CRD_DIR = "kinds";
 const SCHEMA = "values.schema.json";
 
-export interface ChartInput {
+export interface HelmChartInput {
   readonly version: string;
-  readonly pepr: Rbac;
+  readonly pepr: OperatorRbacRules;
 }
 
-export type ManifestsFor = (options: InstallOptions) => readonly Manifest[];
+export type InstallManifestBuilder = (options: InstallOptions) => readonly KubernetesManifest[];
 
 /**
  * Writes the chart from the manifests for the default options, so that only Helm values configure it.
  * Otherwise the build's environment variables would end up in the templates, and duplicate any matching
  * value.
  */
-export function writeChart(directory: string, manifestsFor: ManifestsFor, input: ChartInput): void {
-  const of = (image: string) => manifestsFor(readOptions({ PORPOISE_IMAGE: image }));
+export function writeHelmChart(
+  directory: string,
+  manifestsFor: InstallManifestBuilder,
+  input: HelmChartInput,
+): void {
+  const of = (image: string) => manifestsFor(parseInstallOptions({ PORPOISE_IMAGE: image }));
   const forms = { manifests: of("own"), imageless: of("") };
   const fresh = `${directory}.${process.pid}`;
   rmSync(fresh, { recursive: true, force: true });
-  cpSync(SOURCES, fresh, { recursive: true });
-  mkdirSync(join(fresh, KINDS), { recursive: true });
-  for (const [file, text] of Object.entries(chartFiles(forms, input))) writeFileSync(join(fresh, file), text);
-  const chart = load(readFileSync(join(SOURCES, "Chart.yaml"), "utf8")) as object;
+  cpSync(CHART_SOURCE_DIR, fresh, { recursive: true });
+  mkdirSync(join(fresh, CRD_DIR), { recursive: true });
+  for (const [file, text] of Object.entries(renderChartFiles(forms, input)))
+    writeFileSync(join(fresh, file), text);
+  const chart = load(readFileSync(join(CHART_SOURCE_DIR, "Chart.yaml"), "utf8")) as object;
   const { version } = input;
   writeFileSync(join(fresh, "Chart.yaml"), dump({ ...chart, version, appVersion: version }));
-  writeFileSync(join(fresh, SCHEMA), withImages(readFileSync(join(SOURCES, SCHEMA), "utf8")));
+  writeFileSync(join(fresh, SCHEMA), addImagesToSchema(readFileSync(join(CHART_SOURCE_DIR, SCHEMA), "utf8")));
   rmSync(directory, { recursive: true, force: true });
   cpSync(fresh, directory, { recursive: true });
   rmSync(fresh, { recursive: true });
 }
 
 /** The manifests with and without a Porpoise image. Their Deployments differ. */
-interface Forms {
-  readonly manifests: readonly Manifest[];
-  readonly imageless: readonly Manifest[];
+interface ManifestVariants {
+  readonly manifests: readonly KubernetesManifest[];
+  readonly imageless: readonly KubernetesManifest[];
 }
 
 /** Returns the text of each generated file, keyed by its path in the chart. */
-export function chartFiles({ manifests, imageless }: Forms, { pepr }: ChartInput): Record<string, string> {
+export function renderChartFiles(
+  { manifests, imageless }: ManifestVariants,
+  { pepr }: HelmChartInput,
+): Record<string, string> {
   const of = (...kinds: string[]) => manifests.filter(({ kind }) => kinds.includes(kind));
   const crds = of("CustomResourceDefinition");
   return {
-    ...Object.fromEntries(crds.map((crd) => [`${KINDS}/${crd.metadata.name}.yaml`, yaml(crd)])),
+    ...Object.fromEntries(crds.map((crd) => [`${CRD_DIR}/${crd.metadata.name}.yaml`, yaml(crd)])),
     "templates/_images.tpl": IMAGE_HELPER,
     "templates/kinds.yaml": KIND_TEMPLATE,
-    "templates/namespace.yaml": when(".Values.namespace.create", documents(of("Namespace"))),
-    "templates/accounts.yaml": accountTemplate(pepr),
-    "templates/services.yaml": documents(of("Service")),
-    "templates/budget.yaml": documents(of("PodDisruptionBudget")),
-    "templates/quota.yaml": when(
-      'include "porpoise.priorityClasses" .',
-      documents(of("ResourceQuota").map(quotaTemplate)),
+    "templates/namespace.yaml": renderConditional(
+      ".Values.namespace.create",
+      renderDocuments(of("Namespace")),
     ),
-    "templates/network.yaml": when(
+    "templates/accounts.yaml": renderRbacTemplate(pepr),
+    "templates/services.yaml": renderDocuments(of("Service")),
+    "templates/budget.yaml": renderDocuments(of("PodDisruptionBudget")),
+    "templates/quota.yaml": renderConditional(
+      'include "porpoise.priorityClasses" .',
+      renderDocuments(of("ResourceQuota").map(buildQuotaTemplate)),
+    ),
+    "templates/network.yaml": renderConditional(
       ".Values.networkPolicy.enabled",
-      documents(of("NetworkPolicy").map(policyTemplate)),
+      renderDocuments(of("NetworkPolicy").map(buildPolicyTemplate)),
     ),
     "templates/deployments.yaml": [
       "{{- if .Values.image.repository }}\n",
-      documents(of("Deployment").map(deploymentTemplate)),
-      `{{- else }}\n${requirePackages(imageless)}`,
-      documents(imageless.filter(({ kind }) => kind === "Deployment").map(deploymentTemplate)),
+      renderDocuments(of("Deployment").map(buildDeploymentTemplate)),
+      `{{- else }}\n${renderBundleCheck(imageless)}`,
+      renderDocuments(imageless.filter(({ kind }) => kind === "Deployment").map(buildDeploymentTemplate)),
       "{{- end }}\n",
     ].join(""),
-    "templates/webhooks.yaml": documents(manifests.filter(isWebhook).map(webhookTemplate)),
+    "templates/webhooks.yaml": renderDocuments(
+      manifests.filter(isWebhookConfiguration).map(buildWebhookTemplate),
+    ),
   };
 }
 
@@ -96,17 +109,19 @@ export function chartFiles({ manifests, imageless }: Forms, { pepr }: ChartInput
  * Helm stores a release in one Secret, which is too small for the bundles, so the user must apply them first.
  * The check is skipped when there is no cluster to query, as with `helm template`.
  */
-function requirePackages(manifests: readonly Manifest[]): string {
+function renderBundleCheck(manifests: readonly KubernetesManifest[]): string {
   const [first] = manifests.filter(({ kind }) => kind === "ConfigMap");
   if (!first) return "";
   const { name, namespace = "" } = first.metadata;
   const isThere = `lookup "v1" "ConfigMap" "${namespace}" "${name}"`;
-  const said = `ConfigMap ${name} was not found in ${namespace}: apply the ConfigMaps of this release first (docs/install.md, Helm), or set image.repository`;
-  return `{{- if and (lookup "v1" "Namespace" "" "kube-system") (not (${isThere})) }}{{ fail "${said}" }}{{ end }}\n`;
+  const message = `ConfigMap ${name} was not found in ${namespace}: apply the ConfigMaps of this release first (docs/install.md, Helm), or set image.repository`;
+  return `{{- if and (lookup "v1" "Namespace" "" "kube-system") (not (${isThere})) }}{{ fail "${message}" }}{{ end }}\n`;
 }
 
 /** Excludes the Porpoise image, whose value has several fields that charts/porpoise combines. */
-const OTHER_IMAGES = Object.values(PART_IMAGES).filter(({ value }) => value !== PART_IMAGES.porpoise.value);
+const OTHER_IMAGES = Object.values(COMPONENT_IMAGES).filter(
+  ({ value }) => value !== COMPONENT_IMAGES.porpoise.value,
+);
 
 /** A template helper that sets an environment variable for each image that the values specify. */
 const IMAGE_HELPER = `{{- define "porpoise.images" -}}
@@ -120,14 +135,14 @@ ${OTHER_IMAGES.map(
 `;
 
 /** Adds the image settings to the values schema. */
-function withImages(text: string): string {
+function addImagesToSchema(text: string): string {
   const schema = JSON.parse(text) as { readonly properties: object };
   const images = Object.fromEntries(OTHER_IMAGES.map(({ value }) => [value, { type: "string" }]));
   return JSON.stringify({ ...schema, properties: { ...schema.properties, ...images } }, undefined, 2);
 }
 
 const KIND_TEMPLATE = `{{- if .Values.crds.install }}
-{{- range $path, $_ := .Files.Glob "${KINDS}/*.yaml" }}
+{{- range $path, $_ := .Files.Glob "${CRD_DIR}/*.yaml" }}
 ---
 {{ $.Files.Get $path }}
 {{- end }}
@@ -135,21 +150,21 @@ const KIND_TEMPLATE = `{{- if .Values.crds.install }}
 `;
 
 /** Marks a scalar that a template expression produces. */
-const value = (expression: string): string => `@@{{ ${expression} }}@@`;
+const markScalar = (expression: string): string => `@@{{ ${expression} }}@@`;
 /** Marks a list or map that a template expression produces under its key. */
-const block = (expression: string): string => `@@block ${expression}@@`;
+const markBlock = (expression: string): string => `@@block ${expression}@@`;
 /** Marks a value whose key is omitted when the value is empty. */
-const optional = (expression: string): string => `@@optional ${expression}@@`;
+const markOptional = (expression: string): string => `@@optional ${expression}@@`;
 
 interface Webhook {
   readonly clientConfig: object;
 }
 
-function webhookTemplate(manifest: Manifest): Manifest {
+function buildWebhookTemplate(manifest: KubernetesManifest): KubernetesManifest {
   const webhooks = (manifest["webhooks"] as readonly Webhook[]).map((webhook) => ({
     ...webhook,
-    clientConfig: { ...webhook.clientConfig, caBundle: optional(".Values.webhook.caBundle") },
-    namespaceSelector: { matchExpressions: [block('include "porpoise.watched" .')] },
+    clientConfig: { ...webhook.clientConfig, caBundle: markOptional(".Values.webhook.caBundle") },
+    namespaceSelector: { matchExpressions: [markBlock('include "porpoise.watched" .')] },
   }));
   return { ...manifest, webhooks };
 }
@@ -169,19 +184,19 @@ const hasPort = ({ ports }: PolicyRule, wanted: number): boolean => ports.some((
 /** Agents run in the namespaces that Porpoise watches. */
 const watchedPeer = (peer: object): object => ({
   ...peer,
-  namespaceSelector: block('include "porpoise.agentNamespaces" .'),
+  namespaceSelector: markBlock('include "porpoise.agentNamespaces" .'),
 });
 
 /** The API server's egress rule is the only one, apart from DNS, that has no destination. */
-function policyTemplate(manifest: Manifest): Manifest {
+function buildPolicyTemplate(manifest: KubernetesManifest): KubernetesManifest {
   const spec = manifest["spec"] as PolicySpec;
   const egress = spec.egress.map((rule) => {
     if (rule.to) return { ...rule, to: rule.to.map(watchedPeer) };
     if (hasPort(rule, 53)) return rule;
-    return { ...rule, ports: block('include "porpoise.apiServerPorts" .') };
+    return { ...rule, ports: markBlock('include "porpoise.apiServerPorts" .') };
   });
   const ingress = spec.ingress.map((rule) =>
-    hasPort(rule, WEBHOOK_PORT) ? block('include "porpoise.webhookIngress" .') : rule,
+    hasPort(rule, DEFAULT_WEBHOOK_PORT) ? markBlock('include "porpoise.webhookIngress" .') : rule,
   );
   return { ...manifest, spec: { ...spec, ingress, egress } };
 }
@@ -191,9 +206,9 @@ interface QuotaSpec {
 }
 
 /** Applies the quota to the priority classes that the values specify. */
-function quotaTemplate(manifest: Manifest): Manifest {
+function buildQuotaTemplate(manifest: KubernetesManifest): KubernetesManifest {
   const spec = manifest["spec"] as QuotaSpec;
-  const values = block('include "porpoise.priorityClasses" .');
+  const values = markBlock('include "porpoise.priorityClasses" .');
   const matchExpressions = spec.scopeSelector.matchExpressions.map((one) => ({ ...one, values }));
   return { ...manifest, spec: { ...spec, scopeSelector: { matchExpressions } } };
 }
@@ -203,19 +218,22 @@ interface Env {
   readonly value?: string;
 }
 
-function deploymentTemplate(manifest: Manifest): Manifest {
-  const isWatcher = manifest.metadata.name === WATCHER;
-  const own = isWatcher ? ".Values.controller" : ".Values.admission";
+function buildDeploymentTemplate(manifest: KubernetesManifest): KubernetesManifest {
+  const isWatcher = manifest.metadata.name === CONTROLLER_DEPLOYMENT_NAME;
+  const valuesPath = isWatcher ? ".Values.controller" : ".Values.admission";
   const spec = manifest["spec"] as DeploymentSpec;
   const { template } = spec;
-  const isOwn = template.spec.initContainers === undefined;
-  const standard = PART_IMAGES.node.standard;
-  const image = value(isOwn ? 'include "porpoise.image" .' : `.Values.nodeImage | default "${standard}"`);
-  const imagePullPolicy = value(".Values.image.pullPolicy");
-  const resources = block(`toYaml ${own}.resources`);
+  const usesPorpoiseImage = template.spec.initContainers === undefined;
+  const standard = COMPONENT_IMAGES.node.standard;
+  const image = markScalar(
+    usesPorpoiseImage ? 'include "porpoise.image" .' : `.Values.nodeImage | default "${standard}"`,
+  );
+  const imagePullPolicy = markScalar(".Values.image.pullPolicy");
+  const resources = markBlock(`toYaml ${valuesPath}.resources`);
   const env = (one: Env): Env => {
-    if (one.name === PART_IMAGES.porpoise.variable) return { ...one, value: isOwn ? image : "" };
-    return one.name === "LOG_LEVEL" ? { ...one, value: value(".Values.logLevel") } : one;
+    if (one.name === COMPONENT_IMAGES.porpoise.variable)
+      return { ...one, value: usesPorpoiseImage ? image : "" };
+    return one.name === "LOG_LEVEL" ? { ...one, value: markScalar(".Values.logLevel") } : one;
   };
   const containers = template.spec.containers.map((container) => ({
     ...container,
@@ -223,13 +241,13 @@ function deploymentTemplate(manifest: Manifest): Manifest {
     imagePullPolicy,
     resources,
     ports: (container.ports ?? []).map((one) =>
-      one.name === WEBHOOK_PORT_NAME ? { ...one, containerPort: value(".Values.webhook.port") } : one,
+      one.name === WEBHOOK_PORT_NAME ? { ...one, containerPort: markScalar(".Values.webhook.port") } : one,
     ),
-    env: [...(container.env ?? []).map(env), block('include "porpoise.environment" .')],
+    env: [...(container.env ?? []).map(env), markBlock('include "porpoise.environment" .')],
   }));
   const volumes = (template.spec.volumes ?? []).map((volume) =>
     volume.name === "tls-certs"
-      ? { ...volume, secret: { ...volume.secret, secretName: value('include "porpoise.tlsSecret" .') } }
+      ? { ...volume, secret: { ...volume.secret, secretName: markScalar('include "porpoise.tlsSecret" .') } }
       : volume,
   );
   const installers = template.spec.initContainers?.map((one) => ({
@@ -243,55 +261,58 @@ function deploymentTemplate(manifest: Manifest): Manifest {
     ...(installers && { initContainers: installers }),
     containers,
     volumes,
-    priorityClassName: optional(`${own}.priorityClassName`),
-    imagePullSecrets: optional(".Values.imagePullSecrets"),
-    nodeSelector: optional(`${own}.nodeSelector`),
-    tolerations: [...(template.spec.tolerations ?? []), block(`include "porpoise.items" ${own}.tolerations`)],
+    priorityClassName: markOptional(`${valuesPath}.priorityClassName`),
+    imagePullSecrets: markOptional(".Values.imagePullSecrets"),
+    nodeSelector: markOptional(`${valuesPath}.nodeSelector`),
+    tolerations: [
+      ...(template.spec.tolerations ?? []),
+      markBlock(`include "porpoise.items" ${valuesPath}.tolerations`),
+    ],
   };
-  const replicas = isWatcher ? spec.replicas : value(`${own}.replicas`);
+  const replicas = isWatcher ? spec.replicas : markScalar(`${valuesPath}.replicas`);
   return { ...manifest, spec: { ...spec, replicas, template: { ...template, spec: pod } } };
 }
 
 /** Renders both the cluster-wide and the per-namespace roles of each ServiceAccount. */
-function accountTemplate(rbac: Rbac): string {
-  const each = value(".");
-  const isEach = ({ metadata }: Manifest) => metadata.namespace === each;
-  const everywhere = accounts(rbac, []).map(labelled);
-  const single = accounts(rbac, [each]).map(labelled);
-  const isCluster = ({ kind }: Manifest) => kind.startsWith("Cluster");
+function renderRbacTemplate(rbac: OperatorRbacRules): string {
+  const each = markScalar(".");
+  const isEach = ({ metadata }: KubernetesManifest) => metadata.namespace === each;
+  const everywhere = buildOperatorRbac(rbac, []).map(addPartOfLabel);
+  const single = buildOperatorRbac(rbac, [each]).map(addPartOfLabel);
+  const isCluster = ({ kind }: KubernetesManifest) => kind.startsWith("Cluster");
   return [
-    documents(everywhere.filter((one) => !isCluster(one))),
-    when(".Values.openshift", documents([labelled(openshiftRights)])),
+    renderDocuments(everywhere.filter((one) => !isCluster(one))),
+    renderConditional(".Values.openshift", renderDocuments([addPartOfLabel(OPENSHIFT_NONROOT_BINDING)])),
     "{{- if .Values.watchNamespaces }}\n",
-    documents(single.filter(isCluster)),
+    renderDocuments(single.filter(isCluster)),
     "{{- range .Values.watchNamespaces }}\n",
-    documents(single.filter(isEach)),
+    renderDocuments(single.filter(isEach)),
     "{{- end }}\n{{- else }}\n",
-    documents(everywhere.filter(isCluster)),
+    renderDocuments(everywhere.filter(isCluster)),
     "{{- end }}\n",
   ].join("");
 }
 
-function labelled(manifest: Manifest): Manifest {
-  return { ...manifest, metadata: { ...manifest.metadata, labels: PART_OF } };
+function addPartOfLabel(manifest: KubernetesManifest): KubernetesManifest {
+  return { ...manifest, metadata: { ...manifest.metadata, labels: PART_OF_PORPOISE_LABEL } };
 }
 
-function when(condition: string, text: string): string {
+function renderConditional(condition: string, text: string): string {
   return `{{- if ${condition} }}\n${text}{{- end }}\n`;
 }
 
-function documents(manifests: readonly Manifest[]): string {
-  return manifests.map((manifest) => `---\n${templated(yaml(manifest))}`).join("");
+function renderDocuments(manifests: readonly KubernetesManifest[]): string {
+  return manifests.map((manifest) => `---\n${expandHelmMarkers(yaml(manifest))}`).join("");
 }
 
-function yaml(manifest: Manifest): string {
+function yaml(manifest: KubernetesManifest): string {
   return dump(manifest, { lineWidth: -1, noRefs: true });
 }
 
 /**
  * Replaces markers with template expressions. @throws if other text looks like a template expression to Helm.
  */
-export function templated(text: string): string {
+export function expandHelmMarkers(text: string): string {
   const marked = /'?@@(?:\{\{ (?<scalar>.*?) \}\}|(?<form>block|optional) (?<body>.*?))@@'?/;
   return text
     .split("\n")
@@ -302,12 +323,12 @@ export function templated(text: string): string {
           throw new Error(`a manifest contains "{{", which Helm would treat as a template: ${line}`);
         return line;
       }
-      return expression(line, found);
+      return expandMarker(line, found);
     })
     .join("\n");
 }
 
-function expression(line: string, found: RegExpExecArray): string {
+function expandMarker(line: string, found: RegExpExecArray): string {
   const { scalar, form, body = "" } = found.groups ?? {};
   const before = line.slice(0, found.index);
   // For a list item, this is the column of its dash.

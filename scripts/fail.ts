@@ -1,5 +1,5 @@
 /** Prints an error's message without a stack trace, and sets the exit code to 1. */
-export function fail(error: unknown): void {
+export function reportScriptFailure(error: unknown): void {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;
 }

@@ -1,5 +1,5 @@
 /** Builds Helm from its Go module unless it is cached, and prints the path of the binary. */
-import { buildTool } from "../sandbox/build";
-import { fail } from "./fail";
+import { buildGoTestTool } from "../sandbox/build";
+import { reportScriptFailure } from "./fail";
 
-buildTool("helm").then((path) => console.log(path), fail);
+buildGoTestTool("helm").then((path) => console.log(path), reportScriptFailure);

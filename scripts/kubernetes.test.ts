@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { OLDEST_MINOR } from "../cli/porpoise/quickstart/checks";
+import { MIN_KUBERNETES_MINOR_VERSION } from "../cli/porpoise/quickstart/checks";
 
 const read = (path: string): string => readFileSync(join(__dirname, "..", path), "utf8");
 
@@ -14,7 +14,7 @@ test.each([
   ["sandbox/go/schemas/oldest.mod", /k8s\.io\/apiextensions-apiserver v0\.(\d+)\.0/g],
 ])("%s names the oldest supported Kubernetes version", (path, pattern) => {
   const named = [...read(path).matchAll(pattern)].map(([, minor]) => Number(minor));
-  expect(named).toEqual([OLDEST_MINOR]);
+  expect(named).toEqual([MIN_KUBERNETES_MINOR_VERSION]);
 });
 
 /**

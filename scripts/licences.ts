@@ -12,7 +12,10 @@ interface Package {
 }
 
 /** Lists the packages that esbuild includes when it bundles these entry points. */
-export async function bundledPackages(root: string, entryPoints: string[]): Promise<readonly Package[]> {
+export async function listBundledNpmPackages(
+  root: string,
+  entryPoints: string[],
+): Promise<readonly Package[]> {
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints,
@@ -36,10 +39,10 @@ export async function bundledPackages(root: string, entryPoints: string[]): Prom
 }
 
 /** Renders each distinct licence text once, under the names of the packages that use it. */
-export async function licences(root: string, entryPoints: string[]): Promise<string> {
+export async function renderThirdPartyLicences(root: string, entryPoints: string[]): Promise<string> {
   const texts = new Map<string, string[]>();
-  for (const { name, version, license, folder } of await bundledPackages(root, entryPoints)) {
-    const text = textIn(join(root, folder)) ?? `Licence: ${JSON.stringify(license)}`;
+  for (const { name, version, license, folder } of await listBundledNpmPackages(root, entryPoints)) {
+    const text = readLicenceFile(join(root, folder)) ?? `Licence: ${JSON.stringify(license)}`;
     texts.set(text, [...(texts.get(text) ?? []), `${name} ${version}`]);
   }
   const line = "-".repeat(80);
@@ -47,7 +50,7 @@ export async function licences(root: string, entryPoints: string[]): Promise<str
   return `Porpoise includes the following packages under their own licences.\n\n${all.join(`\n${line}\n\n`)}`;
 }
 
-function textIn(folder: string): string | undefined {
+function readLicenceFile(folder: string): string | undefined {
   const file = existsSync(folder)
     ? readdirSync(folder).find((name) => /^(licen[cs]e|copying)(\.(md|txt))?$/i.test(name))
     : undefined;

@@ -2,27 +2,37 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dump, loadAll } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { isTrusted, keepTrust, keepUrl } from "../cli/porpoise/installation/keep";
-import { packed } from "../images/packages";
-import type { Rbac } from "./install/accounts";
-import { PART_OF } from "./install/manifest";
-import { readOptions } from "./install/options";
+import {
+  allWebhooksHaveCaBundle,
+  preserveWebhookCaBundle,
+  preserveWebhookUrl,
+} from "../cli/porpoise/installation/keep";
+import { packBundlesForConfigMaps } from "../images/packages";
+import type { OperatorRbacRules } from "./install/accounts";
+import { PART_OF_PORPOISE_LABEL } from "./install/manifest";
+import { parseInstallOptions } from "./install/options";
 import type { DeploymentSpec } from "./install/workloads";
-import { installManifests, isWebhook, revisionOf, type InstallInput, type Manifest } from "./manifests";
-import { withAgent } from "./install/workloads";
+import {
+  buildInstallManifests,
+  isWebhookConfiguration,
+  computeBundleRevision,
+  type InstallManifestInput,
+  type KubernetesManifest,
+} from "./manifests";
+import { annotateAgentRevision } from "./install/workloads";
 
 const TESTDATA = join(__dirname, "testdata");
 /** The output of `pepr build` 1.1.4, with the certificates, token and module shortened. */
-const generated = loadAll(readFileSync(join(TESTDATA, "pepr-build.yaml"), "utf8")) as Manifest[];
-const crd: Manifest = {
+const generated = loadAll(readFileSync(join(TESTDATA, "pepr-build.yaml"), "utf8")) as KubernetesManifest[];
+const crd: KubernetesManifest = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
   metadata: { name: "ours" },
 };
-const OWN = { PORPOISE_IMAGE: "localhost/porpoise/porpoise:0.1.0" };
-const options = readOptions(OWN);
+const IMAGE_ENV = { PORPOISE_IMAGE: "localhost/porpoise/porpoise:0.1.0" };
+const options = parseInstallOptions(IMAGE_ENV);
 /** A sample of the rules in package.json. The golden file tests only their structure. */
-const rbac: Rbac = {
+const rbac: OperatorRbacRules = {
   rbac: [
     { apiGroups: ["porpoise.dev"], resources: ["mysqlclusters"], verbs: ["get", "list", "watch", "patch"] },
     {
@@ -41,22 +51,22 @@ const rbac: Rbac = {
   rbacAdmission: [{ apiGroups: ["storage.k8s.io"], resources: ["storageclasses"], verbs: ["get", "list"] }],
 };
 const packages = (["module", "agent", "backup"] as const).map((name) =>
-  packed(name, { [`${name}.js`]: Buffer.from(name) }),
+  packBundlesForConfigMaps(name, { [`${name}.js`]: Buffer.from(name) }),
 );
-const install = (change: Partial<InstallInput> = {}) =>
-  installManifests({
+const install = (change: Partial<InstallManifestInput> = {}) =>
+  buildInstallManifests({
     generated,
     crds: [crd],
     rbac,
-    revision: revisionOf("the bundle"),
+    revision: computeBundleRevision("the bundle"),
     packages,
     options,
     ...change,
   });
 const manifests = install();
-const imageless = install({ options: readOptions({}) });
+const imageless = install({ options: parseInstallOptions({}) });
 
-const isProgram = ({ kind }: Manifest) => ["ConfigMap", "Deployment"].includes(kind);
+const isProgram = ({ kind }: KubernetesManifest) => ["ConfigMap", "Deployment"].includes(kind);
 
 test.each([
   ["install.yaml", manifests],
@@ -69,7 +79,7 @@ test.each([
 });
 
 test("installing without a Porpoise image changes only the ConfigMaps and Deployments", () => {
-  const others = (all: readonly Manifest[]) => all.filter((one) => !isProgram(one));
+  const others = (all: readonly KubernetesManifest[]) => all.filter((one) => !isProgram(one));
   expect(others(imageless)).toEqual(others(manifests));
 });
 
@@ -81,7 +91,9 @@ test("CRDs are applied before the objects that use them, and webhooks last", () 
 
 test("the operator's pods restart when the bundle changes, not after every build", () => {
   const pods = (bundle: string) =>
-    JSON.stringify(install({ revision: revisionOf(bundle) }).filter(({ kind }) => kind === "Deployment"));
+    JSON.stringify(
+      install({ revision: computeBundleRevision(bundle) }).filter(({ kind }) => kind === "Deployment"),
+    );
   expect(pods("a")).toBe(pods("a"));
   expect(pods("a")).not.toBe(pods("b"));
   expect(pods("a")).not.toContain("buildTimestamp");
@@ -89,7 +101,7 @@ test("the operator's pods restart when the bundle changes, not after every build
 
 test("a new agent bundle restarts only the controller, which delivers it to running pods", () => {
   const changed = (agent: string) =>
-    withAgent(manifests, revisionOf(agent)).filter((one, i) => one !== manifests[i]);
+    annotateAgentRevision(manifests, computeBundleRevision(agent)).filter((one, i) => one !== manifests[i]);
   expect(changed("a").map(({ metadata }) => metadata.name)).toEqual(["pepr-porpoise-watcher"]);
   expect(JSON.stringify(changed("a"))).toBe(JSON.stringify(changed("a")));
   expect(JSON.stringify(changed("a"))).not.toBe(JSON.stringify(changed("b")));
@@ -99,7 +111,7 @@ test("every installed object has the label that uninstall and prune select by", 
   expect(
     manifests.filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/part-of"] !== "porpoise"),
   ).toEqual([]);
-  expect(Object.keys(PART_OF)).toEqual(["app.kubernetes.io/part-of"]);
+  expect(Object.keys(PART_OF_PORPOISE_LABEL)).toEqual(["app.kubernetes.io/part-of"]);
 });
 
 test("every CRD is annotated so that Helm keeps it", () => {
@@ -115,8 +127,8 @@ interface WebhookScope {
   readonly namespaceSelector: { readonly matchExpressions: readonly object[] };
   readonly rules: readonly { readonly apiGroups: readonly string[] }[];
 }
-const webhooksOf = (list: readonly Manifest[]) =>
-  list.filter(isWebhook).flatMap((manifest) => manifest["webhooks"] as WebhookScope[]);
+const webhooksOf = (list: readonly KubernetesManifest[]) =>
+  list.filter(isWebhookConfiguration).flatMap((manifest) => manifest["webhooks"] as WebhookScope[]);
 
 test("the webhooks fail closed, match only Porpoise's kinds, and skip kube-system and pepr-system", () => {
   const webhooks = webhooksOf(manifests);
@@ -155,8 +167,8 @@ interface ServiceSpec {
 }
 
 test("the Service targets the webhook port by name, so that all pods stay reachable while the port changes", () => {
-  const moved = install({ options: readOptions({ ...OWN, PORPOISE_WEBHOOK_PORT: "10250" }) });
-  const of = (kind: string, list: readonly Manifest[]) =>
+  const moved = install({ options: parseInstallOptions({ ...IMAGE_ENV, PORPOISE_WEBHOOK_PORT: "10250" }) });
+  const of = (kind: string, list: readonly KubernetesManifest[]) =>
     list.find((one) => one.kind === kind && one.metadata.name === "pepr-porpoise")?.["spec"];
   const { ports } = of("Service", moved) as ServiceSpec;
   expect(ports.find(({ port }) => port === 443)?.targetPort).toBe("https");
@@ -187,8 +199,10 @@ test("the admission disruption budget allows a drain with any number of replicas
 });
 
 describe("an installation that watches two namespaces", () => {
-  const limited = install({ options: readOptions({ ...OWN, PORPOISE_NAMESPACES: "shop, retail,shop" }) });
-  const rights = (list: readonly Manifest[], kind: string) =>
+  const limited = install({
+    options: parseInstallOptions({ ...IMAGE_ENV, PORPOISE_NAMESPACES: "shop, retail,shop" }),
+  });
+  const rights = (list: readonly KubernetesManifest[], kind: string) =>
     list
       .filter((manifest) => manifest.kind === kind)
       .map(({ metadata, rules }) => ({
@@ -207,7 +221,7 @@ describe("an installation that watches two namespaces", () => {
     expect(new Set(clusterWide)).toEqual(
       new Set(
         rights(manifests, "ClusterRole").flatMap(({ resources }) =>
-          resources.filter((one) => NO_NAMESPACE.includes(one)),
+          resources.filter((one) => CLUSTER_SCOPED.includes(one)),
         ),
       ),
     );
@@ -218,7 +232,7 @@ describe("an installation that watches two namespaces", () => {
   test("has the same permissions in a watched namespace as a cluster-wide installation", () => {
     const wide = rights(manifests, "ClusterRole").find(({ at }) => at === "/pepr-porpoise-watcher")!;
     const there = rights(limited, "Role").find(({ at }) => at === "retail/pepr-porpoise-watcher")!;
-    expect(there.resources).toEqual(wide.resources.filter((one) => !NO_NAMESPACE.includes(one)));
+    expect(there.resources).toEqual(wide.resources.filter((one) => !CLUSTER_SCOPED.includes(one)));
   });
 
   test("passes the namespaces to both Deployments", () => {
@@ -232,11 +246,11 @@ describe("an installation that watches two namespaces", () => {
 
   test("rejects invalid and reserved namespace names", () => {
     for (const wrong of ["Retail", "a b", "kube-system", "pepr-system"])
-      expect(() => readOptions({ PORPOISE_NAMESPACES: wrong })).toThrow(`got ${wrong}`);
+      expect(() => parseInstallOptions({ PORPOISE_NAMESPACES: wrong })).toThrow(`got ${wrong}`);
   });
 });
 
-const NO_NAMESPACE = [
+const CLUSTER_SCOPED = [
   "storageclasses",
   "mutatingwebhookconfigurations",
   "validatingwebhookconfigurations",
@@ -247,12 +261,12 @@ const NO_NAMESPACE = [
 interface Client {
   readonly clientConfig: { readonly caBundle?: string; readonly service: { readonly path: string } };
 }
-const clientsOf = (list: readonly Manifest[]) =>
+const clientsOf = (list: readonly KubernetesManifest[]) =>
   list
-    .filter(isWebhook)
+    .filter(isWebhookConfiguration)
     .flatMap((manifest) => manifest["webhooks"] as Client[])
     .map(({ clientConfig }) => ({ path: clientConfig.service.path, caBundle: clientConfig.caBundle }));
-const path = (list: readonly Manifest[]) =>
+const path = (list: readonly KubernetesManifest[]) =>
   JSON.stringify(list).match(/"PEPR_API_PATH","value":"([^"]+)"/)?.[1];
 
 test("the manifests contain no build-specific key, certificate or URL, so reapplying them interrupts nothing", () => {
@@ -265,8 +279,8 @@ test("the manifests contain no build-specific key, certificate or URL, so reappl
 });
 
 /** Builds the webhook configurations as a previous release installed them. */
-const before = (url: string, caBundle?: string): Manifest[] =>
-  manifests.filter(isWebhook).map((manifest) => {
+const buildInstalledWebhooks = (url: string, caBundle?: string): KubernetesManifest[] =>
+  manifests.filter(isWebhookConfiguration).map((manifest) => {
     const webhooks = (manifest["webhooks"] as Client[]).map((webhook) => ({
       ...webhook,
       clientConfig: {
@@ -281,14 +295,16 @@ const before = (url: string, caBundle?: string): Manifest[] =>
   });
 
 test("a first installation applies the manifests unchanged", () => {
-  expect(keepUrl(manifests, [])).toEqual(manifests);
-  expect(manifests.map((manifest) => keepTrust(manifest, undefined))).toEqual(manifests);
+  expect(preserveWebhookUrl(manifests, [])).toEqual(manifests);
+  expect(manifests.map((manifest) => preserveWebhookCaBundle(manifest, undefined))).toEqual(manifests);
 });
 
 test("an upgrade keeps the previous release's webhook CA and URL, so that no request fails", () => {
-  const installed = before("token-of-old", "T0xE");
-  const kept = keepUrl(manifests, installed);
-  const applied = kept.filter(isWebhook).map((manifest, i) => keepTrust(manifest, installed[i]));
+  const installed = buildInstalledWebhooks("token-of-old", "T0xE");
+  const kept = preserveWebhookUrl(manifests, installed);
+  const applied = kept
+    .filter(isWebhookConfiguration)
+    .map((manifest, i) => preserveWebhookCaBundle(manifest, installed[i]));
   expect(clientsOf(applied)).toEqual([
     { path: "/mutate/token-of-old", caBundle: "T0xE" },
     { path: "/validate/token-of-old", caBundle: "T0xE" },
@@ -297,6 +313,6 @@ test("an upgrade keeps the previous release's webhook CA and URL, so that no req
 });
 
 test("a webhook counts as trusted once it has a CA bundle", () => {
-  expect(before("porpoise").map(isTrusted)).toEqual([false, false]);
-  expect(before("porpoise", "T0xE").map(isTrusted)).toEqual([true, true]);
+  expect(buildInstalledWebhooks("porpoise").map(allWebhooksHaveCaBundle)).toEqual([false, false]);
+  expect(buildInstalledWebhooks("porpoise", "T0xE").map(allWebhooksHaveCaBundle)).toEqual([true, true]);
 });

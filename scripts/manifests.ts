@@ -3,139 +3,154 @@
  * folder explain each correction.
  */
 import { createHash } from "node:crypto";
-import { packageConfigMap, piecesOf } from "../api/wire/packages";
-import type { PackedPrograms } from "./install/program";
+import { buildBundleConfigMap, listBundleChunks } from "../api/wire/packages";
+import type { PackedBundles } from "./install/program";
 import { version } from "../package.json";
-import { accounts, type Rbac } from "./install/accounts";
-import { peprStores } from "./install/peprStores";
+import { buildOperatorRbac, type OperatorRbacRules } from "./install/accounts";
+import { PEPR_STORE_CRD } from "./install/peprStores";
 import {
-  METRICS_PORT,
-  MODULE,
-  NAMESPACE,
-  PART_OF,
-  PODS,
-  RELEASE,
-  WATCHER,
+  OPERATOR_METRICS_PORT,
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  PART_OF_PORPOISE_LABEL,
+  OPERATOR_POD_LABELS,
+  APP_VERSION_LABEL,
+  CONTROLLER_DEPLOYMENT_NAME,
   WEBHOOK_PORT_NAME,
-  isWebhook,
+  isWebhookConfiguration,
   type InstallOptions,
-  type Manifest,
+  type KubernetesManifest,
 } from "./install/manifest";
-import { networkPolicies } from "./install/network";
-import { openshiftRights } from "./install/openshift";
-import { advised } from "./install/podSecurity";
-import { webhookConfiguration } from "./install/webhooks";
-import { PRIORITY_CLASS, deployment, withAgent } from "./install/workloads";
+import { buildOperatorNetworkPolicies } from "./install/network";
+import { OPENSHIFT_NONROOT_BINDING } from "./install/openshift";
+import { addPodSecurityWarnings } from "./install/podSecurity";
+import { buildWebhookConfiguration } from "./install/webhooks";
+import { OPERATOR_PRIORITY_CLASS, buildOperatorDeployment, annotateAgentRevision } from "./install/workloads";
 
-export { MODULE, NAMESPACE, isWebhook, type Manifest } from "./install/manifest";
+export {
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  isWebhookConfiguration,
+  type KubernetesManifest,
+} from "./install/manifest";
 
-export interface InstallInput {
+export interface InstallManifestInput {
   /** The objects that `pepr build` wrote. */
-  readonly generated: readonly Manifest[];
+  readonly generated: readonly KubernetesManifest[];
   /** Porpoise's CustomResourceDefinitions, which nothing else applies. */
-  readonly crds: readonly Manifest[];
+  readonly crds: readonly KubernetesManifest[];
   /** The RBAC rules from package.json. */
-  readonly rbac: Rbac;
+  readonly rbac: OperatorRbacRules;
   /**
    * The module bundle's hash (`computeBundleRevision`). Pods restart when it changes, not after every build.
    */
   readonly revision: string;
   /** The packed bundles, for installations without a Porpoise image. */
-  readonly packages?: readonly PackedPrograms[];
+  readonly packages?: readonly PackedBundles[];
   readonly options: InstallOptions;
 }
 
-export const revisionOf = (text: string): string =>
+export const computeBundleRevision = (text: string): string =>
   createHash("sha256").update(text).digest("hex").slice(0, 16);
 
 /**
  * Builds all objects in the order in which they are applied. Webhooks come last, when pods can serve them.
  */
-export function installManifests(input: InstallInput): Manifest[] {
+export function buildInstallManifests(input: InstallManifestInput): KubernetesManifest[] {
   const { generated, crds, rbac, revision, packages = [], options } = input;
   // Pepr's roles are dropped: they use one account for both Deployments, lack `list` and allow changing CRDs.
   // Its Secrets are dropped too: the module exceeds the 1 MiB limit, and the certificate and URL would change
   // with every build.
-  const of = (...kinds: string[]) => generated.filter(({ kind }) => kinds.includes(kind));
+  const selectKinds = (...kinds: string[]) => generated.filter(({ kind }) => kinds.includes(kind));
   const all = [
-    ...of("Namespace").map(advised),
-    ...crds.map(kept),
-    peprStores,
-    ...accounts(rbac, options.namespaces),
-    ...(options.openshift ? [openshiftRights] : []),
-    ...of("Service").map(withMetrics),
-    ...networkPolicies(options),
+    ...selectKinds("Namespace").map(addPodSecurityWarnings),
+    ...crds.map(addHelmKeepPolicy),
+    PEPR_STORE_CRD,
+    ...buildOperatorRbac(rbac, options.namespaces),
+    ...(options.openshift ? [OPENSHIFT_NONROOT_BINDING] : []),
+    ...selectKinds("Service").map(exposeMetricsPort),
+    ...buildOperatorNetworkPolicies(options),
     admissionBudget,
-    criticalPods,
-    ...(options.image === "" ? packages.flatMap(packageObjects) : []),
-    ...of("Deployment").map((manifest) => deployment(manifest, options, { revision, packages })),
-    ...generated.filter(isWebhook).map((manifest) => webhookConfiguration(manifest, options.namespaces)),
+    criticalPodsQuota,
+    ...(options.image === "" ? packages.flatMap(buildBundleConfigMaps) : []),
+    ...selectKinds("Deployment").map((manifest) =>
+      buildOperatorDeployment(manifest, options, { revision, packages }),
+    ),
+    ...generated
+      .filter(isWebhookConfiguration)
+      .map((manifest) => buildWebhookConfiguration(manifest, options.namespaces)),
   ];
-  return all.map(labelled);
+  return all.map(addInstallationLabels);
 }
 
 /** The inputs of an installation, apart from its options. */
-export interface Parts extends Omit<InstallInput, "options"> {
+export interface InstallBuildOutputs extends Omit<InstallManifestInput, "options"> {
   /** The revision of the agent in the Porpoise image, if the image came from the same build. */
   readonly agent?: string;
 }
 
-export function manifestsOf({ agent, ...parts }: Parts, options: InstallOptions): Manifest[] {
-  const manifests = installManifests({ ...parts, options });
+export function buildManifestsFromOutputs(
+  { agent, ...parts }: InstallBuildOutputs,
+  options: InstallOptions,
+): KubernetesManifest[] {
+  const manifests = buildInstallManifests({ ...parts, options });
   // If the agent comes from ConfigMaps, the pod template already identifies it by their names.
-  return options.image === "" || agent === undefined ? manifests : withAgent(manifests, agent);
+  return options.image === "" || agent === undefined ? manifests : annotateAgentRevision(manifests, agent);
 }
 
-const packageObjects = (all: PackedPrograms): Manifest[] =>
-  piecesOf(all).map((piece, at) =>
-    packageConfigMap(piece, { data: all.contents[at] ?? "", namespace: NAMESPACE }),
+const buildBundleConfigMaps = (all: PackedBundles): KubernetesManifest[] =>
+  listBundleChunks(all).map((piece, at) =>
+    buildBundleConfigMap(piece, { data: all.contents[at] ?? "", namespace: OPERATOR_NAMESPACE }),
   );
 
 /** Adds the labels by which uninstall and prune find the objects. */
-function labelled(manifest: Manifest): Manifest {
+function addInstallationLabels(manifest: KubernetesManifest): KubernetesManifest {
   const { metadata, kind } = manifest;
-  const release = kind === "Deployment" && { [RELEASE]: version };
-  return { ...manifest, metadata: { ...metadata, labels: { ...metadata.labels, ...PART_OF, ...release } } };
+  const release = kind === "Deployment" && { [APP_VERSION_LABEL]: version };
+  return {
+    ...manifest,
+    metadata: { ...metadata, labels: { ...metadata.labels, ...PART_OF_PORPOISE_LABEL, ...release } },
+  };
 }
 
 /**
  * Pepr's Services expose only Pepr's port, whose metrics stay at 0. Porpoise serves its metrics on a separate
  * port. That is the only port the controller needs, and the only one that its network policy allows.
  */
-function withMetrics(manifest: Manifest): Manifest {
+function exposeMetricsPort(manifest: KubernetesManifest): KubernetesManifest {
   const webhooks = { name: "https", port: 443, targetPort: WEBHOOK_PORT_NAME };
-  const metrics = { name: "metrics", port: METRICS_PORT, targetPort: METRICS_PORT };
-  const ports = manifest.metadata.name === WATCHER ? [metrics] : [webhooks, metrics];
+  const metrics = { name: "metrics", port: OPERATOR_METRICS_PORT, targetPort: OPERATOR_METRICS_PORT };
+  const ports = manifest.metadata.name === CONTROLLER_DEPLOYMENT_NAME ? [metrics] : [webhooks, metrics];
   return { ...manifest, spec: { ...(manifest["spec"] as object), ports } };
 }
 
 /** Deleting a CRD deletes all its objects, so Helm must never remove one. */
-function kept(manifest: Manifest): Manifest {
+function addHelmKeepPolicy(manifest: KubernetesManifest): KubernetesManifest {
   const { metadata } = manifest;
   const annotations = { ...metadata.annotations, "helm.sh/resource-policy": "keep" };
   return { ...manifest, metadata: { ...metadata, annotations } };
 }
 
-const admissionBudget: Manifest = {
+const admissionBudget: KubernetesManifest = {
   apiVersion: "policy/v1",
   kind: "PodDisruptionBudget",
-  metadata: { name: MODULE, namespace: NAMESPACE },
+  metadata: { name: PEPR_MODULE_NAME, namespace: OPERATOR_NAMESPACE },
   // With a single replica, minAvailable would block every drain of its node indefinitely.
-  spec: { maxUnavailable: 1, selector: { matchLabels: PODS.admission } },
+  spec: { maxUnavailable: 1, selector: { matchLabels: OPERATOR_POD_LABELS.admission } },
 };
 
 /**
  * Some clusters, such as GKE, admit pods of a system priority class only in namespaces with a quota for that
  * class. The limit is far higher than Porpoise needs.
  */
-const criticalPods: Manifest = {
+const criticalPodsQuota: KubernetesManifest = {
   apiVersion: "v1",
   kind: "ResourceQuota",
-  metadata: { name: MODULE, namespace: NAMESPACE },
+  metadata: { name: PEPR_MODULE_NAME, namespace: OPERATOR_NAMESPACE },
   spec: {
     hard: { pods: "100" },
     scopeSelector: {
-      matchExpressions: [{ scopeName: "PriorityClass", operator: "In", values: [PRIORITY_CLASS] }],
+      matchExpressions: [{ scopeName: "PriorityClass", operator: "In", values: [OPERATOR_PRIORITY_CLASS] }],
     },
   },
 };

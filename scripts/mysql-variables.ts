@@ -25,7 +25,7 @@ import newest from "../api/generated/variables-9.7.json";
 const PLUGINS = "semisync_source.so;semisync_replica.so;mysql_clone.so";
 
 /** Runs in a chroot with a private /tmp, so that the unpacked image is not modified. */
-const ASK = `
+const PROBE_SCRIPT = `
 set -eu
 D="--no-defaults --user=root --secure-file-priv=NULL"
 mysqld $D --initialize-insecure --datadir=/tmp/data --plugin-load-add="${PLUGINS}" 2>/tmp/init.log
@@ -63,25 +63,25 @@ word() { mysqld $D --datadir=/tmp/data --plugin-load-add="${PLUGINS}" --$1=$2 --
 done >/tmp/values.txt
 `;
 
-const PSEUDO = new Set(["help", "verbose", "validate-config", "version", "print-defaults"]);
+const COMMAND_LINE_ONLY = new Set(["help", "verbose", "validate-config", "version", "print-defaults"]);
 
 function main(root: string): void {
   const work = mkdtempSync(path.join(tmpdir(), "variables-"));
   try {
-    writeFileSync(path.join(work, "listed.txt"), listedBefore());
+    writeFileSync(path.join(work, "listed.txt"), listKnownEnumerations());
     // An option that takes a value in 9.7 also takes one in older servers.
-    const names = Object.keys(NEWEST).map((name) => name.replaceAll("_", "-"));
+    const names = Object.keys(NEWEST_OPTIONS).map((name) => name.replaceAll("_", "-"));
     writeFileSync(path.join(work, "known.txt"), `${names.join("\n")}\n`);
     const mounted = `mount --bind '${work}' '${root}/tmp' && exec chroot '${root}' bash -c "$ASK"`;
     execFileSync("unshare", ["-m", "bash", "-c", mounted], {
-      env: { ...process.env, ASK },
+      env: { ...process.env, ASK: PROBE_SCRIPT },
       timeout: 1_800_000,
     });
     const read = (file: string): string => readFileSync(path.join(work, file), "utf8");
     const version = read("version.txt").trim().replace(/-.*/, "");
-    const options = optionsOf(read);
+    const options = parseProbeOutput(read);
     const isNewest = version.startsWith("9.7.");
-    const out = { version, ...(isNewest ? { options } : difference(options)) };
+    const out = { version, ...(isNewest ? { options } : diffAgainstNewest(options)) };
     const target = path.join(__dirname, `../api/generated/variables-${version.replace(/\.\d+$/, "")}.json`);
     writeFileSync(target, `${JSON.stringify(out, null, 1)}\n`);
     console.log(`${path.basename(target)}: MySQL ${version}, ${Object.keys(options).length} options`);
@@ -90,12 +90,12 @@ function main(root: string): void {
   }
 }
 
-const NEWEST: Readonly<Record<string, string>> = newest.options;
+const NEWEST_OPTIONS: Readonly<Record<string, string>> = newest.options;
 
 /** Lists the enumeration and set options of 9.7, for servers that do not report types. */
-function listedBefore(): string {
+function listKnownEnumerations(): string {
   const types: Record<string, string> = { enum: "Enumeration", set: "Set" };
-  return Object.entries(NEWEST)
+  return Object.entries(NEWEST_OPTIONS)
     .flatMap(([name, text]) => {
       const type = types[text.split(" ")[1] ?? ""];
       return type === undefined ? [] : [`${name} ${type}\n`];
@@ -104,18 +104,22 @@ function listedBefore(): string {
 }
 
 /** Oracle's builds have this option, but conda-forge's do not. */
-const OF_BUILD = "innodb_numa_interleave";
+const BUILD_DEPENDENT_OPTION = "innodb_numa_interleave";
 
 /** Returns the options that only 9.7 has (`without`), and those that 9.7 lacks or defines differently. */
-function difference(options: Readonly<Record<string, string>>) {
+function diffAgainstNewest(options: Readonly<Record<string, string>>) {
   return {
-    without: Object.keys(NEWEST).filter((name) => options[name] === undefined && name !== OF_BUILD),
-    options: Object.fromEntries(Object.entries(options).filter(([name, text]) => NEWEST[name] !== text)),
+    without: Object.keys(NEWEST_OPTIONS).filter(
+      (name) => options[name] === undefined && name !== BUILD_DEPENDENT_OPTION,
+    ),
+    options: Object.fromEntries(
+      Object.entries(options).filter(([name, text]) => NEWEST_OPTIONS[name] !== text),
+    ),
   };
 }
 
 /** Maps option names, with underscores, to descriptions such as "online int 1 100000" or "restart bool". */
-function optionsOf(read: (file: string) => string): Record<string, string> {
+function parseProbeOutput(read: (file: string) => string): Record<string, string> {
   const fixed = new Set([...read("set.err").matchAll(/ERROR (?:1238|1228) .*?'([^']+)'/g)].map((m) => m[1]));
   const types = new Map(rows(read("meta.txt"), "\t").map(([name = "", ...type]) => [name, type]));
   const values = new Map(rows(read("values.txt"), " ").map(([name = "", list = ""]) => [name, list]));
@@ -126,13 +130,16 @@ function optionsOf(read: (file: string) => string): Record<string, string> {
     (m) => m[1] ?? "",
   );
   const entries = names
-    .filter((name) => !PSEUDO.has(name) && !flags.has(name))
+    .filter((name) => !COMMAND_LINE_ONLY.has(name) && !flags.has(name))
     .map((option): [string, string] => {
       const name = option.replaceAll("-", "_");
       const when = types.has(name) && !fixed.has(name) ? "online" : "restart";
       const [type, ...range] = types.get(name) ?? [];
-      const named = type === "" ? typeBefore(name, range) : type;
-      return [name, `${when} ${typeOf(named === undefined ? [] : [named, ...range], values.get(name))}`];
+      const named = type === "" ? inferOptionType(name, range) : type;
+      return [
+        name,
+        `${when} ${formatOptionType(named === undefined ? [] : [named, ...range], values.get(name))}`,
+      ];
     });
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -147,9 +154,9 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** Uses the option's type in 9.7, or infers it from the range if 9.7 does not have the option. */
-function typeBefore(name: string, [, most]: readonly string[]): string {
-  const known = NEWEST[name]?.split(" ")[1];
-  return known === undefined ? (Number(most) > 0 ? "Integer" : "") : (TYPES[known] ?? "");
+function inferOptionType(name: string, [, max]: readonly string[]): string {
+  const known = NEWEST_OPTIONS[name]?.split(" ")[1];
+  return known === undefined ? (Number(max) > 0 ? "Integer" : "") : (TYPES[known] ?? "");
 }
 
 const rows = (text: string, separator: string): string[][] =>
@@ -162,10 +169,10 @@ const rows = (text: string, separator: string): string[][] =>
  * Formats a type with its allowed values. An option without a range or list is text, which only MySQL
  * validates.
  */
-function typeOf([type = "", least = "", most = ""]: readonly string[] = [], values = ""): string {
+function formatOptionType([type = "", min = "", max = ""]: readonly string[] = [], values = ""): string {
   if (type === "Boolean") return "bool";
   const ranged: Record<string, string> = { Integer: "int", Numeric: "number" };
-  if (ranged[type] && least !== "" && most !== "") return `${ranged[type]} ${least} ${most}`;
+  if (ranged[type] && min !== "" && max !== "") return `${ranged[type]} ${min} ${max}`;
   const listed: Record<string, string> = { Enumeration: "enum", Set: "set" };
   // A set of flags ("index_merge=on,...") also counts as text.
   const words = [...new Set(values.split(/[,;]/))].filter((word) => /^(?!NOT_USED)[\w-]+$/.test(word));

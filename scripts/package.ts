@@ -2,35 +2,38 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build as bundle } from "esbuild";
-import { pageDefinition } from "../cli/console/bundle";
-import { loginsAlone } from "../cli/plugin/loginsAlone";
-import { PARTS_FILE, slimmed } from "../cli/porpoise/packaged";
-import { build, builtParts } from "./build";
-import { CHECKOUT } from "./lib/directories";
-import { fail } from "./fail";
-import { licences } from "./licences";
+import { buildConsolePageDefine } from "../cli/console/bundle";
+import { trimKubeClientPlugin } from "../cli/plugin/loginsAlone";
+import { MANIFEST_PARTS_FILE, stripLargeManifestParts } from "../cli/porpoise/packaged";
+import { buildDistribution, loadBuildOutputs } from "./build";
+import { CHECKOUT_ROOT } from "./lib/directories";
+import { reportScriptFailure } from "./fail";
+import { renderThirdPartyLicences } from "./licences";
 
-const FOLDER = join(CHECKOUT, "dist", "cli");
+const FOLDER = join(CHECKOUT_ROOT, "dist", "cli");
 
 /** The console page, which is embedded in the cli/main.ts bundle as a string. */
 const PAGE = "cli/console/page/main.tsx";
 
 /** The entry points of the bundles in the manifest. */
-const IN_PODS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "backup/main.ts"];
+const POD_ENTRY_POINTS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "backup/main.ts"];
 
 async function prepare(): Promise<void> {
   // The package must not depend on the environment in which it is built.
   for (const name of Object.keys(process.env)) if (name.startsWith("PORPOISE_")) delete process.env[name];
   process.env["PORPOISE_IMAGE"] = "";
-  build();
+  buildDistribution();
   rmSync(FOLDER, { recursive: true, force: true });
   mkdirSync(FOLDER, { recursive: true });
-  writeFileSync(join(FOLDER, PARTS_FILE), JSON.stringify(slimmed(builtParts())));
+  writeFileSync(
+    join(FOLDER, MANIFEST_PARTS_FILE),
+    JSON.stringify(stripLargeManifestParts(loadBuildOutputs())),
+  );
   await bundle({
-    absWorkingDir: CHECKOUT,
+    absWorkingDir: CHECKOUT_ROOT,
     entryPoints: ["cli/main.ts"],
     bundle: true,
-    define: await pageDefinition(),
+    define: await buildConsolePageDefine(),
     platform: "node",
     target: "node20",
     format: "cjs",
@@ -39,9 +42,12 @@ async function prepare(): Promise<void> {
     outfile: join(FOLDER, "program.js"),
     legalComments: "none",
     logLevel: "warning",
-    plugins: [loginsAlone],
+    plugins: [trimKubeClientPlugin],
   });
-  writeFileSync(join(FOLDER, "licences.txt"), await licences(CHECKOUT, ["cli/main.ts", PAGE, ...IN_PODS]));
+  writeFileSync(
+    join(FOLDER, "licences.txt"),
+    await renderThirdPartyLicences(CHECKOUT_ROOT, ["cli/main.ts", PAGE, ...POD_ENTRY_POINTS]),
+  );
 }
 
-prepare().catch(fail);
+prepare().catch(reportScriptFailure);

@@ -4,10 +4,10 @@
  * commands are passed to Pepr.
  */
 import { spawnSync } from "node:child_process";
-import { build, isBuilt, peprCli } from "./build";
-import { CHECKOUT } from "./lib/directories";
-import { fail } from "./fail";
-import { porpoise } from "./porpoise";
+import { buildDistribution, isBuildUpToDate, PEPR_CLI_PATH } from "./build";
+import { CHECKOUT_ROOT } from "./lib/directories";
+import { reportScriptFailure } from "./fail";
+import { runPorpoiseFromCheckout } from "./porpoise";
 
 export interface PeprCommand {
   readonly command: "build" | "deploy";
@@ -16,25 +16,25 @@ export interface PeprCommand {
 
 const IMAGE_FLAGS = ["-i", "--image", "--custom-image"];
 /** Flags that suppress Pepr's confirmation prompt. This wrapper never prompts. */
-const NO_MATTER = ["-y", "--yes", "-f", "--force"];
+const IGNORED_FLAGS = ["-y", "--yes", "-f", "--force"];
 
 /**
  * Returns undefined for commands that Pepr should handle. @throws on a flag that the wrapper does not
  * support.
  */
-export function readCommand(args: readonly string[]): PeprCommand | undefined {
+export function parsePeprCommand(args: readonly string[]): PeprCommand | undefined {
   const [command, ...rest] = args;
   if ((command !== "build" && command !== "deploy") || rest.includes("--help") || rest.includes("-h"))
     return undefined;
   let image: string | undefined;
   for (let i = 0; i < rest.length; i++) {
     const [flag = "", inline] = (rest[i] ?? "").split(/=(.*)/s);
-    if (NO_MATTER.includes(flag)) continue;
+    if (IGNORED_FLAGS.includes(flag)) continue;
     const value = inline ?? rest[i + 1];
     if (!IMAGE_FLAGS.includes(flag) || value === undefined) {
       throw new Error(
         `pepr ${command} accepts only -i IMAGE and -y; got ${rest[i]}. See docs/install.md for other settings. ` +
-          `To run Pepr's own command, use: node ${peprCli}`,
+          `To run Pepr's own command, use: node ${PEPR_CLI_PATH}`,
       );
     }
     image = value;
@@ -45,21 +45,24 @@ export function readCommand(args: readonly string[]): PeprCommand | undefined {
 
 async function main(): Promise<void> {
   const args = process.argv.slice(2);
-  const wanted = readCommand(args);
+  const wanted = parsePeprCommand(args);
   if (!wanted) {
-    const { status } = spawnSync(process.execPath, [peprCli, ...args], { cwd: CHECKOUT, stdio: "inherit" });
+    const { status } = spawnSync(process.execPath, [PEPR_CLI_PATH, ...args], {
+      cwd: CHECKOUT_ROOT,
+      stdio: "inherit",
+    });
     process.exitCode = status ?? 1;
     return;
   }
   if (wanted.image !== undefined) process.env["PORPOISE_IMAGE"] = wanted.image;
-  if (wanted.command === "build" || !isBuilt()) {
-    const manifests = build();
+  if (wanted.command === "build" || !isBuildUpToDate()) {
+    const manifests = buildDistribution();
     console.log(`dist/porpoise.yaml: ${manifests.length} objects; Helm chart: dist/porpoise-chart`);
   }
-  if (wanted.command === "deploy") process.exitCode = await porpoise("install");
+  if (wanted.command === "deploy") process.exitCode = await runPorpoiseFromCheckout("install");
 }
 
 // npx starts this file through pepr.cjs.
 if (require.main?.filename.endsWith("pepr.cjs")) {
-  main().catch(fail);
+  main().catch(reportScriptFailure);
 }

@@ -8,53 +8,57 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { Architecture } from "../images/architecture";
-import { shippedPackages, UNUSED_PACKAGES } from "../images/base";
-import { ENTRIES } from "../images/bundle";
-import { REPRODUCIBLE } from "../images/pack";
-import { writePlatforms } from "../images/platforms";
+import type { CpuArchitecture } from "../images/architecture";
+import { listShippedNpmPackages, UNUSED_NPM_PACKAGES } from "../images/base";
+import { POD_BUNDLE_ENTRY_POINTS } from "../images/bundle";
+import { REPRODUCIBLE_TAR_FLAGS } from "../images/pack";
+import { writeMultiPlatformImage } from "../images/platforms";
 import { version } from "../package.json";
-import { releasedEngine, releasedPorpoise } from "../sandbox/images";
-import { IMAGES } from "../images/names";
-import { requirePackages } from "../sandbox/apt";
-import { run } from "../sandbox/run";
-import { CHECKOUT } from "./lib/directories";
-import { fail } from "./fail";
-import { bundledPackages } from "./licences";
-import { fileNames, releaseFaults, writeSums } from "./release/check";
+import { buildMysqlReleaseImage, buildPorpoiseReleaseImage } from "../sandbox/images";
+import { LOCAL_IMAGE_NAMES } from "../images/names";
+import { installMissingAptPackages } from "../sandbox/apt";
+import { runHostCommand } from "../sandbox/run";
+import { CHECKOUT_ROOT } from "./lib/directories";
+import { reportScriptFailure } from "./fail";
+import { listBundledNpmPackages } from "./licences";
+import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./release/check";
 import {
-  contentsOf,
-  debianPackages,
-  npmPackages,
-  type Ingredient,
-  type ReleasePart,
+  renderSpdxDocument,
+  parseDebianPackageList,
+  parseNpmPackageList,
+  type ThirdPartyPackage,
+  type ReleaseFileContents,
 } from "./release/contents";
 
-const FOLDER = join(CHECKOUT, "dist", "release");
+const FOLDER = join(CHECKOUT_ROOT, "dist", "release");
 /** Holds intermediate files. */
-const SCRATCH = join(CHECKOUT, "dist", ".release");
-const FILES = fileNames(version);
-const ARCHITECTURES: readonly Architecture[] = ["amd64", "arm64"];
+const SCRATCH = join(CHECKOUT_ROOT, "dist", ".release");
+const FILES = getReleaseFileNames(version);
+const ARCHITECTURES: readonly CpuArchitecture[] = ["amd64", "arm64"];
 
 async function main(): Promise<void> {
   for (const folder of [FOLDER, SCRATCH]) rmSync(folder, { recursive: true, force: true });
   for (const folder of [FOLDER, SCRATCH]) mkdirSync(folder, { recursive: true });
   await writeInstallation();
-  const programs = await ingredientsOf("pepr.ts", ...Object.keys(ENTRIES));
+  const programs = await listBundledDependencies("pepr.ts", ...Object.keys(POD_BUNDLE_ENTRY_POINTS));
   const parts = [
     ...[FILES.manifest, FILES.chart].map((file) => ({ file, ingredients: programs })),
     {
       file: FILES.package,
-      ingredients: await ingredientsOf("pepr.ts", ...Object.keys(ENTRIES), "cli/main.ts"),
+      ingredients: await listBundledDependencies(
+        "pepr.ts",
+        ...Object.keys(POD_BUNDLE_ENTRY_POINTS),
+        "cli/main.ts",
+      ),
     },
   ];
   const images = process.env["IMAGES"] === "no" ? [] : await writeImages(programs);
-  const committed = await run("git", ["log", "-1", "--format=%cI"], { cwd: CHECKOUT });
-  const contents = contentsOf(version, new Date(committed.trim()), [...parts, ...images]);
+  const committed = await runHostCommand("git", ["log", "-1", "--format=%cI"], { cwd: CHECKOUT_ROOT });
+  const contents = renderSpdxDocument(version, new Date(committed.trim()), [...parts, ...images]);
   writeFileSync(join(FOLDER, FILES.contents), contents);
-  await writeSums(FOLDER);
+  await writeReleaseChecksums(FOLDER);
   rmSync(SCRATCH, { recursive: true, force: true });
-  const faults = await releaseFaults(FOLDER, version);
+  const faults = await findReleaseProblems(FOLDER, version);
   if (faults.length > 0) throw new Error(`the release failed verification:\n${faults.join("\n")}`);
   for (const name of readdirSync(FOLDER)) {
     const kilobytes = Math.ceil(statSync(join(FOLDER, name)).size / 1_000).toLocaleString("en");
@@ -64,15 +68,18 @@ async function main(): Promise<void> {
 
 /** `npm pack` runs the build, which also produces the manifest and the chart. */
 async function writeInstallation(): Promise<void> {
-  await run("npm", ["pack", "--pack-destination", FOLDER], { cwd: CHECKOUT, timeoutMs: 1_800_000 });
-  copyFileSync(join(CHECKOUT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));
+  await runHostCommand("npm", ["pack", "--pack-destination", FOLDER], {
+    cwd: CHECKOUT_ROOT,
+    timeoutMs: 1_800_000,
+  });
+  copyFileSync(join(CHECKOUT_ROOT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));
   const archive = join(SCRATCH, "chart.tar");
   const owner = ["--owner=0", "--group=0", "--mode=u=rwX,go=rX", "--transform=s,^[.],porpoise,"];
-  await run("tar", [
-    ...REPRODUCIBLE,
+  await runHostCommand("tar", [
+    ...REPRODUCIBLE_TAR_FLAGS,
     ...owner,
     "-C",
-    join(CHECKOUT, "dist/porpoise-chart"),
+    join(CHECKOUT_ROOT, "dist/porpoise-chart"),
     "-cf",
     archive,
     ".",
@@ -80,40 +87,49 @@ async function writeInstallation(): Promise<void> {
   writeFileSync(join(FOLDER, FILES.chart), gzipSync(readFileSync(archive), { level: 9 }));
 }
 
-const ingredientsOf = async (...entries: string[]): Promise<readonly Ingredient[]> =>
-  (await bundledPackages(CHECKOUT, entries)).map(({ name, version: of }) => ({
+const listBundledDependencies = async (...entries: string[]): Promise<readonly ThirdPartyPackage[]> =>
+  (await listBundledNpmPackages(CHECKOUT_ROOT, entries)).map(({ name, version: of }) => ({
     from: "npm",
     name,
     version: of,
   }));
 
-async function writeImages(programs: readonly Ingredient[]): Promise<readonly ReleasePart[]> {
-  await requirePackages();
+async function writeImages(programs: readonly ThirdPartyPackage[]): Promise<readonly ReleaseFileContents[]> {
+  await installMissingAptPackages();
   const isUsed = (path: string): boolean =>
-    !path.split("node_modules/").some((name) => UNUSED_PACKAGES.includes(name.split("/")[0] ?? ""));
-  const lock = readFileSync(join(CHECKOUT, "package-lock.json"), "utf8");
-  const modules = npmPackages(shippedPackages(lock).filter(isUsed));
-  const [ours, engines] = [[], []] as [Awaited<ReturnType<typeof releasedPorpoise>>[], Engine[]];
+    !path.split("node_modules/").some((name) => UNUSED_NPM_PACKAGES.includes(name.split("/")[0] ?? ""));
+  const lock = readFileSync(join(CHECKOUT_ROOT, "package-lock.json"), "utf8");
+  const modules = parseNpmPackageList(listShippedNpmPackages(lock).filter(isUsed));
+  const [porpoiseImages, mysqlImages] = [[], []] as [
+    Awaited<ReturnType<typeof buildPorpoiseReleaseImage>>[],
+    MysqlImage[],
+  ];
   for (const architecture of ARCHITECTURES) {
-    ours.push(await releasedPorpoise(join(SCRATCH, architecture), architecture));
-    engines.push(await releasedEngine(architecture));
+    porpoiseImages.push(await buildPorpoiseReleaseImage(join(SCRATCH, architecture), architecture));
+    mysqlImages.push(await buildMysqlReleaseImage(architecture));
   }
-  const versions = [...new Set(engines.map((engine) => engine.version))];
+  const versions = [...new Set(mysqlImages.map((engine) => engine.version))];
   if (versions.length !== 1)
     throw new Error(`the MySQL version differs between architectures: ${versions.join()}`);
   const files = { porpoise: `porpoise-image-${version}.tar`, mysql: `mysql-image-${versions[0]}.tar` };
   const layouts = (images: readonly { readonly layout: string }[]) => images.map(({ layout }) => layout);
-  await writePlatforms(join(FOLDER, files.porpoise), IMAGES.porpoise(version), layouts(ours));
-  await writePlatforms(join(FOLDER, files.mysql), IMAGES.mysql, layouts(engines));
+  await writeMultiPlatformImage(
+    join(FOLDER, files.porpoise),
+    LOCAL_IMAGE_NAMES.porpoise(version),
+    layouts(porpoiseImages),
+  );
+  await writeMultiPlatformImage(join(FOLDER, files.mysql), LOCAL_IMAGE_NAMES.mysql, layouts(mysqlImages));
   const debian = (images: readonly { readonly packages: string }[]) =>
-    images.flatMap(({ packages }) => debianPackages(packages));
-  const ofOurs = new Map([...programs, ...modules].map((one) => [`${one.name}@${one.version}`, one]));
+    images.flatMap(({ packages }) => parseDebianPackageList(packages));
+  const npmDependencies = new Map(
+    [...programs, ...modules].map((one) => [`${one.name}@${one.version}`, one]),
+  );
   return [
-    { file: files.porpoise, ingredients: [...ofOurs.values(), ...debian(ours)] },
-    { file: files.mysql, ingredients: debian(engines) },
+    { file: files.porpoise, ingredients: [...npmDependencies.values(), ...debian(porpoiseImages)] },
+    { file: files.mysql, ingredients: debian(mysqlImages) },
   ];
 }
 
-type Engine = Awaited<ReturnType<typeof releasedEngine>>;
+type MysqlImage = Awaited<ReturnType<typeof buildMysqlReleaseImage>>;
 
-main().catch(fail);
+main().catch(reportScriptFailure);

@@ -6,11 +6,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { ACCESS_RULES, accessDenial, type Action } from "../api/kinds/access";
+import { ACCESS_RULES, findAccessDenial, type CrossNamespaceAction } from "../api/kinds/access";
 import { API_VERSION } from "../api/kinds/names";
-import { formatDenial } from "../api/kinds/problem";
-import { ADMISSIONS } from "../testkit/controller/admissions";
-import { limitedReader } from "../webhooks/common/reader";
+import { formatAdmissionDenial } from "../api/kinds/problem";
+import { ADMISSION_RULES_BY_KIND } from "../testkit/controller/admissions";
+import { createReaderWithDeadline } from "../webhooks/common/reader";
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -23,12 +23,14 @@ interface Crd {
   readonly spec: { names: { kind: string }; versions: { schema: { openAPIV3Schema: Schema } }[] };
 }
 
-function fieldsOf(path: string, schema: Schema = {}): [string, Schema][] {
+function listFields(path: string, schema: Schema = {}): [string, Schema][] {
   const element = schema.items ?? schema.additionalProperties;
   return [
     [path, schema],
-    ...(element ? fieldsOf(`${path}[]`, element) : []),
-    ...Object.entries(schema.properties ?? {}).flatMap(([name, child]) => fieldsOf(`${path}.${name}`, child)),
+    ...(element ? listFields(`${path}[]`, element) : []),
+    ...Object.entries(schema.properties ?? {}).flatMap(([name, child]) =>
+      listFields(`${path}.${name}`, child),
+    ),
   ];
 }
 
@@ -37,7 +39,7 @@ const FIELDS = new Map(
   readdirSync(CRDS).flatMap((file) => {
     const { names, versions } = (load(readFileSync(join(CRDS, file), "utf8")) as Crd).spec;
     return versions.flatMap(({ schema }) =>
-      fieldsOf(names.kind, schema.openAPIV3Schema.properties?.["spec"]),
+      listFields(names.kind, schema.openAPIV3Schema.properties?.["spec"]),
     );
   }),
 );
@@ -51,13 +53,17 @@ async function grantNeeded(kind: string, spec: object, target: object = {}): Pro
     trusted: { trustedNamespaces: ["west"] },
   };
   for (const [grant, lists] of Object.entries(grants)) {
-    const reader = limitedReader({
+    const reader = createReaderWithDeadline({
       get: async (_, namespace, name) =>
         namespace === "east" ? { metadata: { name, namespace }, spec: { ...target, ...lists } } : null,
       list: async () => [],
     });
-    const problems = await ADMISSIONS[kind as keyof typeof ADMISSIONS].review(object, undefined, reader);
-    if (!/(allowed|trusted)Namespaces/.test(formatDenial(problems) ?? "")) return grant;
+    const problems = await ADMISSION_RULES_BY_KIND[kind as keyof typeof ADMISSION_RULES_BY_KIND].review(
+      object,
+      undefined,
+      reader,
+    );
+    if (!/(allowed|trusted)Namespaces/.test(formatAdmissionDenial(problems) ?? "")) return grant;
   }
   return undefined;
 }
@@ -66,7 +72,7 @@ const ABOUT = { cluster: "shop", clusterNamespace: "east" };
 const SOURCE = { cluster: "shop", namespace: "east" };
 
 describe("fields that name a namespace", () => {
-  const REFERENCES: readonly (readonly [field: string, action: Action, spec: object])[] = [
+  const REFERENCES: readonly (readonly [field: string, action: CrossNamespaceAction, spec: object])[] = [
     ["MySQLCluster.replicaOf.namespace", "replicate", { replicaOf: SOURCE }],
     ["MySQLCluster.bootstrap.clone.namespace", "clone", { bootstrap: { clone: SOURCE } }],
     [
@@ -134,6 +140,10 @@ describe("operations", () => {
 
 test("an action without a rule is denied even to a trusted namespace", () => {
   const target = { metadata: { name: "shop", namespace: "east" }, spec: { trustedNamespaces: ["*"] } };
-  const denial = accessDenial({ metadata: { namespace: "west" } }, "operation:new" as Action, target);
+  const denial = findAccessDenial(
+    { metadata: { namespace: "west" } },
+    "operation:new" as CrossNamespaceAction,
+    target,
+  );
   expect(denial?.reason).toBe("NoRule");
 });

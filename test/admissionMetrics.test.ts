@@ -3,8 +3,8 @@ import express from "express";
 import { createServer, request, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { safely } from "../webhooks/answer";
-import { AdmissionMetrics, ruleOf } from "../webhooks/metrics";
+import { runAdmissionReview } from "../webhooks/answer";
+import { AdmissionMetrics, parseDeniedField } from "../webhooks/metrics";
 import { sleep } from "../testkit/waits";
 
 let metrics: AdmissionMetrics;
@@ -17,7 +17,7 @@ beforeEach(async () => {
   app.use(express.json());
   app.post("/{*any}", (_request, response) => void response.status(answer.status).send(answer.body));
   server = createServer(app);
-  metrics.follow(server);
+  metrics.instrumentServer(server);
   await new Promise<void>((up) => server.listen(0, "127.0.0.1", up));
 });
 afterEach(() => {
@@ -92,7 +92,7 @@ test("an exception in a rule counts as a failure, not a denial, and the counter 
   answer = { status: 200, body: { response: { allowed: true } } };
   await send("/validate/token", review("MySQLCluster"));
   expect(await lines("porpoise_admission_requests_total")).toContain(`${failed} 0`);
-  const { allowed, ...status } = await safely(() => Promise.reject(new Error("no such field")));
+  const { allowed, ...status } = await runAdmissionReview(() => Promise.reject(new Error("no such field")));
   answer = { status: 200, body: { response: { allowed, status } } };
   await send("/validate/token", review("MySQLCluster"));
   expect(await lines("porpoise_admission_requests_total")).toContain(`${failed} 1`);
@@ -115,5 +115,5 @@ describe("the rule label is derived from the denied field", () => {
     ["spec.readReplicas[1].name: taken", "spec.readReplicas"],
     ["metadata.annotations[porpoise.dev/allow]: no", "metadata.annotations"],
     ["Porpoise could not check this: x", "object"],
-  ])("%s", (line, rule) => expect(ruleOf(line)).toBe(rule));
+  ])("%s", (line, rule) => expect(parseDeniedField(line)).toBe(rule));
 });

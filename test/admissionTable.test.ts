@@ -6,24 +6,26 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
 import { describe, expect, test } from "vitest";
-import { BESIDE } from "./samples/admission/beside";
-import { BY_SCHEMA } from "./samples/admission/bySchema";
-import { BY_WEBHOOK } from "./samples/admission/byWebhook";
-import { admissionPage } from "./samples/admission/page";
-import { ADVICE, REFUSALS } from "./samples/admission/rows";
-import type { Case } from "./samples/admission/things";
-import { WARNED } from "./samples/admission/warned";
+import { UNLISTED_SCHEMA_CASES } from "./samples/admission/beside";
+import { SCHEMA_REJECTION_CASES } from "./samples/admission/bySchema";
+import { WEBHOOK_REJECTION_CASES } from "./samples/admission/byWebhook";
+import { renderAdmissionPage } from "./samples/admission/page";
+import { ADMISSION_ADVICE_ROWS, ALL_REJECTION_ROWS } from "./samples/admission/rows";
+import type { AdmissionCase } from "./samples/admission/things";
+import { ADMISSION_WARNING_CASES } from "./samples/admission/warned";
 
 const ROOT = join(__dirname, "..");
 const PAGE = join(ROOT, "docs/admission.md");
 
 /** The cases that test/process/admission.test.ts runs. */
-const REFUSED = [...BY_SCHEMA, ...BESIDE, ...BY_WEBHOOK];
-const texts = (cases: readonly Case[]): readonly string[] => cases.map(({ says }) => says);
+const REJECTION_CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES, ...WEBHOOK_REJECTION_CASES];
+const listMessages = (cases: readonly AdmissionCase[]): readonly string[] => cases.map(({ says }) => says);
 
 describe("every documented message has an API server test", () => {
-  test.each(REFUSALS)("$says", ({ says }) => expect(texts(REFUSED)).toContain(says));
-  test.each(ADVICE)("$says", ({ says }) => expect(texts(WARNED)).toContain(says));
+  test.each(ALL_REJECTION_ROWS)("$says", ({ says }) => expect(listMessages(REJECTION_CASES)).toContain(says));
+  test.each(ADMISSION_ADVICE_ROWS)("$says", ({ says }) =>
+    expect(listMessages(ADMISSION_WARNING_CASES)).toContain(says),
+  );
 });
 
 test("every documented webhook message has a unit test", () => {
@@ -31,15 +33,15 @@ test("every documented webhook message has a unit test", () => {
     .filter((name) => name.endsWith(".test.ts"))
     .map((name) => readFileSync(join(ROOT, "webhooks", name), "utf8"))
     .join("\n");
-  const inSchema = texts([...BY_SCHEMA, ...BESIDE]);
-  const untested = [...REFUSALS, ...ADVICE].filter(
-    ({ says }) => !inSchema.includes(says) && !units.includes(withoutValues(ruleOf(says))),
+  const inSchema = listMessages([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]);
+  const untested = [...ALL_REJECTION_ROWS, ...ADMISSION_ADVICE_ROWS].filter(
+    ({ says }) => !inSchema.includes(says) && !units.includes(withoutValues(extractRuleText(says))),
   );
   expect(untested.map(({ says }) => says)).toEqual([]);
 });
 
 /** Extracts the rule from a message: "spec.x: is reserved; got y. Remove it." gives "is reserved". */
-function ruleOf(says: string): string {
+function extractRuleText(says: string): string {
   const [, words = ""] = /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(says) ?? [];
   return words;
 }
@@ -51,18 +53,22 @@ function withoutValues(text: string): string {
 }
 
 /** Messages that the page does not have to list. */
-const NOT_YET = /spec\.type: .* got promote\./;
+const EXEMPT_MESSAGES = /spec\.type: .* got promote\./;
 
 test("every tested rejection rule is documented", () => {
-  const here = REFUSALS.map(({ says }) => ruleOf(says));
-  const missing = [...BY_SCHEMA, ...BY_WEBHOOK].filter(
-    ({ says }) => !NOT_YET.test(says) && !here.some((rule) => says.includes(rule)),
+  const here = ALL_REJECTION_ROWS.map(({ says }) => extractRuleText(says));
+  const missing = [...SCHEMA_REJECTION_CASES, ...WEBHOOK_REJECTION_CASES].filter(
+    ({ says }) => !EXEMPT_MESSAGES.test(says) && !here.some((rule) => says.includes(rule)),
   );
-  expect(texts(missing)).toEqual([]);
+  expect(listMessages(missing)).toEqual([]);
 });
 
 test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", async () => {
-  const text = await format(admissionPage(), { parser: "markdown", proseWrap: "always", printWidth: 110 });
+  const text = await format(renderAdmissionPage(), {
+    parser: "markdown",
+    proseWrap: "always",
+    printWidth: 110,
+  });
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(PAGE, text);
   expect(readFileSync(PAGE, "utf8")).toBe(text);
 });

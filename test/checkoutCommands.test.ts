@@ -1,12 +1,13 @@
 /** The commands in bin/ start from a checkout with the system's Node.js, which can be older than the tests'. */
 import { expect, test } from "vitest";
 import { version } from "../package.json";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { run } from "../sandbox/run";
-import { systemPath } from "../testkit/systemPath";
-import { commandsOf } from "./samples/page";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { runHostCommand } from "../sandbox/run";
+import { getPathWithoutNodeModules } from "../testkit/systemPath";
+import { readDocCommands } from "./samples/page";
 
-const node = (...args) => run("node", args, { cwd: CHECKOUT, env: { PATH: systemPath() } });
+const node = (...args) =>
+  runHostCommand("node", args, { cwd: CHECKOUT_ROOT, env: { PATH: getPathWithoutNodeModules() } });
 
 test("porpoise prints its help", async () => {
   expect(await node("bin/porpoise.cjs", "--help")).toContain("quickstart");
@@ -22,8 +23,8 @@ test("pepr reads its arguments", async () => {
 });
 
 test("the README and the quickstart page install the current version with the same commands", () => {
-  const commands = commandsOf("install-from-git", "../README.md");
-  expect(commands).toEqual(commandsOf("install-from-git", "quickstart.md"));
-  for (const [command] of [commands, commandsOf("install-from-file", "quickstart.md")])
+  const commands = readDocCommands("install-from-git", "../README.md");
+  expect(commands).toEqual(readDocCommands("install-from-git", "quickstart.md"));
+  for (const [command] of [commands, readDocCommands("install-from-file", "quickstart.md")])
     expect(command).toContain(`porpoise-${version}.tgz`);
 });

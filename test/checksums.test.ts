@@ -1,6 +1,6 @@
 /** Tests when a round of table checksums is conclusive. */
 import { expect, test } from "vitest";
-import { isVerdict } from "./process/checksums";
+import { isChecksumRoundConclusive } from "./process/checksums";
 
 const sums = (...each: number[]) => each.map((sum) => [{ Table: "app.t", Checksum: sum }]);
 const nothing = { executed: undefined, sums: [] };
@@ -45,5 +45,5 @@ const cases = [
 ];
 
 test.each(cases)("$name", ({ before, now, judged }) => {
-  expect(isVerdict(before, now)).toBe(judged);
+  expect(isChecksumRoundConclusive(before, now)).toBe(judged);
 });

@@ -35,16 +35,16 @@ const pages = all.filter((path) => path.endsWith(".md"));
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
 /** Code blocks are skipped, because # starts a comment there. */
-const headingsOf = (page: string): string[] =>
+const listHeadings = (page: string): string[] =>
   [
     ...read(page)
       .replace(/^```[\s\S]*?^```/gm, "")
       .matchAll(/^#+ +(.+)$/gm),
   ].map(([, heading = ""]) => heading.replace(/[`*]/g, "").trim());
-const headings = new Map(pages.map((page) => [page, headingsOf(page)]));
+const headings = new Map(pages.map((page) => [page, listHeadings(page)]));
 
 /** Converts a heading to its anchor in the same way as GitHub. */
-const anchorOf = (heading: string): string =>
+const toAnchor = (heading: string): string =>
   heading
     .replace(/\[([^\]]*)\]\([^)]*\)/g, "$1")
     .toLowerCase()
@@ -52,14 +52,14 @@ const anchorOf = (heading: string): string =>
     .replace(/\s/g, "-");
 
 /** Returns a file as one line, without comment markers and external URLs. */
-const flat = (path: string): string =>
+const readAsOneLine = (path: string): string =>
   read(path)
     .replace(/\n\s*(?:\*(?!\/)|\/\/|#(?!#* )) ?/g, " ")
     .replace(/\bhttps?:\/\/[^\s)"'`]+/g, "")
     .replace(/\s+/g, " ");
 
 /** Returns the pages whose path equals or ends with the name. */
-const named = (name: string): string[] => {
+const findPages = (name: string): string[] => {
   const path = name.replace(/^(\.\.?\/)+/, "");
   return pages.filter((page) => page === path || page.endsWith(`/${path}`));
 };
@@ -67,10 +67,10 @@ const named = (name: string): string[] => {
 const startsWith = (text: string, heading: string): boolean =>
   text.startsWith(heading) && !/^[\w-]/.test(text.slice(heading.length));
 
-function wrongCitations(path: string): string[] {
-  return [...flat(path).matchAll(/([\w./-]*\w\.md)\b(?:, "?([A-Z].{0,80}))?/g)].flatMap(
+function findBrokenCitations(path: string): string[] {
+  return [...readAsOneLine(path).matchAll(/([\w./-]*\w\.md)\b(?:, "?([A-Z].{0,80}))?/g)].flatMap(
     ([, name = "", text]) => {
-      const meant = named(name);
+      const meant = findPages(name);
       if (meant.length === 0) return [`${name}: no such page`];
       const known = meant.flatMap((page) => headings.get(page) ?? []);
       if (text === undefined || known.some((heading) => startsWith(text.replace(/[`*]/g, ""), heading)))
@@ -80,13 +80,13 @@ function wrongCitations(path: string): string[] {
   );
 }
 
-function deadLinks(page: string): string[] {
+function findBrokenLinks(page: string): string[] {
   const text = read(page).replace(/^```[\s\S]*?^```/gm, "");
   return [...text.matchAll(/\]\((?!\w+:)([^)\s#]*)(?:#([^)\s]*))?\)/g)].flatMap(
     ([link, target = "", anchor]) => {
       const path = target === "" ? page : normalize(join(dirname(page), target));
       if (!existsSync(join(ROOT, path))) return [`${link}: no such file`];
-      const known = headings.get(path)?.map(anchorOf);
+      const known = headings.get(path)?.map(toAnchor);
       return anchor === undefined || known === undefined || known.includes(anchor)
         ? []
         : [`${link}: no such heading`];
@@ -96,20 +96,22 @@ function deadLinks(page: string): string[] {
 
 describe("cited pages and headings exist", () => {
   test("the check resolves page names and anchors", () => {
-    expect(named("docs/design/protocol.md")).toEqual(["docs/design/protocol.md"]);
-    expect(named("protocol.md")).toEqual(["docs/design/protocol.md"]);
-    expect(named("nowhere.md")).toEqual([]);
+    expect(findPages("docs/design/protocol.md")).toEqual(["docs/design/protocol.md"]);
+    expect(findPages("protocol.md")).toEqual(["docs/design/protocol.md"]);
+    expect(findPages("nowhere.md")).toEqual([]);
     expect(headings.get("docs/design/protocol.md")).toContain("Fencing");
-    expect(anchorOf("What `spec.config` takes: *all*")).toBe("what-specconfig-takes-all");
+    expect(toAnchor("What `spec.config` takes: *all*")).toBe("what-specconfig-takes-all");
   });
 
   test("in comments, messages and docs", () => {
     const others = all.filter((path) => path !== self);
-    expect(others.flatMap((path) => wrongCitations(path).map((wrong) => `${path}: ${wrong}`))).toEqual([]);
+    expect(others.flatMap((path) => findBrokenCitations(path).map((wrong) => `${path}: ${wrong}`))).toEqual(
+      [],
+    );
   });
 
   test("in links", () => {
-    expect(pages.flatMap((page) => deadLinks(page).map((dead) => `${page}: ${dead}`))).toEqual([]);
+    expect(pages.flatMap((page) => findBrokenLinks(page).map((dead) => `${page}: ${dead}`))).toEqual([]);
   });
 });
 
@@ -132,5 +134,5 @@ test.each(alertLinks)("the link %s of a released alert still resolves", (link) =
   const [page, anchor] = link.split("#");
   expect(pages).toContain(page);
   const pointers = [...read(page).matchAll(/<a id="([^"]+)">/g)].map(([, id]) => id);
-  if (anchor !== undefined) expect([...headingsOf(page).map(anchorOf), ...pointers]).toContain(anchor);
+  if (anchor !== undefined) expect([...listHeadings(page).map(toAnchor), ...pointers]).toContain(anchor);
 });

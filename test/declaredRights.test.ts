@@ -8,23 +8,23 @@ import type { V1Role } from "@kubernetes/client-node";
 import { loadAll } from "js-yaml";
 import { expect, test } from "vitest";
 import { API_VERSION } from "../api/kinds/names";
-import type { Right, Verb } from "../api/kinds/rights";
-import { SERVICES, servicesOf } from "../api/plan/services";
-import { CONTROLLER_RIGHTS, describeReconcilers, describeWatches } from "../capabilities/rights";
+import type { RbacPermission, RbacVerb } from "../api/kinds/rights";
+import { SERVICE_DEFINITIONS, listClusterServices } from "../api/plan/services";
+import { CONTROLLER_PERMISSIONS, describeReconcilers, describeWatches } from "../capabilities/rights";
 import type { Reconciler } from "../capabilities/run/reconciler";
 import { createWatchCache } from "../capabilities/watching";
 import type { KubeObject } from "../kube/objects";
-import type { Watchable } from "../kube/port";
-import { WatchBoard } from "../kube/watches";
+import type { KubeWatchSource } from "../kube/port";
+import { WatchHealthTracker } from "../kube/watches";
 import config from "../package.json";
-import { groupOf, resourceOf, type Rule } from "../scripts/install/rules";
-import { STORES } from "../testkit/controller/playedBackups";
-import { PlayedRestores } from "../testkit/controller/playedRestores";
+import { getApiGroup, getRbacResourceName, type RbacRule } from "../scripts/install/rules";
+import { SAMPLE_BACKUP_STORES } from "../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../testkit/controller/playedRestores";
 
 type Kind = Pick<KubeObject, "apiVersion" | "kind">;
 
 /** Expands rules into entries such as "create apps/deployments". */
-const allowed = (rules: readonly Rule[]): readonly string[] =>
+const allowed = (rules: readonly RbacRule[]): readonly string[] =>
   rules.flatMap(({ apiGroups, resources, verbs }) =>
     apiGroups.flatMap((group) =>
       resources.flatMap((resource) => verbs.map((verb) => `${verb} ${group}/${resource}`)),
@@ -32,7 +32,7 @@ const allowed = (rules: readonly Rule[]): readonly string[] =>
   );
 const granted = new Set(allowed(config.pepr.rbac));
 
-const declares = (rights: readonly Right[], verb: Verb, { apiVersion, kind }: Kind): boolean =>
+const declares = (rights: readonly RbacPermission[], verb: RbacVerb, { apiVersion, kind }: Kind): boolean =>
   rights.some(
     (right) =>
       (right.part ?? right.names) === undefined &&
@@ -41,9 +41,9 @@ const declares = (rights: readonly Right[], verb: Verb, { apiVersion, kind }: Ki
       right.verbs.includes(verb),
   );
 
-function watched(): ReadonlySet<string> {
+function listWatchedKinds(): ReadonlySet<string> {
   const kinds = new Set<string>();
-  const source: Watchable = {
+  const source: KubeWatchSource = {
     page({ kind }) {
       kinds.add(kind);
       return new Promise(() => undefined);
@@ -54,7 +54,7 @@ function watched(): ReadonlySet<string> {
   const cache = createWatchCache(source, {
     namespaces: [],
     refusals: { refused: silent, granted: silent },
-    board: new WatchBoard(() => 0),
+    board: new WatchHealthTracker(() => 0),
     log: { info: silent, warn: silent, error: silent },
     watches: describeWatches(),
     enqueue: silent,
@@ -64,15 +64,15 @@ function watched(): ReadonlySet<string> {
   return kinds;
 }
 
-const declared = CONTROLLER_RIGHTS.flatMap((right) => right.kinds.map((kind) => ({ ...right, kind })));
+const declared = CONTROLLER_PERMISSIONS.flatMap((right) => right.kinds.map((kind) => ({ ...right, kind })));
 
 test.each(declared)("$kind $part: $verbs are granted, and the kind is watched if declared", (right) => {
   const { apiVersion, kind, verbs } = right;
-  const what = `${groupOf(right)}/${resourceOf(right, kind)}`;
+  const what = `${getApiGroup(right)}/${getRbacResourceName(right, kind)}`;
   expect(verbs.filter((verb) => !granted.has(`${verb} ${what}`))).toEqual([]);
   // Porpoise's own kinds are watched by the capabilities that reconcile them.
   if (apiVersion !== API_VERSION)
-    expect(watched().has(kind)).toBe(declares(CONTROLLER_RIGHTS, "watch", right));
+    expect(listWatchedKinds().has(kind)).toBe(declares(CONTROLLER_PERMISSIONS, "watch", right));
 });
 
 const golden = globSync("capabilities/**/testdata/*.yaml", { cwd: join(__dirname, "..") });
@@ -84,16 +84,18 @@ test.each(golden)(
     // One golden file also contains a MySQLUser spec, which has no kind.
     const objects = all.filter(({ kind }) => kind !== undefined);
     expect(objects.length).toBeGreaterThan(0);
-    expect(objects.filter((object) => !declares(CONTROLLER_RIGHTS, "create", object))).toEqual([]);
+    expect(objects.filter((object) => !declares(CONTROLLER_PERMISSIONS, "create", object))).toEqual([]);
     const roles = objects.filter(({ kind }) => kind === "Role") as (KubeObject & V1Role)[];
-    const given = allowed(roles.flatMap(({ rules = [] }) => rules as readonly Rule[]));
+    const given = allowed(roles.flatMap(({ rules = [] }) => rules as readonly RbacRule[]));
     expect(given.filter((right) => !granted.has(right))).toEqual([]);
   },
 );
 
 /** Records which reconciler creates each object. */
-function noteMade(world: PlayedRestores): { readonly reconciler: Reconciler; readonly object: KubeObject }[] {
-  const made: ReturnType<typeof noteMade> = [];
+function recordCreatedObjects(
+  world: RestoreTestHarness,
+): { readonly reconciler: Reconciler; readonly object: KubeObject }[] {
+  const created: ReturnType<typeof recordCreatedObjects> = [];
   let running: Reconciler | undefined;
   const reconcilers = world.ports.reconcilers.map((reconciler) => ({
     ...reconciler,
@@ -105,22 +107,26 @@ function noteMade(world: PlayedRestores): { readonly reconciler: Reconciler; rea
   for (const verb of ["apply", "create"] as const) {
     const call = world.kube[verb].bind(world.kube) as (object: KubeObject) => Promise<never>;
     world.kube[verb] = (object: KubeObject) => {
-      if (running) made.push({ reconciler: running, object });
+      if (running) created.push({ reconciler: running, object });
       return call(object);
     };
   }
   world.ports = { ...world.ports, reconcilers };
-  return made;
+  return created;
 }
 
 test("each reconciler creates only the kinds that it declares itself", async () => {
-  const world = new PlayedRestores();
-  const made = noteMade(world);
-  await world.ready({ networkPolicy: {}, backup: STORES, readReplicas: [{ name: "eu" }] });
-  world.restore("back");
+  const world = new RestoreTestHarness();
+  const created = recordCreatedObjects(world);
+  await world.createReadyCluster({
+    networkPolicy: {},
+    backup: SAMPLE_BACKUP_STORES,
+    readReplicas: [{ name: "eu" }],
+  });
+  world.createRestore("back");
   for (let i = 0; i < 3; i++) await world.run();
-  expect(new Set(made.map(({ reconciler }) => reconciler.name)).size).toBeGreaterThan(7);
-  const own = made.filter(({ object }) => object.kind !== "Event");
+  expect(new Set(created.map(({ reconciler }) => reconciler.name)).size).toBeGreaterThan(7);
+  const own = created.filter(({ object }) => object.kind !== "Event");
   const undeclared = own.filter(
     ({ reconciler, object }) => !declares(reconciler.rights ?? [], "create", object),
   );
@@ -132,11 +138,11 @@ test("each reconciler creates only the kinds that it declares itself", async () 
   expect(
     services.filter(({ reconciler, object }) => !named(reconciler).includes(object.metadata.name)),
   ).toEqual([]);
-  expect(services).toHaveLength(servicesOf(name, spec).length);
+  expect(services).toHaveLength(listClusterServices(name, spec).length);
 });
 
 test("each Service is created by exactly one reconciler", () => {
   const served = describeReconcilers().flatMap(({ serves = [] }) => serves);
-  expect(new Set(served)).toEqual(new Set(Object.values(SERVICES)));
-  expect(served).toHaveLength(Object.keys(SERVICES).length);
+  expect(new Set(served)).toEqual(new Set(Object.values(SERVICE_DEFINITIONS)));
+  expect(served).toHaveLength(Object.keys(SERVICE_DEFINITIONS).length);
 });

@@ -3,18 +3,24 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { agree, agreementOn } from "../agent/group/agree";
-import { decide, isJoinInVain } from "../agent/group/decide";
-import type { Account, Heard, LastGroup, Order, Wanted } from "../agent/group/types";
-import { schemaOf, type Crd } from "../scripts/generate/schema";
+import { decideBootstrapVote, buildBootstrapVote } from "../agent/group/agree";
+import { decideGroupAction, hasGroupDissolved } from "../agent/group/decide";
+import type {
+  GroupPeerReport,
+  ReceivedGroupReport,
+  LastKnownGroup,
+  GroupAction,
+  DesiredGroupState,
+} from "../agent/group/types";
+import { getCrdSchema, type CrdManifest } from "../scripts/generate/schema";
 
 const [A, B, C] = ["shop-0.a", "shop-1.b", "shop-2.c"] as const;
 const UUID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const rows = (n: number): string => `${UUID}:1-${n}`;
 const NOW = 100_000;
 
-const ALL: LastGroup = { term: 3, view: 7, members: [A, B, C] };
-const WANTED: Wanted = {
+const ALL: LastKnownGroup = { term: 3, view: 7, members: [A, B, C] };
+const WANTED: DesiredGroupState = {
   members: ["shop-0", "shop-1", "shop-2"],
   initialised: true,
   stopped: false,
@@ -23,7 +29,7 @@ const WANTED: Wanted = {
 };
 
 /** The report of a member with `n` transactions that has been outside any group since a complete outage. */
-const out = (from: string, n: number, more: Partial<Account> = {}): Account => ({
+const out = (from: string, n: number, more: Partial<GroupPeerReport> = {}): GroupPeerReport => ({
   from,
   term: 3,
   standing: "out",
@@ -31,20 +37,29 @@ const out = (from: string, n: number, more: Partial<Account> = {}): Account => (
   group: ALL,
   ...more,
 });
-const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): Account =>
+const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): GroupPeerReport =>
   out(from, n, { standing: "in", lists, primary: lists[0] });
 
 /** A report that was received recently and has been stable for a while. */
-const heard = (account: Account, more: Partial<Heard> = {}): Heard => ({
+const heard = (account: GroupPeerReport, more: Partial<ReceivedGroupReport> = {}): ReceivedGroupReport => ({
   ...account,
   at: NOW - 200,
   since: NOW - 10_000,
   ...more,
 });
 
-const next = (self: Account, others: readonly Account[], wanted: Partial<Wanted> = {}): Order =>
-  decide({ self, others: others.map((one) => heard(one)), wanted: { ...WANTED, ...wanted }, now: NOW });
-const reasonOf = (order: Order): string => ("reason" in order ? order.reason : order.do);
+const next = (
+  self: GroupPeerReport,
+  others: readonly GroupPeerReport[],
+  wanted: Partial<DesiredGroupState> = {},
+): GroupAction =>
+  decideGroupAction({
+    self,
+    others: others.map((one) => heard(one)),
+    wanted: { ...WANTED, ...wanted },
+    now: NOW,
+  });
+const reasonOf = (order: GroupAction): string => ("reason" in order ? order.reason : order.do);
 
 test("a partitioned member closes itself while the group continues", () => {
   expect(next(out(C, 9, { standing: "lost" }), [])).toEqual({
@@ -57,12 +72,12 @@ test("a partitioned member closes itself while the group continues", () => {
 });
 
 test("a slow recovery keeps its bootstrap member, and no member joins a group with less data", () => {
-  const chosen = agreementOn(A, 4);
+  const chosen = buildBootstrapVote(A, 4);
   const agreed = { term: 4, agreedTo: A, group: chosen.group };
   // B and C have voted for A, which is unresponsive while it bootstraps.
   expect(reasonOf(next(out(B, 9, agreed), [out(C, 9, agreed)]))).toMatch(/^waits for shop-0/);
   const asking = out(C, 9, { asks: { term: 5, since: { term: 3, view: 7 }, needed: [B, C] } });
-  expect(agree(out(B, 9, agreed), [heard(asking)], NOW)).toBeUndefined();
+  expect(decideBootstrapVote(out(B, 9, agreed), [heard(asking)], NOW)).toBeUndefined();
   // A member never joins a group that has fewer transactions.
   expect(reasonOf(next(out(B, 9), [inside(A, 2, [A])]))).toBe(
     `holds ${UUID}:3-9, which the group lacks; stays out of it, and keeps its data`,
@@ -78,13 +93,15 @@ test("a group is not bootstrapped with fewer transactions than the cluster last 
 });
 
 test("a restarted member must request permission to bootstrap the group again", () => {
-  const agreed = { term: 4, agreedTo: A, group: agreementOn(A, 4).group };
+  const agreed = { term: 4, agreedTo: A, group: buildBootstrapVote(A, 4).group };
   const others = [out(B, 9, agreed), out(C, 9, agreed)];
   const asks = { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] };
   expect(next(out(A, 9, { ...agreed, asks }), others)).toEqual({ do: "found", term: 4 });
   expect(next(out(A, 9, agreed), others)).toMatchObject({ do: "ask", request: { term: 5 } });
   // A request from an old term gets no vote.
-  expect(agree(out(B, 9, { ...agreed, term: 5 }), [heard(out(A, 9, { asks }))], NOW)).toBeUndefined();
+  expect(
+    decideBootstrapVote(out(B, 9, { ...agreed, term: 5 }), [heard(out(A, 9, { asks }))], NOW),
+  ).toBeUndefined();
 });
 
 test("after a complete outage, the GTID sets determine the bootstrap member", () => {
@@ -120,19 +137,19 @@ test("a group continues with a majority, but no member continues without one", (
 
 test("a member abandons joining a group that has lost its majority", () => {
   const lost = heard(out(B, 9, { standing: "lost" }));
-  expect(isJoinInVain([lost], NOW)).toBe(true);
-  expect(isJoinInVain([{ ...lost, since: NOW - 500 }], NOW)).toBe(false);
-  expect(isJoinInVain([lost, heard(inside(C, 9))], NOW)).toBe(false);
-  expect(isJoinInVain([], NOW)).toBe(false);
+  expect(hasGroupDissolved([lost], NOW)).toBe(true);
+  expect(hasGroupDissolved([{ ...lost, since: NOW - 500 }], NOW)).toBe(false);
+  expect(hasGroupDissolved([lost, heard(inside(C, 9))], NOW)).toBe(false);
+  expect(hasGroupDissolved([], NOW)).toBe(false);
 });
 
 test("bootstrap waits for a member with unknown data, but not for one that is cloning", () => {
   const [copying, lost] = [out(C, 0, { has: undefined, isCopying: true }), out(C, 0, { has: undefined })];
   expect(next(out(A, 9), [out(B, 9), copying])).toMatchObject({ do: "ask", request: { needed: [A, B, C] } });
   const asking = heard(out(A, 9, { asks: { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] } }));
-  expect(agree(copying, [asking], NOW)).toMatchObject({ to: A });
+  expect(decideBootstrapVote(copying, [asking], NOW)).toMatchObject({ to: A });
   expect(reasonOf(next(out(A, 9), [out(B, 9), lost]))).toMatch(/^waits for shop-2: the last commits/);
-  expect(agree(lost, [asking], NOW)).toBeUndefined();
+  expect(decideBootstrapVote(lost, [asking], NOW)).toBeUndefined();
 });
 
 test("a stopped group cluster starts in the same way as after an outage", () => {
@@ -153,11 +170,11 @@ test("a restarted member joins the existing group", () => {
 
 test("a member does not act on changing or outdated reports", () => {
   const others = [heard(out(B, 9), { since: NOW - 100 }), heard(out(C, 9))];
-  const order = decide({ self: out(A, 9), others, wanted: WANTED, now: NOW });
+  const order = decideGroupAction({ self: out(A, 9), others, wanted: WANTED, now: NOW });
   expect(reasonOf(order)).toBe("has just heard news of the others");
   // Outdated reports are ignored.
   const old = others.map((one) => ({ ...one, at: NOW - 60_000 }));
-  expect(reasonOf(decide({ self: out(A, 9), others: old, wanted: WANTED, now: NOW }))).toMatch(
+  expect(reasonOf(decideGroupAction({ self: out(A, 9), others: old, wanted: WANTED, now: NOW }))).toMatch(
     /^waits for shop-1/,
   );
 });
@@ -169,7 +186,7 @@ test("the startup probe of a group member does not depend on the group", () => {
 });
 
 test("a multi-primary group routes clients to one writer by default", () => {
-  const crd = load(readFileSync(join(__dirname, "../crds/mysqlcluster.yaml"), "utf8")) as Crd;
-  const group = schemaOf(crd).properties?.["spec"]?.properties?.["group"];
+  const crd = load(readFileSync(join(__dirname, "../crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
+  const group = getCrdSchema(crd).properties?.["spec"]?.properties?.["group"];
   expect(group?.properties?.["writers"]?.default).toBe("one");
 });

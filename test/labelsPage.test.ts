@@ -18,10 +18,10 @@ const sources = FOLDERS.flatMap((folder) =>
 const page = readFileSync(join(ROOT, "docs/labels.md"), "utf8");
 
 test("the labels page documents exactly the labels and annotations in use", () => {
-  const ours = new Set(sources.flatMap(keysIn));
+  const used = new Set(sources.flatMap(keysIn));
   const declared = Object.values({ ...LABEL, ...ANNOTATION }).filter((key) =>
     key.startsWith("porpoise.dev/"),
   );
-  expect([...ours]).toEqual(expect.arrayContaining(declared));
-  expect([...new Set(keysIn(page))].sort()).toEqual([...ours].sort());
+  expect([...used]).toEqual(expect.arrayContaining(declared));
+  expect([...new Set(keysIn(page))].sort()).toEqual([...used].sort());
 });

@@ -3,11 +3,11 @@
  * https://prometheus.io/docs/practices/naming. Names from earlier releases remain as aliases.
  */
 import { expect, test } from "vitest";
-import { createMetrics } from "../agent/http/metrics";
-import { emptyHistory } from "../agent/topology/history";
-import { Monitor } from "../capabilities/installation/monitor";
-import { makeMetrics } from "../capabilities/run/metrics";
-import { member } from "../testkit/controller/fakes";
+import { createAgentMetrics } from "../agent/http/metrics";
+import { EMPTY_MEMBER_HISTORY } from "../agent/topology/history";
+import { HealthServer } from "../capabilities/installation/monitor";
+import { createControllerMetrics } from "../capabilities/run/metrics";
+import { buildSampleMemberStatus } from "../testkit/controller/fakes";
 import { AdmissionMetrics } from "../webhooks/metrics";
 
 const NOW = 1_800_000_000;
@@ -43,7 +43,7 @@ function addSample(families: ReadonlyMap<string, Family>, line: string): void {
 
 const UNITS = /_(ms|milliseconds|us|ns|minutes|hours|days|s|sec|kb|mb|gb|kilobytes|megabytes|percent)(_|$)/;
 
-function faults(name: string, { help, type, samples }: Family): string[] {
+function findNamingViolations(name: string, { help, type, samples }: Family): string[] {
   const isTime = type === "gauge" && [...samples.values()].some((value) => value > 1e9);
   const rules: readonly (readonly [boolean, string])[] = [
     [help === "", "has no help text"],
@@ -70,8 +70,8 @@ const FORMER: Readonly<Record<string, string>> = {
 };
 
 async function controllerText(): Promise<string> {
-  const monitor = new Monitor();
-  const metrics = makeMetrics({
+  const monitor = new HealthServer();
+  const metrics = createControllerMetrics({
     depth: () => 1,
     oldestMs: () => 10,
     watches: () => [{ watch: "pods", ageMs: 1_000, missed: 3, refused: false }],
@@ -82,14 +82,14 @@ async function controllerText(): Promise<string> {
   metrics.lastSweep.set(NOW);
   metrics.certificateEnd.set(NOW);
   metrics.api({ verb: "get", kind: "Secret", status: 200, seconds: 0.01 });
-  monitor.expose(metrics.registry);
+  monitor.addRegistry(metrics.registry);
   return monitor.metrics();
 }
 
 function agentText(): Promise<string> {
-  const metrics = createMetrics({
-    status: () => member("shop-0", { lagMs: 1_500 }),
-    history: () => ({ ...emptyHistory, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
+  const metrics = createAgentMetrics({
+    status: () => buildSampleMemberStatus("shop-0", { lagMs: 1_500 }),
+    history: () => ({ ...EMPTY_MEMBER_HISTORY, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
     canCommit: () => false,
     waiting: () => 3,
     certificateEndsAt: () => NOW * 1_000,
@@ -106,7 +106,7 @@ test.each([
   const ours = [...families].filter(([name]) => name.startsWith("porpoise_"));
   expect(ours.length).toBeGreaterThanOrEqual(least);
   const current = ours.filter(([name]) => !(name in FORMER));
-  expect(current.flatMap(([name, family]) => faults(name, family))).toEqual([]);
+  expect(current.flatMap(([name, family]) => findNamingViolations(name, family))).toEqual([]);
 });
 
 test("each renamed metric is still exposed under its former name, with the same values", async () => {

@@ -6,25 +6,25 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Registry } from "prom-client";
 import { expect, test } from "vitest";
-import { emptyHistory } from "../agent/topology/history";
-import { createMetrics } from "../agent/http/metrics";
+import { EMPTY_MEMBER_HISTORY } from "../agent/topology/history";
+import { createAgentMetrics } from "../agent/http/metrics";
 import type { MemberStatus } from "../api/wire/memberStatus";
-import { EVENTS } from "../api/kinds/events";
-import { Monitor } from "../capabilities/installation/monitor";
-import { makeMetrics } from "../capabilities/run/metrics";
+import { EVENT_TYPE_BY_REASON } from "../api/kinds/events";
+import { HealthServer } from "../capabilities/installation/monitor";
+import { createControllerMetrics } from "../capabilities/run/metrics";
 import { AdmissionMetrics } from "../webhooks/metrics";
 
 const read = (page: string): string => readFileSync(join(__dirname, "../docs", page), "utf8");
 const doc = read("monitoring.md");
 
-interface Described {
+interface MetricDescription {
   readonly name: string;
   readonly type: string;
   readonly labels: readonly string[];
 }
 
 /** Parses the table that follows the given introduction. */
-function documented(title: string): Described[] {
+function readDocumentedMetrics(title: string): MetricDescription[] {
   const part = doc.split(`${title}:\n`)[1]?.split(/\n\n(?!\|)/)[0] ?? "";
   return part
     .split("\n")
@@ -37,7 +37,7 @@ function documented(title: string): Described[] {
     }));
 }
 
-async function exposed(registry: Registry): Promise<Described[]> {
+async function listRegisteredMetrics(registry: Registry): Promise<MetricDescription[]> {
   const metrics = await registry.getMetricsAsJSON();
   return metrics.map(({ name, type }) => {
     const { labelNames = [] } = registry.getSingleMetric(name) as unknown as { labelNames?: string[] };
@@ -45,31 +45,35 @@ async function exposed(registry: Registry): Promise<Described[]> {
   });
 }
 
-const byName = (some: readonly Described[]) => [...some].sort((a, b) => a.name.localeCompare(b.name));
+const sortByName = (some: readonly MetricDescription[]) =>
+  [...some].sort((a, b) => a.name.localeCompare(b.name));
 
 test("the manual lists exactly the controller's metrics", async () => {
-  const { registry } = makeMetrics({
+  const { registry } = createControllerMetrics({
     depth: () => 0,
     oldestMs: () => 0,
     watches: () => [],
     namespaces: () => [],
   });
-  expect(byName(documented("The controller exports these metrics"))).toEqual(byName(await exposed(registry)));
+  expect(sortByName(readDocumentedMetrics("The controller exports these metrics"))).toEqual(
+    sortByName(await listRegisteredMetrics(registry)),
+  );
 });
 
 test("the manual lists exactly the admission metrics", async () => {
   const { registry } = new AdmissionMetrics(() => 0);
-  expect(byName(documented("The admission pods export these metrics"))).toEqual(
-    byName(await exposed(registry)),
+  expect(sortByName(readDocumentedMetrics("The admission pods export these metrics"))).toEqual(
+    sortByName(await listRegisteredMetrics(registry)),
   );
 });
 
 test("the metrics endpoint serves only Porpoise, process and Node.js metrics", async () => {
-  const monitor = new Monitor();
-  monitor.expose(
-    makeMetrics({ depth: () => 3, oldestMs: () => 0, watches: () => [], namespaces: () => [] }).registry,
+  const monitor = new HealthServer();
+  monitor.addRegistry(
+    createControllerMetrics({ depth: () => 3, oldestMs: () => 0, watches: () => [], namespaces: () => [] })
+      .registry,
   );
-  monitor.expose(new AdmissionMetrics(() => 0).registry);
+  monitor.addRegistry(new AdmissionMetrics(() => 0).registry);
   const text = await monitor.metrics();
   const names = [...text.matchAll(/^# TYPE (\S+)/gm)].map((found) => found[1] ?? "");
   expect(names.filter((name) => !/^(porpoise|process|nodejs)_/.test(name))).toEqual([]);
@@ -77,7 +81,7 @@ test("the metrics endpoint serves only Porpoise, process and Node.js metrics", a
 });
 
 /** Reads labels from samples, so every labelled metric needs at least one sample. */
-function shown(text: string): Described[] {
+function parseExposition(text: string): MetricDescription[] {
   return [...text.matchAll(/^# TYPE (\S+) (\S+)/gm)].map(([, name = "", type = ""]) => {
     const [, sample = ""] = new RegExp(`^${name}(?:_bucket)?\\{(.*?)\\}`, "m").exec(text) ?? [];
     const labels = [...sample.matchAll(/(\w+)="/g)].map(([, label = ""]) => label);
@@ -87,7 +91,7 @@ function shown(text: string): Described[] {
 
 test("the manual lists exactly the agent's metrics", async () => {
   const externalAcknowledgers = [{ user: "cdc", host: "10.0.0.9", at: "2026-01-01T00:00:00Z" }];
-  const metrics = createMetrics({
+  const metrics = createAgentMetrics({
     status: () =>
       ({
         role: "replica",
@@ -97,13 +101,15 @@ test("the manual lists exactly the agent's metrics", async () => {
         errant: "",
         externalAcknowledgers,
       }) as MemberStatus,
-    history: () => emptyHistory,
+    history: () => EMPTY_MEMBER_HISTORY,
     canCommit: () => false,
     waiting: () => 0,
   });
   metrics.traffic.verb("fence", "ok", 0.015);
   metrics.traffic.message("heartbeat", "in");
-  expect(byName(documented("Each agent exports these metrics"))).toEqual(byName(shown(await metrics.text())));
+  expect(sortByName(readDocumentedMetrics("Each agent exports these metrics"))).toEqual(
+    sortByName(parseExposition(await metrics.text())),
+  );
 });
 
 /** Reasons that are reserved for future features and never emitted. */
@@ -111,9 +117,11 @@ const RESERVED_EVENTS = ["ConfigUndone", "Upgraded", "Promoted", "Demoted", "Gra
 
 test("the manual lists every emitted event with its type", () => {
   const rows = [...read("troubleshooting.md").matchAll(/^\| (`[A-Z].*?) +\| (Normal|Warning) +\|/gm)];
-  const told = rows.flatMap(([, reasons = "", type = ""]) =>
+  const documentedEvents = rows.flatMap(([, reasons = "", type = ""]) =>
     [...reasons.matchAll(/`(\w+)`/g)].map(([, reason = ""]) => [reason, type]),
   );
-  const written = Object.entries(EVENTS).filter(([reason]) => !RESERVED_EVENTS.includes(reason));
-  expect(told.sort()).toEqual(written.sort());
+  const written = Object.entries(EVENT_TYPE_BY_REASON).filter(
+    ([reason]) => !RESERVED_EVENTS.includes(reason),
+  );
+  expect(documentedEvents.sort()).toEqual(written.sort());
 });

@@ -4,21 +4,21 @@
  */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
-import { formatProblem, refuse } from "../api/kinds/problem";
-import { sample } from "../testkit/controller/fakes";
-import { PlayedCluster } from "../testkit/controller/playedCluster";
-import { reviewChange, validateCluster } from "../webhooks/mysqlcluster/validate";
+import { formatValidationProblem, rejectField } from "../api/kinds/problem";
+import { buildSampleCluster } from "../testkit/controller/fakes";
+import { ClusterTestHarness } from "../testkit/controller/playedCluster";
+import { reviewClusterChange, validateCluster } from "../webhooks/mysqlcluster/validate";
 
-let world: PlayedCluster;
+let world: ClusterTestHarness;
 beforeEach(() => {
-  world = new PlayedCluster();
+  world = new ClusterTestHarness();
   world.ports = { ...world.ports, rules: (cluster, previous) => validateCluster(cluster, previous) };
 });
 
 const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
 
 test("a new cluster with an invalid spec is Stalled with the admission error and gets no resources", async () => {
-  world.kube.put(sample(unsupported));
+  world.kube.put(buildSampleCluster(unsupported));
   await world.run();
   const stalled = world.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
@@ -32,12 +32,12 @@ test("a new cluster with an invalid spec is Stalled with the admission error and
 });
 
 test("a running cluster with an invalid spec is left unchanged and resumes after a revert", async () => {
-  await world.ready();
+  await world.createReadyCluster();
   const untouched = () =>
     JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
   const before = untouched();
   const intents = [...world.agents.intents.values()].flat().length;
-  world.change({ ...unsupported, instances: 5 });
+  world.applySpec({ ...unsupported, instances: 5 });
   await world.run();
   expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
   expect(world.cluster().status?.phase).toBe("Ready");
@@ -45,17 +45,17 @@ test("a running cluster with an invalid spec is left unchanged and resumes after
   expect(world.condition("Ready").status).toBe("False");
   expect(untouched()).toBe(before);
   expect([...world.agents.intents.values()].flat()).toHaveLength(intents);
-  world.change({});
-  world.serve(["shop-0", "shop-1", "shop-2"]);
+  world.applySpec({});
+  world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   await world.run();
   expect(world.condition("Stalled").status).toBe("False");
 });
 
 test("a running cluster with an invalid spec still has its certificates renewed", async () => {
-  await world.ready();
+  await world.createReadyCluster();
   const certificate = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
   const before = certificate();
-  world.change({ ...unsupported });
+  world.applySpec({ ...unsupported });
   await world.run();
   expect(certificate()).toBe(before);
   world.nowMs += 80 * 24 * 3_600_000;
@@ -109,9 +109,9 @@ describe("a change that bypassed admission is validated against the existing res
     JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
 
   test.each(changes)("%s is rejected, and admission allows reverting it", async (_, before, after, says) => {
-    await world.ready(before);
+    await world.createReadyCluster(before);
     const kept = untouched();
-    world.change(after);
+    world.applySpec(after);
     await world.run();
     const stalled = world.condition("Stalled");
     expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
@@ -121,77 +121,79 @@ describe("a change that bypassed admission is validated against the existing res
     expect(untouched()).toBe(kept);
     expect(world.cluster().status?.phase).toBe("Ready");
     const back = { ...world.cluster(), spec: before };
-    expect(reviewChange(back, world.cluster()).filter(({ severity }) => severity === "error")).toEqual([]);
-    world.change(before);
-    world.serve(["shop-0", "shop-1", "shop-2"]);
+    expect(reviewClusterChange(back, world.cluster()).filter(({ severity }) => severity === "error")).toEqual(
+      [],
+    );
+    world.applySpec(before);
+    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
   });
 
   test("a revert that introduces another error is rejected", async () => {
-    await world.ready(large);
-    world.change({ storage: { size: "5Gi", storageClass: "fast" } });
+    await world.createReadyCluster(large);
+    world.applySpec({ storage: { size: "5Gi", storageClass: "fast" } });
     await world.run();
     const next = (spec: MySQLClusterSpec) =>
-      reviewChange({ ...world.cluster(), spec }, world.cluster())
+      reviewClusterChange({ ...world.cluster(), spec }, world.cluster())
         .filter(({ severity }) => severity === "error")
-        .map(formatProblem);
+        .map(formatValidationProblem);
     expect(next({ ...large, config: { log_bin: false } })).toHaveLength(1);
     expect(next({ ...large, version: "9.7.99" }).join()).toContain("spec.version");
   });
 
   test("automatically expanded volumes do not block changes to other fields", async () => {
     const storage = { ...large.storage, autoGrow: { max: "100Gi" } };
-    await world.ready({ storage });
+    await world.createReadyCluster({ storage });
     for (const [name, member] of world.agents.members)
       world.agents.members.set(name, { ...member, disk: { totalBytes: 10 * 2 ** 30, freeBytes: 0 } });
     for (let run = 0; run < 8; run++) {
       await world.run();
-      world.expand();
-      world.kubernetes();
+      world.expandVolumes();
+      world.syncStatefulSets();
     }
-    world.change({ storage, config: { max_connections: 300 } });
+    world.applySpec({ storage, config: { max_connections: 300 } });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
   });
 
   test("valid changes and equivalent values are accepted", async () => {
-    await world.ready({ ...large, version: "9.7", ...pool });
+    await world.createReadyCluster({ ...large, version: "9.7", ...pool });
     const fewer = { storage: { ...large.storage, size: "10240Mi" }, version: "9.7.4", instances: 2 };
-    world.change({ ...fewer, readReplicas: [{ name: "us", storage: { size: "1Gi" } }] });
+    world.applySpec({ ...fewer, readReplicas: [{ name: "us", storage: { size: "1Gi" } }] });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
   });
 
   test("an allowed patch downgrade still requires an image", async () => {
-    await world.ready({ version: "9.7.4" });
-    world.change({ version: "9.7.3" });
+    await world.createReadyCluster({ version: "9.7.4" });
+    world.applySpec({ version: "9.7.3" });
     await world.run();
     const allowed = { metadata: { annotations: { "porpoise.dev/allow": "downgrade" } } };
     await world.kube.patch({ ...world.cluster(), name: "shop", namespace: "retail" }, allowed);
     await world.run();
     expect(world.condition("Stalled").message).toBe("spec.version: not known; got 9.7.3. Known: 9.7, 9.7.4.");
-    world.change({ version: "9.7.3", image: "corp/mysql:9.7.3" });
+    world.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
   });
 
   test("a custom image's tag is not compared with the version, and an accepted spec is not validated again", async () => {
-    await world.ready({ image: "corp/mysql:9.8.0", version: "9.7.4" });
-    world.change({ image: "corp/mysql:9.7.1", version: "9.7.3" });
+    await world.createReadyCluster({ image: "corp/mysql:9.8.0", version: "9.7.4" });
+    world.applySpec({ image: "corp/mysql:9.7.1", version: "9.7.3" });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
-    world.change({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
+    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
     await world.run();
-    world.change({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
+    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
     // A rule added by a new release applies only to the next change.
-    const rules = vi.fn(() => [refuse(["spec"], "is refused from now on", { remedy: "Wait." })]);
+    const rules = vi.fn(() => [rejectField(["spec"], "is refused from now on", { remedy: "Wait." })]);
     world.ports = { ...world.ports, rules };
     await world.run();
     expect([rules.mock.calls.length, world.condition("Stalled").status]).toEqual([0, "False"]);
-    world.change({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 3 });
+    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 3 });
     await world.run();
     expect([rules.mock.calls.length, world.condition("Stalled").status]).toEqual([1, "True"]);
   });

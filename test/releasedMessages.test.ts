@@ -8,22 +8,22 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
-import { parseMessage } from "../agent/raftTopology/messages";
-import { readStatus } from "../agentClient/agentAnswers";
-import { INTENT, INTENT_ANSWER } from "../api/wire/intent";
-import { MEMBER_STATUS } from "../api/wire/memberStatus";
-import { PUBLISH_REQUEST } from "../api/wire/publish";
-import { RAFT_MESSAGES } from "../api/wire/raft";
-import { RECOVER_REQUEST } from "../api/wire/recovery";
-import { RENEW_ANSWER } from "../api/wire/renewal";
-import { RESTORE_ANSWER, RESTORE_REQUEST } from "../api/wire/restore";
-import { messageIn, type MessageOf } from "../api/wire/schema";
-import { TRANSFER, TRANSFER_ANSWER } from "../api/wire/transfer";
-import { ACCOUNTS_REPORT } from "../api/wire/accountsReport";
-import { WANTED_ACCOUNTS } from "../api/wire/users";
-import { messages } from "./released/messages/arbitrary";
+import { parseRaftMessage } from "../agent/raftTopology/messages";
+import { parseMemberStatusResponse } from "../agentClient/agentAnswers";
+import { CLUSTER_INTENT_SCHEMA, INTENT_RESPONSE_SCHEMA } from "../api/wire/intent";
+import { MEMBER_STATUS_SCHEMA } from "../api/wire/memberStatus";
+import { PUBLISH_REQUEST_SCHEMA } from "../api/wire/publish";
+import { RAFT_MESSAGE_SCHEMAS } from "../api/wire/raft";
+import { QUORUM_RECOVERY_REQUEST_SCHEMA } from "../api/wire/recovery";
+import { AGENT_UPDATE_RESPONSE_SCHEMA } from "../api/wire/renewal";
+import { IN_PLACE_RESTORE_RESPONSE_SCHEMA, IN_PLACE_RESTORE_REQUEST_SCHEMA } from "../api/wire/restore";
+import { parseWireMessage, type InferMessage } from "../api/wire/schema";
+import { SWITCHOVER_REQUEST_SCHEMA, SWITCHOVER_RESPONSE_SCHEMA } from "../api/wire/transfer";
+import { ACCOUNTS_REPORT_SCHEMA } from "../api/wire/accountsReport";
+import { DESIRED_ACCOUNTS_SCHEMA } from "../api/wire/users";
+import { arbitraryMessage } from "./released/messages/arbitrary";
 
-type Schema = Parameters<typeof messageIn>[0];
+type Schema = Parameters<typeof parseWireMessage>[0];
 type Check = (body: unknown, more?: unknown) => unknown;
 
 const FOLDER = join(__dirname, "released/messages/testdata");
@@ -35,7 +35,7 @@ const checksOf = (commit: string) =>
 const CLUSTER = "11111111-1111-1111-1111-111111111111";
 
 /** Asserts that every field that the receiver knows has the value that was sent. */
-function expectTaken(sent: unknown, read: unknown): void {
+function expectParsedUnchanged(sent: unknown, read: unknown): void {
   expect(read, JSON.stringify(sent)).toBeTypeOf("object");
   const known = Object.entries(sent as object).filter(([field]) => field in (read as object));
   expect(known.length).toBeGreaterThan(0);
@@ -85,87 +85,95 @@ describe.each(["23bafbb", "c43395c4", "182b52a9"])("messages from %s are accepte
 
   test("by members", () => {
     const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
-    expect([...types].sort()).toEqual(Object.keys(RAFT_MESSAGES).sort());
-    for (const message of sent["raft"] ?? []) expect(parseMessage(message, "")).toEqual({ message });
+    expect([...types].sort()).toEqual(Object.keys(RAFT_MESSAGE_SCHEMAS).sort());
+    for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
   });
 
   test("by the controller", () => {
     expect(sent["statuses"]?.length).toBeGreaterThan(0);
-    for (const status of sent["statuses"] ?? []) expect(readStatus(JSON.stringify(status))).toEqual(status);
+    for (const status of sent["statuses"] ?? [])
+      expect(parseMemberStatusResponse(JSON.stringify(status))).toEqual(status);
   });
 
   test.each<[string, Schema]>([
-    ["intents", INTENT],
-    ["accounts", WANTED_ACCOUNTS],
-    ["transfers", TRANSFER],
-    ["publishes", PUBLISH_REQUEST],
-    ["recoveries", RECOVER_REQUEST],
-    ["restores", RESTORE_REQUEST],
-    ["intentAnswers", INTENT_ANSWER],
-    ["transferAnswers", TRANSFER_ANSWER],
-    ["renewAnswers", RENEW_ANSWER],
-    ["restoreAnswers", RESTORE_ANSWER],
-    ["reports", ACCOUNTS_REPORT],
+    ["intents", CLUSTER_INTENT_SCHEMA],
+    ["accounts", DESIRED_ACCOUNTS_SCHEMA],
+    ["transfers", SWITCHOVER_REQUEST_SCHEMA],
+    ["publishes", PUBLISH_REQUEST_SCHEMA],
+    ["recoveries", QUORUM_RECOVERY_REQUEST_SCHEMA],
+    ["restores", IN_PLACE_RESTORE_REQUEST_SCHEMA],
+    ["intentAnswers", INTENT_RESPONSE_SCHEMA],
+    ["transferAnswers", SWITCHOVER_RESPONSE_SCHEMA],
+    ["renewAnswers", AGENT_UPDATE_RESPONSE_SCHEMA],
+    ["restoreAnswers", IN_PLACE_RESTORE_RESPONSE_SCHEMA],
+    ["reports", ACCOUNTS_REPORT_SCHEMA],
   ])("%s", (kind, schema) => {
-    for (const message of sent[kind] ?? []) expect(messageIn(schema, message)).toEqual(message);
+    for (const message of sent[kind] ?? []) expect(parseWireMessage(schema, message)).toEqual(message);
   });
 });
 
 /** Runs a check on random messages, with a fixed seed. */
-const each = <Of extends Schema>(schema: Of, take: (message: MessageOf<Of>) => void): void =>
-  fc.assert(fc.property(messages(schema), take), { seed: 1, numRuns: 100 });
+const each = <Of extends Schema>(schema: Of, take: (message: InferMessage<Of>) => void): void =>
+  fc.assert(fc.property(arbitraryMessage(schema), take), { seed: 1, numRuns: 100 });
 
 describe.each(["23bafbb", "c43395c4"])("%s understands", (commit) => {
   const old = checksOf(commit);
   const check = (name: string): Check => old[name] ?? (() => expect.unreachable(`it has no ${name}`));
 
-  test.each(Object.entries(RAFT_MESSAGES))("members: %s", (_, schema) => {
+  test.each(Object.entries(RAFT_MESSAGE_SCHEMAS))("members: %s", (_, schema) => {
     each(schema, (message) =>
-      expectTaken(message, (check("parseMessage")(message, "") as { readonly message: unknown }).message),
+      expectParsedUnchanged(
+        message,
+        (check("parseMessage")(message, "") as { readonly message: unknown }).message,
+      ),
     );
   });
 
   test.each<[string, Schema]>([
-    ["parseIntent", INTENT],
-    ["parseTransfer", TRANSFER],
-    ["parsePublish", PUBLISH_REQUEST],
-    ["parseRecover", RECOVER_REQUEST],
+    ["parseIntent", CLUSTER_INTENT_SCHEMA],
+    ["parseTransfer", SWITCHOVER_REQUEST_SCHEMA],
+    ["parsePublish", PUBLISH_REQUEST_SCHEMA],
+    ["parseRecover", QUORUM_RECOVERY_REQUEST_SCHEMA],
   ])("current requests, with %s", (name, schema) => {
-    each(schema, (message) => expectTaken(message, check(name)(message)));
+    each(schema, (message) => expectParsedUnchanged(message, check(name)(message)));
   });
 });
 
 /** The 0.1.0 controller validates no responses, and reads only fields that 0.2.0 requires. */
 test.each<[string, Schema]>([
-  ["readStatus", MEMBER_STATUS],
-  ["readIntentAnswer", INTENT_ANSWER],
-  ["readTransferAnswer", TRANSFER_ANSWER],
-  ["readAccountsReport", ACCOUNTS_REPORT],
+  ["readStatus", MEMBER_STATUS_SCHEMA],
+  ["readIntentAnswer", INTENT_RESPONSE_SCHEMA],
+  ["readTransferAnswer", SWITCHOVER_RESPONSE_SCHEMA],
+  ["readAccountsReport", ACCOUNTS_REPORT_SCHEMA],
 ])("the 0.2.0 controller parses current agent reports with %s", (name, schema) => {
-  each(schema, (message) => expectTaken(message, checksOf("c43395c4")[name]?.(JSON.stringify(message))));
+  each(schema, (message) =>
+    expectParsedUnchanged(message, checksOf("c43395c4")[name]?.(JSON.stringify(message))),
+  );
 });
 
 test.each<[string, Schema]>([
-  ["readRenewAnswer", RENEW_ANSWER],
-  ["readRestoreAnswer", RESTORE_ANSWER],
+  ["readRenewAnswer", AGENT_UPDATE_RESPONSE_SCHEMA],
+  ["readRestoreAnswer", IN_PLACE_RESTORE_RESPONSE_SCHEMA],
 ])("the 0.2.0 controller parses current agent responses with %s", (name, schema) => {
-  each(schema, (message) => expectTaken(message, checksOf("c43395c4")[name]?.(200, JSON.stringify(message))));
+  each(schema, (message) =>
+    expectParsedUnchanged(message, checksOf("c43395c4")[name]?.(200, JSON.stringify(message))),
+  );
 });
 
 test.each<[string, Schema]>([
-  ["parseRestore", RESTORE_REQUEST],
-  ["parseAccounts", WANTED_ACCOUNTS],
+  ["parseRestore", IN_PLACE_RESTORE_REQUEST_SCHEMA],
+  ["parseAccounts", DESIRED_ACCOUNTS_SCHEMA],
 ])("0.2.0 agents parse current controller requests with %s", (name, schema) => {
   each(schema, (message) => {
     const { clusterId = CLUSTER } = message as { readonly clusterId?: string };
-    expectTaken(message, checksOf("c43395c4")[name]?.(message, clusterId));
+    expectParsedUnchanged(message, checksOf("c43395c4")[name]?.(message, clusterId));
   });
 });
 
 describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
   const { messageIn: parseReleased, RAFT_MESSAGES: raft, ...others } = checksOf(commit);
   const released = Object.entries({ ...raft, ...others }) as unknown as [string, Schema][];
-  const current: Record<string, Schema> = { ...RAFT_MESSAGES };
+  const current: Record<string, Schema> = { ...RAFT_MESSAGE_SCHEMAS };
   beforeAll(async () => {
     const folder = join(__dirname, "../api/wire");
     for (const file of readdirSync(folder).filter((name) => /^\w+\.ts$/.test(name)))
@@ -175,7 +183,9 @@ describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
   test.each(released)("%s: the current code reads every field that the release can send", (name, schema) => {
     each(schema, (message) => {
       // JSON has no Infinity, which the parser reads from null.
-      expect(JSON.parse(JSON.stringify(messageIn(current[name], message)))).toMatchObject(message as object);
+      expect(JSON.parse(JSON.stringify(parseWireMessage(current[name], message)))).toMatchObject(
+        message as object,
+      );
     });
   });
 

@@ -6,45 +6,51 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { PART_IMAGES } from "../api/mysql/images";
-import { appValues, rootValues, systemValues } from "../capabilities/credentials/secrets";
-import { connectionValues } from "../capabilities/users/connection";
-import { wordsOf, type Words } from "./released/words/words";
+import { COMPONENT_IMAGES } from "../api/mysql/images";
+import {
+  buildAppSecretValues,
+  buildRootSecretValues,
+  buildSystemSecretValues,
+} from "../capabilities/credentials/secrets";
+import { buildConnectionSecretValues } from "../capabilities/users/connection";
+import { listPublicNames, type PublicNames } from "./released/words/words";
 
 const ROOT = join(__dirname, "..");
 
 /** Names that were removed on purpose, with the reason why that breaks nothing. */
-const GONE: Readonly<Record<string, string>> = {
+const REMOVED_NAMES: Readonly<Record<string, string>> = {
   NotSupported: "the condition of kinds that were not implemented; all kinds are implemented now",
 };
 
 /** scripts/chart.ts generates the chart values for the images. */
-const imageValues = Object.values(PART_IMAGES).map(({ value }) => `values.${value}`);
+const imageValues = Object.values(COMPONENT_IMAGES).map(({ value }) => `values.${value}`);
 
-let today: Words;
+let today: PublicNames;
 beforeAll(async () => {
   const files = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
     cwd: ROOT,
     encoding: "utf8",
   });
-  today = await wordsOf(ROOT, files.split("\n"));
+  today = await listPublicNames(ROOT, files.split("\n"));
 }, 300_000);
 
 test.each(["23bafbb", "c43395c4", "182b52a9"])("every public name of %s still exists", (commit) => {
   const file = join(__dirname, "released/words", `${commit}.json`);
-  const released = JSON.parse(readFileSync(file, "utf8")) as Words;
+  const released = JSON.parse(readFileSync(file, "utf8")) as PublicNames;
   const gone = Object.entries(released).flatMap(([sort, words]) => {
-    const known = new Set<string>([...today[sort as keyof Words], ...imageValues]);
-    return words.filter((word) => !known.has(word) && !(word in GONE)).map((word) => `${sort}: ${word}`);
+    const known = new Set<string>([...today[sort as keyof PublicNames], ...imageValues]);
+    return words
+      .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
+      .map((word) => `${sort}: ${word}`);
   });
   expect(gone).toEqual([]);
 });
 
 test("the Secrets still have the keys of release 0.2.0", () => {
   const login = { username: "app", password: "x", database: "app" };
-  const app = appValues({ host: "shop", port: 3306, replicasHost: "shop-replicas" }, login, "CA");
+  const app = buildAppSecretValues({ host: "shop", port: 3306, replicasHost: "shop-replicas" }, login, "CA");
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
-  const user = connectionValues({ ...login, cluster, host: "shop", port: 3306, authority: "CA" });
+  const user = buildConnectionSecretValues({ ...login, cluster, host: "shop", port: 3306, authority: "CA" });
   const common = [
     "username",
     "password",
@@ -58,8 +64,8 @@ test("the Secrets still have the keys of release 0.2.0", () => {
   ];
   expect(Object.keys(app)).toEqual(expect.arrayContaining(common));
   expect(Object.keys(user)).toEqual(expect.arrayContaining([...common, "go-dsn", "python-url", "php-dsn"]));
-  expect(Object.keys(rootValues("x"))).toEqual(["username", "password"]);
-  expect(Object.keys(systemValues("x", "y"))).toEqual([
+  expect(Object.keys(buildRootSecretValues("x"))).toEqual(["username", "password"]);
+  expect(Object.keys(buildSystemSecretValues("x", "y"))).toEqual([
     "username",
     "password",
     "repl-username",

@@ -2,9 +2,9 @@
  * The fake API server enforces no RBAC, so this test compares every call with the controller's permissions.
  */
 import { expect, test } from "vitest";
-import { pathOf } from "../kube/client";
-import type { KubeObject, Ref } from "../kube/objects";
-import { PlayedCluster, portsOf } from "../testkit/controller/playedCluster";
+import { buildKubeApiPath } from "../kube/client";
+import type { KubeObject, KubeObjectRef } from "../kube/objects";
+import { ClusterTestHarness, createFakeControllerDependencies } from "../testkit/controller/playedCluster";
 import config from "../package.json";
 
 const VERBS: Readonly<Record<string, readonly string[]>> = {
@@ -18,28 +18,28 @@ const VERBS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the RBAC resource of a kind, such as "services" or "rbac.authorization.k8s.io/roles". */
-function resourceOf(call: string, { apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">): string {
-  const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
+function resourceOf(call: string, { apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">): string {
+  const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
   const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
   return `${group}${plural}${call === "patchStatus" ? "/status" : ""}`;
 }
 
 /** Creates a simulated cluster that records its API calls in the form "get services". */
-function recorded(): { readonly world: PlayedCluster; readonly asked: Set<string> } {
-  const world = new PlayedCluster();
+function recorded(): { readonly world: ClusterTestHarness; readonly asked: Set<string> } {
+  const world = new ClusterTestHarness();
   const asked = new Set<string>();
   const kube = new Proxy(world.kube, {
     get(target, name) {
       const value: unknown = Reflect.get(target, name);
       const verbs = VERBS[String(name)];
       if (typeof value !== "function" || verbs === undefined) return value;
-      return (first: KubeObject | Ref, ...rest: unknown[]) => {
+      return (first: KubeObject | KubeObjectRef, ...rest: unknown[]) => {
         for (const verb of verbs) asked.add(`${verb} ${resourceOf(String(name), first)}`);
         return (value as (...all: unknown[]) => unknown).call(target, first, ...rest);
       };
     },
   });
-  world.ports = portsOf(kube, world.agents, () => world.nowMs);
+  world.ports = createFakeControllerDependencies(kube, world.agents, () => world.nowMs);
   return { world, asked };
 }
 
@@ -55,12 +55,12 @@ const granted = new Set(
 
 test("creating, scaling, stopping and deleting a cluster uses only granted permissions", async () => {
   const { world, asked } = recorded();
-  await world.ready({ readReplicas: [{ name: "eu" }] });
-  world.change({ instances: 2, storage: { scaleIn: "delete" } });
+  await world.createReadyCluster({ readReplicas: [{ name: "eu" }] });
+  world.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
   world.agents.members.delete("shop-2");
-  world.serve(["shop-0", "shop-1"]);
+  world.simulateHealthyMembers(["shop-0", "shop-1"]);
   for (let i = 0; i < 3; i++) await world.run();
-  world.change({ instances: 2, stopped: true });
+  world.applySpec({ instances: 2, stopped: true });
   await world.run();
   const { metadata } = world.cluster();
   world.kube.put({

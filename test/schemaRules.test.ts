@@ -3,44 +3,46 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { BESIDE } from "./samples/admission/beside";
-import { BY_SCHEMA } from "./samples/admission/bySchema";
-import { schemaRules } from "./samples/admission/schemaRules";
+import { UNLISTED_SCHEMA_CASES } from "./samples/admission/beside";
+import { SCHEMA_REJECTION_CASES } from "./samples/admission/bySchema";
+import { listSchemaRules } from "./samples/admission/schemaRules";
 
-const CASES = [...BY_SCHEMA, ...BESIDE].map(({ create, there = [], says }) => ({
+const CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].map(({ create, there = [], says }) => ({
   kind: (create ?? there[0])?.kind,
   says,
 }));
 
 test("every rule of the schemas has a case", () => {
-  const untold = schemaRules().filter(
+  const uncovered = listSchemaRules().filter(
     (rule) => !CASES.some(({ kind, says }) => kind === rule.kind && rule.pattern.test(says)),
   );
-  expect(untold.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([]);
+  expect(uncovered.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([]);
 });
 
 const CRDS = join(__dirname, "../crds");
-const WORDS =
+const SCHEMA_KEYWORDS =
   /^(type|format|description|default|enum|pattern|properties|additionalProperties|items|required|anyOf|x-kubernetes-[a-z-]+|(min|max)(imum|Length|Items|Properties))$/;
 
 /** Finds keywords that the API server would reject. A comma in an unquoted description also creates one. */
-function unknownWords(schema: unknown, at: string): string[] {
+function findUnknownKeywords(schema: unknown, at: string): string[] {
   if (typeof schema !== "object" || schema === null) return [];
   const { properties = {}, items, additionalProperties } = schema as Record<string, unknown>;
   return [
     ...Object.keys(schema)
-      .filter((word) => !WORDS.test(word))
+      .filter((word) => !SCHEMA_KEYWORDS.test(word))
       .map((word) => `${at}: ${word}`),
-    ...Object.entries(properties as object).flatMap(([name, inner]) => unknownWords(inner, `${at}.${name}`)),
-    ...unknownWords(items, `${at}[]`),
-    ...unknownWords(additionalProperties, `${at}.*`),
+    ...Object.entries(properties as object).flatMap(([name, inner]) =>
+      findUnknownKeywords(inner, `${at}.${name}`),
+    ),
+    ...findUnknownKeywords(items, `${at}[]`),
+    ...findUnknownKeywords(additionalProperties, `${at}.*`),
   ];
 }
 
 test.each(readdirSync(CRDS))("%s uses only valid schema keywords", (file) => {
   const crd = parse(readFileSync(join(CRDS, file), "utf8"), { merge: true });
   const [{ schema }] = crd.spec.versions;
-  expect(unknownWords(schema.openAPIV3Schema, "")).toEqual([]);
+  expect(findUnknownKeywords(schema.openAPIV3Schema, "")).toEqual([]);
 });
 
 /** Paths of defaults in items of lists. */

@@ -1,10 +1,10 @@
 /** The controller's site procedures against two real SiteKeepers, with a failure at every step. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { writerEpochIn, writerEpochLine } from "../api/wire/site";
-import type { SiteLeader } from "../capabilities/run/otherCluster";
-import { decideRole } from "../capabilities/sites/decideRole";
-import { handOver } from "../capabilities/sites/handOver";
-import { mysqlError, simulateSites, type SimulatedSite } from "./samples/simulatedSite";
+import { parseWriterEpochLine, formatWriterEpochLine } from "../api/wire/site";
+import type { SitePrimaryClient } from "../capabilities/run/otherCluster";
+import { decideSiteRole } from "../capabilities/sites/decideRole";
+import { switchOverSites } from "../capabilities/sites/handOver";
+import { createMysqlError, simulateSites, type SimulatedSite } from "./samples/simulatedSite";
 
 /** Longer than a writer stays closed without a further order. */
 const SETTLE_MS = 12_000;
@@ -38,7 +38,7 @@ async function switchOverWithFault(fault: Fault, at: number): Promise<string | u
     site.intercept = (sql, execute) => {
       if (site.acceptsWrites) acknowledged.push(site.commit());
       site.replicateFrom(site === a ? b : a);
-      if (fault === "MySQL refuses a statement" && strikes(sql)) throw mysqlError(1205);
+      if (fault === "MySQL refuses a statement" && strikes(sql)) throw createMysqlError(1205);
       const rows = execute();
       hadTwoWriters ||= a.acceptsWrites && b.acceptsWrites;
       if (fault === "a statement's reply is lost" && strikes(sql)) throw new Error("connection lost");
@@ -52,7 +52,7 @@ async function switchOverWithFault(fault: Fault, at: number): Promise<string | u
     else if (fault === "b fails over") b.elect();
     else throw new Error("no reply");
   };
-  const disturbed = (site: SimulatedSite): SiteLeader => ({
+  const disturbed = (site: SimulatedSite): SitePrimaryClient => ({
     async order(request) {
       transmit(request.do);
       const answer = await site.order(request);
@@ -61,12 +61,12 @@ async function switchOverWithFault(fault: Fault, at: number): Promise<string | u
     },
   });
 
-  await handOver(disturbed(a), { leader: disturbed(b), clusterId: b.id });
+  await switchOverSites(disturbed(a), { leader: disturbed(b), clusterId: b.id });
   isArmed = false;
   await vi.advanceTimersByTimeAsync(SETTLE_MS);
   expect([a, b].filter((site) => site.acceptsWrites).length, `writers after ${failed}`).toBe(1);
   if (a.acceptsWrites)
-    expect(await handOver(a, { leader: b, clusterId: b.id }), failed).toEqual({ is: "done" });
+    expect(await switchOverSites(a, { leader: b, clusterId: b.id }), failed).toEqual({ is: "done" });
   expect([a.readOnly, a.offline, b.acceptsWrites, hadTwoWriters], failed).toEqual([true, false, true, false]);
   expect(
     acknowledged.filter((gtid) => !b.log.has(gtid)),
@@ -107,7 +107,7 @@ test("refuses a switchover to a replica that has transactions which the writer h
   const lost = a.commit();
   b.replicateFrom(a);
   a.log.delete(lost);
-  expect(await handOver(a, { leader: b, clusterId: b.id })).toEqual({
+  expect(await switchOverSites(a, { leader: b, clusterId: b.id })).toEqual({
     is: "putBack",
     reason: expect.stringContaining(`has 1 transactions that its source has lost (${lost})`),
   });
@@ -136,7 +136,7 @@ test("no order of switchover steps, failovers, forced promotions and re-creation
     delete(own) {
       own.isUp = false;
       own.server.deposed = undefined;
-      own.myCnf = writerEpochLine(Infinity);
+      own.myCnf = formatWriterEpochLine(Infinity);
     },
     force: (own, peer) =>
       !peer.isUp &&
@@ -146,15 +146,15 @@ test("no order of switchover steps, failovers, forced promotions and re-creation
     async establish(site, peer) {
       const own = site.keeper.status;
       if (own?.phase !== "unconfirmed") return;
-      const role = decideRole({
+      const role = decideSiteRole({
         own,
         ownIds: [site.id],
-        minimumWriterEpoch: writerEpochIn(site.myCnf),
+        minimumWriterEpoch: parseWriterEpochLine(site.myCnf),
         hasReplicaOf: true,
         peer: peer.keeper.status,
         peerId: peer.id,
       });
-      if (role.is === "deposed") site.keeper.hear(role.by);
+      if (role.is === "deposed") site.keeper.recordDemotion(role.by);
       if (role.is === "writer") await site.order({ do: "reopen", confirmedEpoch: own.epoch });
     },
   };

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { withDefaults } from "../api/kinds/mysqlcluster";
+import { applyClusterDefaults } from "../api/kinds/mysqlcluster";
 import { parseQuantity } from "../api/kinds/quantity";
-import { defaults } from "../api/plan/effectiveOptions";
+import { computeDefaultOptions } from "../api/plan/effectiveOptions";
 
 const MIB = 1024 ** 2;
 const page = readFileSync(join(__dirname, "../docs/sizing.md"), "utf8");
@@ -17,17 +17,17 @@ const sized = (bytes: string | undefined): string => {
 };
 
 test("the sizing page lists the options derived from an instance's memory", () => {
-  const told = rows.filter(([, memory = ""]) => /^\d+Gi$/.test(memory));
-  expect(told).toHaveLength(4);
-  for (const [, memory = "", ...figures] of told) {
-    const options = defaults(parseQuantity(memory));
+  const documented = rows.filter(([, memory = ""]) => /^\d+Gi$/.test(memory));
+  expect(documented).toHaveLength(4);
+  for (const [, memory = "", ...figures] of documented) {
+    const options = computeDefaultOptions(parseQuantity(memory));
     const { innodb_buffer_pool_size: pool, max_connections: most, innodb_redo_log_capacity: redo } = options;
     expect(figures.slice(0, 3)).toEqual([sized(pool), most, sized(redo)]);
   }
 });
 
 test("the sizing page lists the default resource requests", () => {
-  const { instances, resources, storage } = withDefaults({});
+  const { instances, resources, storage } = applyClusterDefaults({});
   const { cpu, memory } = resources.requests;
   const row = rows.find(([, pod]) => pod === "instance") ?? [];
   expect(row.slice(2, 6)).toEqual([String(instances), cpu, memory, storage.size]);

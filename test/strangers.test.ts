@@ -4,48 +4,48 @@
  */
 import * as https from "node:https";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { instanceHost } from "../api/kinds/names";
-import type { Intent } from "../api/wire/intent";
+import { buildInstanceHostname } from "../api/kinds/names";
+import type { ClusterIntent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { createHttpsClient } from "../agent/https";
-import { secureApp, type AgentApi } from "../agent/http/apps";
-import { agentChecker, listenSecure, type Listening } from "../agent/http/servers";
-import { HttpAgents, type AgentAddress, type Credentials } from "../agentClient/agents";
-import { member } from "../testkit/controller/fakes";
-import { agentNames } from "../capabilities/tls/names";
-import { mustTell } from "../capabilities/members/reconcile";
-import { testAuthority } from "../testkit/certificates";
+import { createAgentApiApp, type AgentApi } from "../agent/http/apps";
+import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../agent/http/servers";
+import { HttpAgentClient, type AgentAddress, type AgentTlsCredentials } from "../agentClient/agents";
+import { buildSampleMemberStatus } from "../testkit/controller/fakes";
+import { listAgentCertificateNames } from "../capabilities/tls/names";
+import { shouldSendIntent } from "../capabilities/members/reconcile";
+import { createTestCa } from "../testkit/certificates";
 
-const host = instanceHost("shop", "shop-0", "retail");
+const host = buildInstanceHostname("shop", "shop-0", "retail");
 const address: AgentAddress = { ip: "127.0.0.1", host };
-const status: MemberStatus = member("shop-0", { role: "primary" });
+const status: MemberStatus = buildSampleMemberStatus("shop-0", { role: "primary" });
 /** The requests that passed the agent's authentication. */
-const asked: string[] = [];
+const handledRequests: string[] = [];
 
-let server: Listening;
-let controller: Credentials;
-const strangers: Record<string, Credentials> = {};
+let server: HttpListener;
+let controller: AgentTlsCredentials;
+const foreignCredentials: Record<string, AgentTlsCredentials> = {};
 
 beforeAll(async () => {
-  const authority = await testAuthority("Bank CA");
-  const show = async (names: readonly string[]): Promise<Credentials> => ({
+  const authority = await createTestCa("Bank CA");
+  const issueCredentials = async (names: readonly string[]): Promise<AgentTlsCredentials> => ({
     ...(await authority.issue(names)),
     authority: authority.certificate,
   });
-  controller = await show(agentNames("shop", "retail", "cluster.local"));
-  strangers["another workload"] = await show(["billing.retail.svc"]);
-  strangers["a cluster of the same name elsewhere"] = await show(
-    agentNames("shop", "wholesale", "cluster.local"),
+  controller = await issueCredentials(listAgentCertificateNames("shop", "retail", "cluster.local"));
+  foreignCredentials["another workload"] = await issueCredentials(["billing.retail.svc"]);
+  foreignCredentials["a cluster of the same name elsewhere"] = await issueCredentials(
+    listAgentCertificateNames("shop", "wholesale", "cluster.local"),
   );
   const note =
     <T>(what: string, answer: T) =>
     (): T => {
-      asked.push(what);
+      handledRequests.push(what);
       return answer;
     };
   const api: AgentApi = {
     status: note("status", status),
-    putIntent: note("intent", Promise.resolve({ taken: true, changed: true, intent: {} as Intent })),
+    putIntent: note("intent", Promise.resolve({ taken: true, changed: true, intent: {} as ClusterIntent })),
     generation: () => 1,
     transfer: note("transfer", { accepted: true, term: 7 }),
     membersPort: () => undefined,
@@ -56,33 +56,33 @@ beforeAll(async () => {
   };
   const own = { cert: controller.certificate, key: controller.key, ca: authority.certificate };
   const certificates = { current: () => own, onChange: () => undefined };
-  const app = secureApp(
+  const app = createAgentApiApp(
     api,
-    agentChecker(() => [host]),
+    createAgentIdentityCheck(() => [host]),
   );
-  server = await listenSecure(app, certificates as never, { host: "127.0.0.1", port: 0 });
+  server = await listenWithMutualTls(app, certificates as never, { host: "127.0.0.1", port: 0 });
 });
 afterAll(() => server.close());
 
 test("an agent accepts the controller's certificate", async () => {
-  const agents = new HttpAgents(server.port);
+  const agents = new HttpAgentClient(server.port);
   expect(await agents.status(address, controller)).toEqual(status);
-  expect(await agents.putIntent(address, controller, {} as Intent)).toEqual({ generation: 1 });
+  expect(await agents.putIntent(address, controller, {} as ClusterIntent)).toEqual({ generation: 1 });
   expect(await agents.transfer(address, controller, { reason: "test" })).toEqual({ accepted: true, term: 7 });
 });
 
 test("the controller resends the intent to an agent that reports an unknown epoch", () => {
-  const intent = { epoch: 2, generation: 3 } as Intent;
+  const intent = { epoch: 2, generation: 3 } as ClusterIntent;
   const last = JSON.stringify(intent);
-  expect(mustTell({ epoch: 9e15, generation: 3 }, intent, last)).toBe(true);
-  expect(mustTell({ epoch: 2, generation: 3 }, intent, last)).toBe(false);
+  expect(shouldSendIntent({ epoch: 9e15, generation: 3 }, intent, last)).toBe(true);
+  expect(shouldSendIntent({ epoch: 2, generation: 3 }, intent, last)).toBe(false);
 });
 
 describe.each(["another workload", "a cluster of the same name elsewhere"])(
   "%s with a certificate of the same CA",
   (who) => {
     const ask = async (method: "GET" | "PUT" | "POST", path: string): Promise<number> => {
-      const { certificate: cert = "", key = "", authority: ca = "" } = strangers[who] ?? {};
+      const { certificate: cert = "", key = "", authority: ca = "" } = foreignCredentials[who] ?? {};
       const newAgent = (): https.Agent => new https.Agent({ cert, key, ca, servername: host });
       const client = createHttpsClient({ port: server.port, newAgent, resetOnFailure: false });
       const body = method === "GET" ? undefined : JSON.stringify({ stopped: true, epoch: 9e15 });
@@ -102,9 +102,9 @@ describe.each(["another workload", "a cluster of the same name elsewhere"])(
       ["POST", "/v1/raft"],
       ["POST", "/v1/publish"],
     ] as const)("%s %s is rejected", async (method, path) => {
-      asked.length = 0;
+      handledRequests.length = 0;
       expect(await ask(method, path)).toBe(403);
-      expect(asked).toEqual([]);
+      expect(handledRequests).toEqual([]);
     });
 
     test("may ping the agent", async () => {

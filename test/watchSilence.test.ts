@@ -5,11 +5,11 @@
 import https from "node:https";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Informer } from "../kube/informer";
-import { follow } from "../kube/stream";
-import { testAuthority } from "../testkit/certificates";
+import { KubeInformer } from "../kube/informer";
+import { streamWatchEvents } from "../kube/stream";
+import { createTestCa } from "../testkit/certificates";
 import { sleep } from "../testkit/waits";
-import type { Page, Query, Watchable, WatchListener } from "../kube/port";
+import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchListener } from "../kube/port";
 
 /** Replaces the production value of 90 s. */
 const SILENCE_MS = 1_200;
@@ -20,7 +20,7 @@ let options: https.RequestOptions;
 let base: string;
 
 beforeAll(async () => {
-  const authority = await testAuthority();
+  const authority = await createTestCa();
   const { certificate: cert, key } = await authority.issue(["localhost"]);
   server = https.createServer({ cert, key }, (_request, response) => {
     if (answers) response.writeHead(200, { "content-type": "application/json" }).flushHeaders();
@@ -34,17 +34,17 @@ afterAll(() => {
   server.close();
 });
 
-class Quiet implements Watchable {
+class Quiet implements KubeWatchSource {
   readonly from: string[] = [];
 
-  async page(): Promise<Page> {
+  async page(): Promise<KubeListPage> {
     return { items: [], resourceVersion: "10" };
   }
 
-  watch(_query: Query, from: string, heard: WatchListener): Promise<void> {
+  watch(_query: KubeListQuery, from: string, heard: KubeWatchListener): Promise<void> {
     this.from.push(from);
     const stream = { what: "watch Pod", heard, silenceMs: SILENCE_MS };
-    return follow(new URL("/pods?watch=true", base), options, stream);
+    return streamWatchEvents(new URL("/pods?watch=true", base), options, stream);
   }
 }
 
@@ -53,9 +53,9 @@ async function watched(forMs: number) {
   const failed: string[] = [];
   const hooks = {
     changed: () => undefined,
-    failed: (_query: Query, error: unknown) => void failed.push((error as Error).message),
+    failed: (_query: KubeListQuery, error: unknown) => void failed.push((error as Error).message),
   };
-  const informer = new Informer(quiet, { apiVersion: "v1", kind: "Pod" }, hooks);
+  const informer = new KubeInformer(quiet, { apiVersion: "v1", kind: "Pod" }, hooks);
   informer.start();
   const synced: boolean[] = [];
   for (const endMs = Date.now() + forMs; Date.now() < endMs;) {

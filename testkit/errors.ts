@@ -1,6 +1,7 @@
 /** Formats thrown values for test output. */
 
 /** Returns an error's message, or any other thrown value as a string. */
-export const errorText = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause));
+export const formatThrownValue = (cause: unknown): string =>
+  cause instanceof Error ? cause.message : String(cause);
 
-export const errorLine = (cause: unknown): string => errorText(cause).split("\n")[0] ?? "";
+export const getFirstErrorLine = (cause: unknown): string => formatThrownValue(cause).split("\n")[0] ?? "";

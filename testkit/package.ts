@@ -2,20 +2,20 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CHECKOUT } from "../scripts/lib/directories";
-import { run } from "../sandbox/run";
+import { CHECKOUT_ROOT } from "../scripts/lib/directories";
+import { runHostCommand } from "../sandbox/run";
 
 /** A build takes a minute on an idle machine. For a Git URL, npm first installs all dependencies. */
-const BUILD_MS = 1_800_000;
+const BUILD_TIMEOUT_MS = 1_800_000;
 /** Avoids registry requests for packages that are already cached. */
-const QUIET = ["--prefer-offline", "--no-audit", "--no-fund"];
+const NPM_INSTALL_FLAGS = ["--prefer-offline", "--no-audit", "--no-fund"];
 
 /** Runs `npm pack` on this checkout and returns the path of the tarball. */
 export async function packCheckout(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "porpoise-package-"));
-  const printed = await run("npm", ["pack", "--json", "--pack-destination", folder], {
-    cwd: CHECKOUT,
-    timeoutMs: BUILD_MS,
+  const printed = await runHostCommand("npm", ["pack", "--json", "--pack-destination", folder], {
+    cwd: CHECKOUT_ROOT,
+    timeoutMs: BUILD_TIMEOUT_MS,
   });
   const [, filename = ""] = /"filename":\s*"([^"]+)"/.exec(printed) ?? [];
   return join(folder, filename);
@@ -24,7 +24,7 @@ export async function packCheckout(): Promise<string> {
 export interface InstalledPackage {
   readonly folder: string;
   /** Runs a shell command, such as `npx porpoise version`, in the folder and returns its output. */
-  readonly type: (
+  readonly runCommand: (
     line: string,
     env?: Readonly<Record<string, string>>,
     timeoutMs?: number,
@@ -32,17 +32,20 @@ export interface InstalledPackage {
 }
 
 /** Runs `npm install <spec>` in an empty folder. */
-export async function installPackage(spec: string): Promise<InstalledPackage> {
+export async function installNpmPackage(spec: string): Promise<InstalledPackage> {
   const folder = mkdtempSync(join(tmpdir(), "porpoise-user-"));
   mkdirSync(folder, { recursive: true });
   // Without a package.json, npm might install into a parent folder.
   writeFileSync(join(folder, "package.json"), "{}");
-  await run("npm", ["install", ...QUIET, spec], { cwd: folder, timeoutMs: BUILD_MS });
-  const type: InstalledPackage["type"] = (line, env = {}, timeoutMs = 120_000) =>
-    run("bash", ["--norc", "-euo", "pipefail", "-c", line], {
+  await runHostCommand("npm", ["install", ...NPM_INSTALL_FLAGS, spec], {
+    cwd: folder,
+    timeoutMs: BUILD_TIMEOUT_MS,
+  });
+  const runCommand: InstalledPackage["runCommand"] = (line, env = {}, timeoutMs = 120_000) =>
+    runHostCommand("bash", ["--norc", "-euo", "pipefail", "-c", line], {
       cwd: folder,
       env: { HOME: folder, KUBECONFIG: join(folder, "none"), ...env },
       timeoutMs,
     });
-  return { folder, type };
+  return { folder, runCommand };
 }

@@ -1,10 +1,10 @@
 /** Reproducible random numbers. */
 
 /** Returns the next number in [0, 1). */
-export type Random = () => number;
+export type RandomNumberSource = () => number;
 
 /** Creates a mulberry32 generator. The same seed always produces the same sequence. */
-export function random(seed: number): Random {
+export function createSeededRandom(seed: number): RandomNumberSource {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;

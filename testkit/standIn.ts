@@ -6,14 +6,14 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { packLayer, writeImage, writeTar } from "../images/pack";
-import { loadTar } from "../sandbox/images";
-import { LIBRARIES, type Unpacked } from "./debian";
+import { packImageLayer, writeOciLayout, writeOciArchive } from "../images/pack";
+import { loadImageArchive } from "../sandbox/images";
+import { DEBIAN_LIBRARY_DIRECTORY, type DebianPackageSet } from "./debian";
 
-export interface StandIn {
+export interface StandInImageSpec {
   /** The image name. */
   readonly name: string;
-  readonly packages: Unpacked;
+  readonly packages: DebianPackageSet;
   /** The official image's user. */
   readonly user: { readonly name: string; readonly id: number };
   /**
@@ -26,7 +26,7 @@ export interface StandIn {
 }
 
 /** Builds the image and loads it onto every sandbox node. */
-export async function loadStandIn(standIn: StandIn): Promise<void> {
+export async function loadStandInImage(standIn: StandInImageSpec): Promise<void> {
   const { name, packages, programs, user, own } = standIn;
   await packages.install();
   const folder = mkdtempSync(join(tmpdir(), "porpoise-image-"));
@@ -34,47 +34,47 @@ export async function loadStandIn(standIn: StandIn): Promise<void> {
   try {
     if (programs === "everything") copyAll(packages, root);
     else copyPrograms(packages, programs, root);
-    if (own) copyOwn(own, root);
+    if (own) copyHostProgram(own, root);
     mkdirSync(join(root, "etc"), { recursive: true });
     const { id } = user;
     writeFileSync(join(root, "etc/passwd"), `${user.name}:x:${id}:${id}:${user.name}:/:/usr/sbin/nologin\n`);
-    const layer = await packLayer(root, join(folder, "layer.tar"));
+    const layer = await packImageLayer(root, join(folder, "layer.tar"));
     const entrypoint = programs === "everything" ? [] : programs.slice(0, 1).map(([, to]) => `/${to}`);
     const config = { name, user: `${id}:${id}`, entrypoint };
-    const layout = await writeImage(join(folder, "oci"), config, { ship: [layer] });
-    await loadTar(await writeTar(layout, join(folder, "image.tar")));
+    const layout = await writeOciLayout(join(folder, "oci"), config, { ship: [layer] });
+    await loadImageArchive(await writeOciArchive(layout, join(folder, "image.tar")));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 function copyPrograms(
-  packages: Unpacked,
-  programs: Exclude<StandIn["programs"], string>,
+  packages: DebianPackageSet,
+  programs: Exclude<StandInImageSpec["programs"], string>,
   root: string,
 ): void {
   const put = (from: string, to: string): void => {
     mkdirSync(dirname(join(root, to)), { recursive: true });
-    copyFileSync(packages.file(from), join(root, to));
+    copyFileSync(packages.resolvePath(from), join(root, to));
   };
   for (const [from, to] of programs) {
     put(from, to);
-    for (const file of packages.librariesOf(from)) put(file, file);
+    for (const file of packages.listSharedLibraries(from)) put(file, file);
   }
-  for (const link of ["lib", "lib64"]) symlinkSync(LIBRARIES, join(root, link));
+  for (const link of ["lib", "lib64"]) symlinkSync(DEBIAN_LIBRARY_DIRECTORY, join(root, link));
 }
 
-function copyAll(packages: Unpacked, root: string): void {
-  const devices = packages.file("dev");
+function copyAll(packages: DebianPackageSet, root: string): void {
+  const devices = packages.resolvePath("dev");
   const filter = (source: string): boolean => !source.startsWith(devices);
-  cpSync(packages.file(""), root, { recursive: true, verbatimSymlinks: true, filter });
+  cpSync(packages.resolvePath(""), root, { recursive: true, verbatimSymlinks: true, filter });
   for (const tool of ["sh", "rm", "mkdir"]) symlinkSync("busybox", join(root, "usr/bin", tool));
 }
 
 /**
  * Copies a host program together with its host libraries, so that it does not depend on those in the image.
  */
-function copyOwn({ name, path: program }: NonNullable<StandIn["own"]>, root: string): void {
+function copyHostProgram({ name, path: program }: NonNullable<StandInImageSpec["own"]>, root: string): void {
   const folder = `/opt/${name}`;
   mkdirSync(join(root, folder), { recursive: true });
   const text = execFileSync("ldd", [program], { encoding: "utf8" });

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { waitUntil } from "./waits";
 
 test("waitUntil retries a condition that rejects", async () => {
-  let asked = 0;
-  const holds = (): Promise<boolean> => {
-    asked += 1;
-    return asked < 3 ? Promise.reject(new Error("starting")) : Promise.resolve(true);
+  let attempts = 0;
+  const condition = (): Promise<boolean> => {
+    attempts += 1;
+    return attempts < 3 ? Promise.reject(new Error("starting")) : Promise.resolve(true);
   };
-  await waitUntil("an answer", holds);
-  expect(asked).toBe(3);
+  await waitUntil("an answer", condition);
+  expect(attempts).toBe(3);
 });
 
 test("waitUntil's timeout names the condition, and includes an error only if the last attempt failed", async () => {
@@ -18,10 +18,10 @@ test("waitUntil's timeout names the condition, and includes an error only if the
   await expect(waitUntil("the port", refused, 50)).rejects.toThrow(
     'timed out after 50 ms waiting for "the port"; last error: Error: refused',
   );
-  let asked = 0;
+  let attempts = 0;
   const answers = (): boolean => {
-    asked += 1;
-    return asked === 1 ? refused() : false;
+    attempts += 1;
+    return attempts === 1 ? refused() : false;
   };
   await expect(waitUntil("success", answers, 50)).rejects.toThrow(
     /^timed out after 50 ms waiting for "success"$/,

@@ -1,5 +1,5 @@
 /** Polling with deadlines. A timeout error names what was awaited and the last observed state. */
-import { errorLine } from "./errors";
+import { getFirstErrorLine } from "./errors";
 
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
 
@@ -10,7 +10,7 @@ export interface WaitOptions {
 }
 
 /** A wait timed out. The message is suitable for printing to the user. */
-export class Overdue extends Error {}
+export class WaitTimeoutError extends Error {}
 
 /**
  * Polls until `probe` returns `{ value }`. Until then, the probe returns or throws a description of what is
@@ -26,15 +26,15 @@ export async function waitFor<T>(
   let last = "no result";
   do {
     try {
-      const answer = await limit(Math.max(1000, end - Date.now()), Promise.resolve(probe()));
+      const answer = await awaitWithTimeout(Math.max(1000, end - Date.now()), Promise.resolve(probe()));
       if (typeof answer !== "string") return answer.value;
       last = answer;
     } catch (cause) {
-      last = errorLine(cause);
+      last = getFirstErrorLine(cause);
     }
     await sleep(everyMs);
   } while (Date.now() < end);
-  throw new Overdue(
+  throw new WaitTimeoutError(
     `timed out after ${Math.round(deadlineMs / 1000)} s waiting for "${what}"; last seen: ${last}`,
   );
 }
@@ -46,27 +46,27 @@ export async function waitFor<T>(
  */
 export async function waitUntil(
   what: string,
-  holds: () => boolean | Promise<boolean>,
-  limitMs = 60_000,
+  condition: () => boolean | Promise<boolean>,
+  timeoutMs = 60_000,
 ): Promise<void> {
-  const until = performance.now() + limitMs;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
     let cause: unknown;
     try {
-      if (await holds()) return;
+      if (await condition()) return;
     } catch (error) {
       cause = error;
     }
-    if (performance.now() > until) {
+    if (performance.now() > deadline) {
       const last = cause === undefined ? "" : `; last error: ${String(cause)}`;
-      throw new Error(`timed out after ${limitMs} ms waiting for "${what}"${last}`, { cause });
+      throw new Error(`timed out after ${timeoutMs} ms waiting for "${what}"${last}`, { cause });
     }
     await sleep(20);
   }
 }
 
 /** Returns the result of `work`, or rejects after `ms`. The work is not cancelled. */
-export async function limit<T>(ms: number, work: Promise<T>): Promise<T> {
+export async function awaitWithTimeout<T>(ms: number, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {
     timer = setTimeout(() => fail(new Error(`no response within ${ms} ms`)), ms);

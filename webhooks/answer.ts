@@ -1,46 +1,46 @@
 /** Converts validation problems into an admission decision, without depending on Pepr. */
-import { formatDenial, formatWarnings, type Problem } from "../api/kinds/problem";
+import { formatAdmissionDenial, formatAdmissionWarnings, type ValidationProblem } from "../api/kinds/problem";
 
-export type Answer =
+export type AdmissionDecision =
   | { readonly allowed: true; readonly warnings: string[] }
   | {
       readonly allowed: false;
       /** The HTTP status, which distinguishes an invalid object from a failure of the webhook. */
-      readonly code: typeof REFUSED | typeof BROKEN;
+      readonly code: typeof INVALID_OBJECT_STATUS | typeof WEBHOOK_FAILURE_STATUS;
       readonly message: string;
       readonly warnings: string[];
     };
 
-const REFUSED = 422;
+const INVALID_OBJECT_STATUS = 422;
 /** The admission metrics count this status as a failure, not as a denial. */
-export const BROKEN = 500;
+export const WEBHOOK_FAILURE_STATUS = 500;
 
 /**
  * Denies the request if there are errors, and lists all of them. Advice and the plan are always returned as
  * warnings.
  */
-export function answer(problems: readonly Problem[]): Answer {
-  const message = formatDenial(problems);
+export function decideAdmission(problems: readonly ValidationProblem[]): AdmissionDecision {
+  const message = formatAdmissionDenial(problems);
   return message === undefined
-    ? { allowed: true, warnings: formatWarnings(problems) }
-    : { allowed: false, code: REFUSED, message, warnings: formatWarnings(problems) };
+    ? { allowed: true, warnings: formatAdmissionWarnings(problems) }
+    : { allowed: false, code: INVALID_OBJECT_STATUS, message, warnings: formatAdmissionWarnings(problems) };
 }
 
 /**
  * Runs a review and turns an exception into a readable denial. Pepr would report only "Action failed with
  * error: {}" (pepr.md, Admission).
  */
-export async function safely(
-  review: () => Promise<readonly Problem[]> | readonly Problem[],
-): Promise<Answer> {
+export async function runAdmissionReview(
+  review: () => Promise<readonly ValidationProblem[]> | readonly ValidationProblem[],
+): Promise<AdmissionDecision> {
   try {
-    return answer(await review());
+    return decideAdmission(await review());
   } catch (cause) {
-    const what = cause instanceof Error ? cause.message : String(cause);
+    const reason = cause instanceof Error ? cause.message : String(cause);
     return {
       allowed: false,
-      code: BROKEN,
-      message: `Porpoise could not validate this request: ${what}. This is a bug; please report it.`,
+      code: WEBHOOK_FAILURE_STATUS,
+      message: `Porpoise could not validate this request: ${reason}. This is a bug; please report it.`,
       warnings: [],
     };
   }

@@ -3,11 +3,11 @@ import path from "node:path";
 import { load, loadAll } from "js-yaml";
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../api/kinds/mysqlcluster";
-import { schemaOf, type Crd, type Schema } from "../scripts/generate/schema";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../scripts/generate/schema";
 import { validateCluster } from "./mysqlcluster/validate";
 
 const ROOT = path.join(__dirname, "..");
-const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as Crd;
+const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
 const examples = ["", "services"].flatMap((folder) =>
   readdirSync(path.join(ROOT, "examples", folder))
     .filter((name) => name.endsWith(".yaml"))
@@ -15,21 +15,21 @@ const examples = ["", "services"].flatMap((folder) =>
 );
 
 /** Returns the paths that the schema does not define, which the API server would reject or prune. */
-function unknownFields(value: unknown, schema: Schema | undefined, at: string): string[] {
+function findUnknownFields(value: unknown, schema: CrdSchema | undefined, at: string): string[] {
   if (schema === undefined) return [at];
   if (Array.isArray(value))
-    return value.flatMap((item, i) => unknownFields(item, schema.items, `${at}[${i}]`));
+    return value.flatMap((item, i) => findUnknownFields(item, schema.items, `${at}[${i}]`));
   if (typeof value !== "object" || value === null || schema["x-kubernetes-preserve-unknown-fields"])
     return [];
   return Object.entries(value).flatMap(([key, inner]) =>
-    unknownFields(inner, schema.properties?.[key] ?? schema.additionalProperties, `${at}.${key}`),
+    findUnknownFields(inner, schema.properties?.[key] ?? schema.additionalProperties, `${at}.${key}`),
   );
 }
 
 test.each(examples)("example %s is admitted without errors or warnings", (file) => {
   for (const object of loadAll(readFileSync(path.join(ROOT, "examples", file), "utf8")) as MySQLCluster[]) {
     if (object.kind !== "MySQLCluster") continue;
-    expect(unknownFields(object.spec, schemaOf(crd).properties?.["spec"], "spec")).toEqual([]);
+    expect(findUnknownFields(object.spec, getCrdSchema(crd).properties?.["spec"], "spec")).toEqual([]);
     expect(validateCluster({ ...object, spec: object.spec ?? {} })).toEqual([]);
   }
 });

@@ -2,19 +2,19 @@
 import { PeprMutateRequest, PeprValidateRequest } from "pepr";
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
-import type { ApiObject } from "../api/kinds/object";
+import type { PorpoiseResource } from "../api/kinds/object";
 import type { MySQLClusterKind } from "../kinds";
-import { ADMISSIONS } from "../testkit/controller/admissions";
-import { reviewDeletion, reviewRequest, setDefaults } from "./index";
-import { shop } from "./mysqlcluster/sample";
+import { ADMISSION_RULES_BY_KIND } from "../testkit/controller/admissions";
+import { createDeletionHandler, createValidationHandler, createMutationHandler } from "./index";
+import { buildShopCluster } from "./mysqlcluster/sample";
 
-type Admission = ConstructorParameters<typeof PeprValidateRequest<MySQLClusterKind>>[0];
+type AdmissionRequest = ConstructorParameters<typeof PeprValidateRequest<MySQLClusterKind>>[0];
 
-function request(
+function buildRequest(
   operation: "CREATE" | "UPDATE" | "DELETE",
-  next?: ApiObject,
-  previous?: ApiObject,
-): Admission {
+  next?: PorpoiseResource,
+  previous?: PorpoiseResource,
+): AdmissionRequest {
   const group = { group: "porpoise.dev", version: "v1" };
   return {
     uid: "1",
@@ -26,17 +26,21 @@ function request(
     // The API server sends null instead of omitting the field.
     object: next === undefined ? null : structuredClone(next),
     oldObject: previous === undefined ? null : structuredClone(previous),
-  } as unknown as Admission;
+  } as unknown as AdmissionRequest;
 }
-const { MySQLCluster, MySQLBackup } = ADMISSIONS;
-const review = (asked: Admission) => reviewRequest(MySQLCluster)(new PeprValidateRequest(asked));
-const create = (spec: MySQLClusterSpec) => review(request("CREATE", shop(spec)));
-const mutated = async (rules: (typeof ADMISSIONS)[keyof typeof ADMISSIONS], asked: Admission) => {
-  const mutation = new PeprMutateRequest(asked);
-  await setDefaults(rules)(mutation);
+const { MySQLCluster, MySQLBackup } = ADMISSION_RULES_BY_KIND;
+const review = (admissionRequest: AdmissionRequest) =>
+  createValidationHandler(MySQLCluster)(new PeprValidateRequest(admissionRequest));
+const create = (spec: MySQLClusterSpec) => review(buildRequest("CREATE", buildShopCluster(spec)));
+const mutateMetadata = async (
+  rules: (typeof ADMISSION_RULES_BY_KIND)[keyof typeof ADMISSION_RULES_BY_KIND],
+  admissionRequest: AdmissionRequest,
+) => {
+  const mutation = new PeprMutateRequest(admissionRequest);
+  await createMutationHandler(rules)(mutation);
   return mutation.Raw.metadata;
 };
-const nightly = (annotations: Record<string, string> = {}): ApiObject => ({
+const buildBackup = (annotations: Record<string, string> = {}): PorpoiseResource => ({
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLBackup",
   metadata: { name: "nightly", namespace: "retail", annotations },
@@ -44,15 +48,15 @@ const nightly = (annotations: Record<string, string> = {}): ApiObject => ({
 });
 
 test("sets the finalizer and the cluster label on a new cluster", async () => {
-  expect(await mutated(MySQLCluster, request("CREATE", shop()))).toMatchObject({
+  expect(await mutateMetadata(MySQLCluster, buildRequest("CREATE", buildShopCluster()))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
     labels: { "porpoise.dev/cluster": "shop" },
   });
 });
 
 test("records the authenticated user on a new backup, replacing a forged annotation", async () => {
-  const forged = nightly({ "porpoise.dev/requested-by": "bob" });
-  expect(await mutated(MySQLBackup, request("CREATE", forged))).toMatchObject({
+  const forged = buildBackup({ "porpoise.dev/requested-by": "bob" });
+  expect(await mutateMetadata(MySQLBackup, buildRequest("CREATE", forged))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
     labels: { "porpoise.dev/cluster": "shop" },
     annotations: { "porpoise.dev/requested-by": "ada" },
@@ -60,8 +64,8 @@ test("records the authenticated user on a new backup, replacing a forged annotat
 });
 
 test("keeps the requester when a backup is updated, and does not restore a removed finalizer", async () => {
-  const [before, after] = [nightly({ "porpoise.dev/requested-by": "bob" }), nightly({ note: "x" })];
-  const metadata = await mutated(MySQLBackup, request("UPDATE", after, before));
+  const [before, after] = [buildBackup({ "porpoise.dev/requested-by": "bob" }), buildBackup({ note: "x" })];
+  const metadata = await mutateMetadata(MySQLBackup, buildRequest("UPDATE", after, before));
   expect(metadata?.annotations).toEqual({ note: "x", "porpoise.dev/requested-by": "bob" });
   expect(metadata?.finalizers).toEqual([]);
 });
@@ -83,7 +87,11 @@ test("denies an invalid cluster with status 422 and the rule's message", async (
 });
 
 test("returns the plan of a cluster update as warnings", async () => {
-  const update = request("UPDATE", shop({ config: { max_connections: 800 } }), shop());
+  const update = buildRequest(
+    "UPDATE",
+    buildShopCluster({ config: { max_connections: 800 } }),
+    buildShopCluster(),
+  );
   expect(await review(update)).toMatchObject({
     allowed: true,
     warnings: ["plan: online: config.max_connections default -> 800 on 3 instances"],
@@ -91,16 +99,16 @@ test("returns the plan of a cluster update as warnings", async () => {
 });
 
 test("denies the deletion of a protected cluster", async () => {
-  const deletion = request("DELETE", undefined, shop({ deletion: { protect: true } }));
-  expect(await reviewDeletion(MySQLCluster)(new PeprValidateRequest(deletion))).toMatchObject({
+  const deletion = buildRequest("DELETE", undefined, buildShopCluster({ deletion: { protect: true } }));
+  expect(await createDeletionHandler(MySQLCluster)(new PeprValidateRequest(deletion))).toMatchObject({
     allowed: false,
     statusMessage: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   });
 });
 
 test("denies with status 500 and a readable message when a rule throws", async () => {
-  const broken = shop({ resources: { limits: { memory: "much" } } });
-  const { allowed, statusCode, statusMessage } = await review(request("CREATE", broken));
+  const broken = buildShopCluster({ resources: { limits: { memory: "much" } } });
+  const { allowed, statusCode, statusMessage } = await review(buildRequest("CREATE", broken));
   expect([allowed, statusCode]).toEqual([false, 500]);
   expect(statusMessage).toMatch(
     /^Porpoise could not validate this request: invalid quantity "much".*report it\.$/,

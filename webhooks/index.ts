@@ -3,81 +3,93 @@
  * for /scale are CEL expressions in the CRD.
  */
 import type { Capability, PeprMutateRequest, PeprValidateRequest, a } from "pepr";
-import type { ApiObject, ClusterRef } from "../api/kinds/object";
-import { KINDS, type PorpoiseKindName } from "../kinds";
-import { safely, type Answer } from "./answer";
-import type { Admission } from "./common/admission";
-import { limitedReader, type Source } from "./common/reader";
+import type { PorpoiseResource, ClusterRef } from "../api/kinds/object";
+import { PEPR_KIND_CLASSES, type PorpoiseKindName } from "../kinds";
+import { runAdmissionReview, type AdmissionDecision } from "./answer";
+import type { AdmissionHandlers } from "./common/admission";
+import { createReaderWithDeadline, type AdmissionDataSource } from "./common/reader";
 
-const nobody = () => Promise.reject(new Error("the Kubernetes client is not configured yet"));
+const rejectLookup = () => Promise.reject(new Error("the Kubernetes client is not configured yet"));
 /** The source from which admission rules read other objects. `startModule` connects it to the API server. */
-export const facts: { source: Source } = { source: { get: nobody, list: nobody } };
+export const admissionLookups: { source: AdmissionDataSource } = {
+  source: { get: rejectLookup, list: rejectLookup },
+};
 
 type Request = PeprValidateRequest<a.GenericKind>;
 
 /** Registers the mutating and validating webhooks of one kind with a Pepr capability. */
-export function bindAdmission({ When }: Capability, kind: PorpoiseKindName, rules: Admission): void {
-  const model = KINDS[kind];
+export function bindAdmission({ When }: Capability, kind: PorpoiseKindName, rules: AdmissionHandlers): void {
+  const model = PEPR_KIND_CLASSES[kind];
   const mutated = rules.guardsMetadata ? When(model).IsCreatedOrUpdated() : When(model).IsCreated();
-  mutated.Mutate(setDefaults(rules));
-  When(model).IsCreatedOrUpdated().Validate(reviewRequest(rules));
-  When(model).IsDeleted().Validate(reviewDeletion(rules));
+  mutated.Mutate(createMutationHandler(rules));
+  When(model).IsCreatedOrUpdated().Validate(createValidationHandler(rules));
+  When(model).IsDeleted().Validate(createDeletionHandler(rules));
 }
 
 /** The handler sets the finalizer, the cluster label and the annotations that only admission may write. */
-export function setDefaults({
+export function createMutationHandler({
   defaults,
   annotate,
-}: Admission): (request: PeprMutateRequest<a.GenericKind>) => Promise<void> {
+}: AdmissionHandlers): (request: PeprMutateRequest<a.GenericKind>) => Promise<void> {
   return async (request) => {
     const metadata = (request.Raw.metadata ??= {});
-    const object = request.Raw as unknown as ApiObject<string, ClusterRef>;
-    const previous = previousOf(request);
-    const who = request.Request.userInfo.username ?? "";
-    const wanted = defaults(object, { user: who, ...(previous && { previous }) });
-    if (wanted.finalizers !== undefined) metadata.finalizers = [...wanted.finalizers];
-    if (wanted.labels !== undefined) metadata.labels = { ...wanted.labels };
-    if (wanted.annotations !== undefined) metadata.annotations = { ...wanted.annotations };
+    const object = request.Raw as unknown as PorpoiseResource<string, ClusterRef>;
+    const previous = getPreviousObject(request);
+    const username = request.Request.userInfo.username ?? "";
+    const desired = defaults(object, { user: username, ...(previous && { previous }) });
+    if (desired.finalizers !== undefined) metadata.finalizers = [...desired.finalizers];
+    if (desired.labels !== undefined) metadata.labels = { ...desired.labels };
+    if (desired.annotations !== undefined) metadata.annotations = { ...desired.annotations };
     if (annotate)
       metadata.annotations = await annotate(
         object,
         previous,
         request.Request.userInfo,
-        limitedReader(facts.source),
+        createReaderWithDeadline(admissionLookups.source),
       );
   };
 }
 
 /** The handler denies an invalid object, or allows it and returns the plan as warnings. */
-export function reviewRequest({ review }: Admission): (request: Request) => ReturnType<typeof respond> {
+export function createValidationHandler({
+  review,
+}: AdmissionHandlers): (request: Request) => ReturnType<typeof respond> {
   return async (request) => {
-    const next = request.Raw as unknown as ApiObject;
+    const next = request.Raw as unknown as PorpoiseResource;
     const { dryRun } = request.Request;
-    const judge = () => review(next, previousOf(request), limitedReader(facts.source), dryRun === true);
-    return respond(request, await safely(judge));
+    const validate = () =>
+      review(
+        next,
+        getPreviousObject(request),
+        createReaderWithDeadline(admissionLookups.source),
+        dryRun === true,
+      );
+    return respond(request, await runAdmissionReview(validate));
   };
 }
 
 /** The handler denies the deletion of a protected object. */
-export function reviewDeletion({
+export function createDeletionHandler({
   reviewDeletion: review,
-}: Admission): (request: Request) => ReturnType<typeof respond> {
+}: AdmissionHandlers): (request: Request) => ReturnType<typeof respond> {
   return async (request) =>
     respond(
       request,
-      await safely(() => review(request.Raw as unknown as ApiObject, limitedReader(facts.source))),
+      await runAdmissionReview(() =>
+        review(request.Raw as unknown as PorpoiseResource, createReaderWithDeadline(admissionLookups.source)),
+      ),
     );
 }
 
 /** On creation, the API server sends `oldObject: null`, although Pepr's type does not allow null. */
-function previousOf(request: { readonly OldResource?: unknown }): ApiObject | undefined {
-  return (request.OldResource ?? undefined) as ApiObject | undefined;
+function getPreviousObject(request: { readonly OldResource?: unknown }): PorpoiseResource | undefined {
+  return (request.OldResource ?? undefined) as PorpoiseResource | undefined;
 }
 
 type Response = ReturnType<Request["Approve"]>;
 
-async function respond(request: Request, answer: Answer): Promise<Response> {
-  return answer.allowed
-    ? request.Approve(answer.warnings)
-    : request.Deny(answer.message, answer.code, answer.warnings);
+async function respond(request: Request, decision: AdmissionDecision): Promise<Response> {
+  return decision.allowed
+    ? request.Approve(decision.warnings)
+    : request.Deny(decision.message, decision.code, decision.warnings);
 }

@@ -4,9 +4,9 @@
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { BROKEN } from "./answer";
+import { WEBHOOK_FAILURE_STATUS } from "./answer";
 
-interface Review {
+interface AdmissionReview {
   readonly request?: { readonly kind?: { readonly kind?: string }; readonly operation?: string };
   readonly response?: {
     readonly allowed?: boolean;
@@ -16,19 +16,19 @@ interface Review {
 }
 
 /** Limits the distinct values of a label that is derived from requests. */
-const VALUES_MAX = 60;
+const MAX_LABEL_VALUES = 60;
 
 export class AdmissionMetrics {
   readonly registry = new Registry();
-  private readonly kinds = bounded(VALUES_MAX);
-  private readonly rules = bounded(VALUES_MAX);
+  private readonly kinds = createLabelLimiter(MAX_LABEL_VALUES);
+  private readonly rules = createLabelLimiter(MAX_LABEL_VALUES);
   private readonly requests: Counter<"webhook" | "kind" | "operation" | "result">;
   private readonly seconds: Histogram<"webhook" | "kind">;
   private readonly denials: Counter<"kind" | "rule">;
   private readonly warnings: Counter<"kind" | "severity">;
 
   /** @param getCertificateExpiry returns the served certificate's expiry as Unix time in seconds */
-  constructor(certificateEnds: () => number) {
+  constructor(getCertificateExpiry: () => number) {
     const registers = [this.registry];
     this.requests = new Counter({
       name: "porpoise_admission_requests_total",
@@ -60,19 +60,19 @@ export class AdmissionMetrics {
       [name]: "Unix time at which the webhook certificate served by this process expires",
       porpoise_webhook_served_certificate_end_seconds: `Former name of ${name}`,
     };
-    for (const [each, help] of Object.entries(gauges))
+    for (const [gaugeName, help] of Object.entries(gauges))
       new Gauge({
-        name: each,
+        name: gaugeName,
         help,
         registers,
         collect() {
-          this.set(certificateEnds());
+          this.set(getCertificateExpiry());
         },
       });
   }
 
   /** Counts every webhook request that the server receives from now on. */
-  follow(server: Pick<Server, "prependListener">): void {
+  instrumentServer(server: Pick<Server, "prependListener">): void {
     server.prependListener("request", (request: IncomingMessage, response: ServerResponse) => {
       const webhook = /^\/(mutate|validate)\//.exec(request.url ?? "")?.[1];
       if (webhook !== undefined) this.observe(webhook, request, response);
@@ -81,30 +81,32 @@ export class AdmissionMetrics {
 
   private observe(webhook: string, request: IncomingMessage, response: ServerResponse): void {
     const startMs = performance.now();
-    const body = bodyOf(response);
+    const body = captureResponseBody(response);
     response.on("close", () => {
       // Express has stored the parsed body on the request by now.
-      const asked = (request as IncomingMessage & { readonly body?: Review }).body?.request;
-      const kind = this.kinds(asked?.kind?.kind ?? "unknown");
+      const admissionRequest = (request as IncomingMessage & { readonly body?: AdmissionReview }).body
+        ?.request;
+      const kind = this.kinds(admissionRequest?.kind?.kind ?? "unknown");
       this.seconds.observe({ webhook, kind }, (performance.now() - startMs) / 1_000);
-      const answer = response.statusCode === 200 ? parsed(body())?.response : undefined;
-      const operation = asked?.operation ?? "unknown";
+      const decision = response.statusCode === 200 ? parseReview(body())?.response : undefined;
+      const operation = admissionRequest?.operation ?? "unknown";
       // Prometheus detects an increase only in an existing series. Starting at 0 lets the first failure
       // trigger an alert.
       this.requests.inc({ webhook, kind, operation, result: "failed" }, 0);
-      const result = resultOf(answer);
+      const result = classifyResponse(decision);
       this.requests.inc({ webhook, kind, operation, result });
-      if (result === "denied") this.countDenials(kind, answer?.status?.message ?? "");
-      this.countWarnings(kind, answer);
+      if (result === "denied") this.countDenials(kind, decision?.status?.message ?? "");
+      this.countWarnings(kind, decision);
     });
   }
 
-  private countWarnings(kind: string, answer: Review["response"]): void {
-    for (const warning of answer?.warnings ?? []) this.countWarning(kind, warning);
+  private countWarnings(kind: string, decision: AdmissionReview["response"]): void {
+    for (const warning of decision?.warnings ?? []) this.countWarning(kind, warning);
   }
 
   private countDenials(kind: string, message: string): void {
-    for (const line of message.split("\n")) this.denials.inc({ kind, rule: this.rules(ruleOf(line)) });
+    for (const line of message.split("\n"))
+      this.denials.inc({ kind, rule: this.rules(parseDeniedField(line)) });
   }
 
   private countWarning(kind: string, warning: string): void {
@@ -117,19 +119,19 @@ export class AdmissionMetrics {
  * Returns the `rule` label of a denial: the field path without user-chosen keys, such as "spec.config" for
  * "spec.config.max_connections: …". Returns "object" if the denial names no field.
  */
-export function ruleOf(line: string): string {
+export function parseDeniedField(line: string): string {
   const path = /^((?:spec|metadata|status)[\w.\-[\]/]*):\s/.exec(line)?.[1];
   if (path === undefined) return "object";
   return path.replace(/\[.*$/, "").split(".").slice(0, 2).join(".");
 }
 
-function resultOf(answer: Review["response"]): string {
-  if (answer?.allowed === undefined || answer.status?.code === BROKEN) return "failed";
-  return answer.allowed ? "allowed" : "denied";
+function classifyResponse(decision: AdmissionReview["response"]): string {
+  if (decision?.allowed === undefined || decision.status?.code === WEBHOOK_FAILURE_STATUS) return "failed";
+  return decision.allowed ? "allowed" : "denied";
 }
 
 /** The limiter passes the first `max` distinct values through and maps the rest to "other". */
-function bounded(max: number): (value: string) => string {
+function createLabelLimiter(max: number): (value: string) => string {
   const seen = new Set<string>();
   return (value) => {
     if (seen.size < max) seen.add(value);
@@ -138,7 +140,7 @@ function bounded(max: number): (value: string) => string {
 }
 
 /** Admission responses are small enough to keep in memory. */
-function bodyOf(response: ServerResponse): () => string {
+function captureResponseBody(response: ServerResponse): () => string {
   const chunks: Buffer[] = [];
   const end = response.end.bind(response) as (...rest: unknown[]) => ServerResponse;
   (response as { end: unknown }).end = (chunk?: unknown, ...rest: unknown[]) => {
@@ -148,9 +150,9 @@ function bodyOf(response: ServerResponse): () => string {
   return () => Buffer.concat(chunks).toString();
 }
 
-function parsed(body: string): Review | undefined {
+function parseReview(body: string): AdmissionReview | undefined {
   try {
-    return JSON.parse(body) as Review;
+    return JSON.parse(body) as AdmissionReview;
   } catch {
     return undefined;
   }

@@ -7,28 +7,33 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { build, uuidBytes, writeLogs, type Built } from "../../test/samples/binlog";
-import { cutTail } from "./cutTail";
-import { scanFile, type Transaction } from "./scan";
-import { findTail } from "./tail";
+import {
+  buildSampleBinlog,
+  encodeUuidBytes,
+  writeSampleBinlogs,
+  type SampleBinlogSpec,
+} from "../../test/samples/binlog";
+import { truncateBinlogTail } from "./cutTail";
+import { scanBinlogFile, type BinlogTransaction } from "./scan";
+import { findErrantTail } from "./tail";
 
 const A = "aaaaaaaa-0000-0000-0000-000000000001";
 const B = "bbbbbbbb-0000-0000-0000-000000000002";
 const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
-const real = (number: number): string => join(__dirname, "testdata", `tagged.00000${number}`);
+const getFixturePath = (number: number): string => join(__dirname, "testdata", `tagged.00000${number}`);
 
 let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "binlog-"))));
 afterEach(() => rm(directory, { recursive: true }));
 
-async function transactionsOf(path: string): Promise<Transaction[]> {
-  const all: Transaction[] = [];
-  await scanFile(path, (transaction) => all.push(transaction) > 0);
+async function readTransactions(path: string): Promise<BinlogTransaction[]> {
+  const all: BinlogTransaction[] = [];
+  await scanBinlogFile(path, (transaction) => all.push(transaction) > 0);
   return all;
 }
 
 test("reads untagged, tagged and foreign GTIDs with their offsets from a real binary log", async () => {
-  expect(await transactionsOf(real(1))).toEqual([
+  expect(await readTransactions(getFixturePath(1))).toEqual([
     { offset: 158, gtid: `${SERVER}:1` },
     { offset: 334, gtid: `${SERVER}:2` },
     { offset: 528, gtid: `${SERVER}:3` },
@@ -38,34 +43,43 @@ test("reads untagged, tagged and foreign GTIDs with their offsets from a real bi
 });
 
 test("reads a tagged PREVIOUS_GTIDS event from a real binary log", async () => {
-  const { previous } = await scanFile(real(2), () => true);
+  const { previous } = await scanBinlogFile(getFixturePath(2), () => true);
   expect(previous).toEqual(parseGtidSet(`${SERVER}:1-3:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`));
 });
 
 // The following tests use synthetic files.
 
-const logs = (...files: (Built | Buffer)[]): Promise<string> => writeLogs(directory, files);
+const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
+  writeSampleBinlogs(directory, files);
 const keep = (text: string): ReturnType<typeof parseGtidSet> => parseGtidSet(text);
 
 test("finds no tail when the primary has every transaction", async () => {
   const index = await logs({ previous: `${A}:1-4`, gtids: [`${A}:5`, `${A}:6`] });
-  expect(await findTail(index, keep(`${A}:1-9`))).toEqual({ kind: "none" });
+  expect(await findErrantTail(index, keep(`${A}:1-9`))).toEqual({ kind: "none" });
 });
 
 test("truncates at the first transaction that the primary does not have", async () => {
   const gtids = [`${A}:1`, `${A}:2`, `${A}:3`, `${B}:7`];
   const index = await logs({ gtids: [] }, { gtids });
-  const tail = await findTail(index, keep(`${A}:1-2`));
+  const tail = await findErrantTail(index, keep(`${A}:1-2`));
   expect(tail).toMatchObject({
     kind: "cut",
     errant: `${A}:3,${B}:7`,
     file: join(directory, "binlog.000002"),
   });
   if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
-  expect((await transactionsOf(tail.file)).find(({ offset }) => offset === tail.offset)?.gtid).toBe(`${A}:3`);
+  expect((await readTransactions(tail.file)).find(({ offset }) => offset === tail.offset)?.gtid).toBe(
+    `${A}:3`,
+  );
 });
 
-const refused: { name: string; files: (Built | Buffer)[]; has: string; says: RegExp; errant: string }[] = [
+const refused: {
+  name: string;
+  files: (SampleBinlogSpec | Buffer)[];
+  has: string;
+  says: RegExp;
+  errant: string;
+}[] = [
   {
     name: "an earlier file contains an errant transaction",
     files: [{ gtids: [`${A}:1`, `${A}:2`] }, { previous: `${A}:1-2`, gtids: [`${A}:3`] }],
@@ -96,34 +110,34 @@ const refused: { name: string; files: (Built | Buffer)[]; has: string; says: Reg
   },
   {
     name: "the file's first events are incomplete",
-    files: [build({ gtids: [] }).subarray(0, 100)],
+    files: [buildSampleBinlog({ gtids: [] }).subarray(0, 100)],
     has: "",
     says: /PREVIOUS/,
     errant: "",
   },
 ];
 test.each(refused)("does not truncate when $name", async ({ files, has, says, errant }) => {
-  const tail = await findTail(await logs(...files), keep(has));
+  const tail = await findErrantTail(await logs(...files), keep(has));
   expect(tail).toMatchObject({ kind: "impossible", errant });
   expect(tail.kind === "impossible" && tail.reason).toMatch(says);
 });
 
 test("does not count an incomplete last event as a transaction", async () => {
-  const whole = build({ gtids: [`${A}:1`, `${A}:2`] });
+  const whole = buildSampleBinlog({ gtids: [`${A}:1`, `${A}:2`] });
   const torn = whole.subarray(0, whole.length - (19 + 50 + 4) - 10); // The file ends inside the GTID event of A:2.
-  expect(await findTail(await logs(torn), keep(`${A}:1`))).toEqual({ kind: "none" });
+  expect(await findErrantTail(await logs(torn), keep(`${A}:1`))).toEqual({ kind: "none" });
 });
 
 test("saves the tail as a readable log with a record of its GTIDs, then truncates", async () => {
   const index = await logs({ gtids: [`${A}:1`, `${A}:2`, `${A}:3`] });
-  const tail = await findTail(index, keep(`${A}:1`));
+  const tail = await findErrantTail(index, keep(`${A}:1`));
   if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
   const discarded = join(directory, "discarded");
-  const kept = await cutTail(tail, { directory: discarded, serverUuid: A, at: new Date(0) });
+  const kept = await truncateBinlogTail(tail, { directory: discarded, serverUuid: A, at: new Date(0) });
 
   expect((await stat(tail.file)).size).toBe(tail.offset);
-  expect((await transactionsOf(tail.file)).map(({ gtid }) => gtid)).toEqual([`${A}:1`]);
-  expect(await findTail(index, keep(`${A}:1`))).toEqual({ kind: "none" });
+  expect((await readTransactions(tail.file)).map(({ gtid }) => gtid)).toEqual([`${A}:1`]);
+  expect(await findErrantTail(index, keep(`${A}:1`))).toEqual({ kind: "none" });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
   expect(kept).toBe(`kept in discarded/${name}.binlog`);
   expect((await readdir(discarded)).sort()).toEqual([`${name}.binlog`, `${name}.json`]);
@@ -131,15 +145,15 @@ test("saves the tail as a readable log with a record of its GTIDs, then truncate
     gtids: `${A}:2-3`,
   });
   const saved = await readFile(join(discarded, `${name}.binlog`));
-  expect(saved.subarray(0, 5)).toEqual(build({ gtids: [] }).subarray(0, 5));
-  expect(saved.includes(uuidBytes(A))).toBe(true);
+  expect(saved.subarray(0, 5)).toEqual(buildSampleBinlog({ gtids: [] }).subarray(0, 5));
+  expect(saved.includes(encodeUuidBytes(A))).toBe(true);
 });
 
 test("truncates a real binary log at a tagged transaction", async () => {
-  await copyFile(real(1), join(directory, "binlog.000001"));
+  await copyFile(getFixturePath(1), join(directory, "binlog.000001"));
   const index = join(directory, "binlog.index");
   await writeFile(index, "./binlog.000001\n");
-  const tail = await findTail(index, keep(`${SERVER}:1-3`));
+  const tail = await findErrantTail(index, keep(`${SERVER}:1-3`));
   expect(tail).toMatchObject({
     kind: "cut",
     offset: 793,
@@ -151,6 +165,6 @@ test("scans a 200 MB file in bounded memory", { timeout: 30_000 }, async () => {
   const gtids = Array.from({ length: 40 }, (_, at) => `${A}:${at + 1}`);
   const index = await logs({ gtids, payload: 5_000_000 });
   const before = process.memoryUsage().rss;
-  expect(await findTail(index, keep(`${A}:1-39`))).toMatchObject({ kind: "cut", errant: `${A}:40` });
+  expect(await findErrantTail(index, keep(`${A}:1-39`))).toMatchObject({ kind: "cut", errant: `${A}:40` });
   expect(process.memoryUsage().rss - before).toBeLessThan(50_000_000);
 });

@@ -3,20 +3,23 @@
  * transactions.
  */
 import { open } from "node:fs/promises";
-import { saveDiscarded, type DiscardPlace } from "./discarded";
-import type { Tail } from "./tail";
+import { saveDiscardedTransactions, type DiscardDestination } from "./discarded";
+import type { BinlogTail } from "./tail";
 
 /**
  * Saves the tail (discarded.ts), then truncates the log. mysqld must be stopped. An interrupted call can be
  * repeated.
  * @returns a message that says whether and where the tail was saved
  */
-export async function cutTail(tail: Extract<Tail, { kind: "cut" }>, place: DiscardPlace): Promise<string> {
+export async function truncateBinlogTail(
+  tail: Extract<BinlogTail, { kind: "cut" }>,
+  destination: DiscardDestination,
+): Promise<string> {
   const log = await open(tail.file, "r+");
   try {
     const { size } = await log.stat();
     const piece = { file: tail.file, from: tail.offset, to: size };
-    const { kept } = await saveDiscarded({ gtids: tail.errant, pieces: [piece] }, place);
+    const { kept } = await saveDiscardedTransactions({ gtids: tail.errant, pieces: [piece] }, destination);
     await log.truncate(tail.offset);
     await log.sync();
     return kept;

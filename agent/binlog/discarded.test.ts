@@ -4,9 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import { build, gtidEvent, writeLogs, type Built } from "../../test/samples/binlog";
-import { isWhole, saveDiscarded, refusalOf } from "./discarded";
-import { gtidsInLogs, locate } from "./locate";
+import {
+  buildSampleBinlog,
+  buildSampleGtidEvent,
+  writeSampleBinlogs,
+  type SampleBinlogSpec,
+} from "../../test/samples/binlog";
+import { isDiscardFullySaved, saveDiscardedTransactions, checkDiscardSpace } from "./discarded";
+import { readGtidsFromLogs, locateTransactions } from "./locate";
 
 const A = "aaaaaaaa-0000-0000-0000-000000000001";
 const B = "bbbbbbbb-0000-0000-0000-000000000002";
@@ -15,8 +20,9 @@ let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "keep-"))));
 afterEach(() => rm(directory, { recursive: true }));
 
-const logs = (...files: (Built | Buffer)[]): Promise<string> => writeLogs(directory, files);
-const month: Built[] = [
+const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
+  writeSampleBinlogs(directory, files);
+const sampleLogs: SampleBinlogSpec[] = [
   { gtids: [`${A}:1`] },
   { previous: `${A}:1`, gtids: [`${A}:2`, `${A}:3`, `${B}:1`, `${A}:4`] },
   { previous: `${A}:1-4,${B}:1`, gtids: [] },
@@ -25,24 +31,27 @@ const month: Built[] = [
 
 describe("locating transactions", () => {
   const filesOf = async (index: string, wanted: string): Promise<(string | undefined)[]> =>
-    (await locate(index, parseGtidSet(wanted))).pieces.map(({ file }) => file.split(".").at(-1));
+    (await locateTransactions(index, parseGtidSet(wanted))).pieces.map(({ file }) => file.split(".").at(-1));
 
   test("merges adjacent transactions into one range and returns the ranges oldest first", async () => {
-    const index = await logs(...month);
+    const index = await logs(...sampleLogs);
     expect(await filesOf(index, `${A}:2-5`)).toEqual(["000002", "000002", "000004"]);
     expect(await filesOf(index, `${B}:2`)).toEqual(["000004"]);
-    expect((await locate(index, parseGtidSet(`${A}:2-5`))).missing).toBe(0);
+    expect((await locateTransactions(index, parseGtidSet(`${A}:2-5`))).missing).toBe(0);
   });
 
   test("reads no file older than the oldest requested transaction", async () => {
-    const index = await logs(Buffer.from("not read"), ...month.slice(1));
-    expect(await locate(index, parseGtidSet(`${A}:4-5`))).toMatchObject({ missing: 0, problems: [] });
+    const index = await logs(Buffer.from("not read"), ...sampleLogs.slice(1));
+    expect(await locateTransactions(index, parseGtidSet(`${A}:4-5`))).toMatchObject({
+      missing: 0,
+      problems: [],
+    });
   });
 
   test("returns the readable part of a corrupt file and reports what is missing", async () => {
-    const whole = build({ gtids: [`${A}:1`, `${A}:2`] });
-    const index = await logs(Buffer.concat([whole, Buffer.alloc(4096)]), month[1] ?? { gtids: [] });
-    const { pieces, missing, problems } = await locate(index, parseGtidSet(`${A}:1:3,${A}:9`));
+    const whole = buildSampleBinlog({ gtids: [`${A}:1`, `${A}:2`] });
+    const index = await logs(Buffer.concat([whole, Buffer.alloc(4096)]), sampleLogs[1] ?? { gtids: [] });
+    const { pieces, missing, problems } = await locateTransactions(index, parseGtidSet(`${A}:1:3,${A}:9`));
     expect(pieces.map(({ to }) => to)).toEqual([expect.any(Number), expect.any(Number)]);
     expect(missing).toBe(1);
     expect(problems).toEqual([expect.stringMatching(/corrupt at offset \d+: invalid event header/)]);
@@ -50,17 +59,21 @@ describe("locating transactions", () => {
 
   test("finds nothing when the member has no relay logs", async () => {
     const index = join(directory, "relay.index");
-    expect(await locate(index, parseGtidSet(`${A}:1`))).toEqual({ pieces: [], missing: 1, problems: [] });
+    expect(await locateTransactions(index, parseGtidSet(`${A}:1`))).toEqual({
+      pieces: [],
+      missing: 1,
+      problems: [],
+    });
   });
 });
 
 describe("reading the GTIDs of a server that cannot start", () => {
-  const held = async (...files: (Built | Buffer)[]): Promise<object> => {
-    const { gtids, problem } = await gtidsInLogs(await logs(...files));
+  const held = async (...files: (SampleBinlogSpec | Buffer)[]): Promise<object> => {
+    const { gtids, problem } = await readGtidsFromLogs(await logs(...files));
     return { gtids: formatGtidSet(gtids), problem };
   };
-  const old: Built = { gtids: [`${A}:1`, `${A}:2`] };
-  const next: Built = { previous: `${A}:1-2`, gtids: [`${B}:1`] };
+  const old: SampleBinlogSpec = { gtids: [`${A}:1`, `${A}:2`] };
+  const next: SampleBinlogSpec = { previous: `${A}:1-2`, gtids: [`${B}:1`] };
 
   test("combines the newest log's transactions with its previous GTIDs", async () => {
     expect(await held(old, next)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: undefined });
@@ -68,13 +81,13 @@ describe("reading the GTIDs of a server that cannot start", () => {
   });
 
   test("skips a log whose first events are incomplete", async () => {
-    const unborn = build({ gtids: [] }).subarray(0, 100);
+    const unborn = buildSampleBinlog({ gtids: [] }).subarray(0, 100);
     expect(await held(old, unborn)).toEqual({ gtids: `${A}:1-2`, problem: undefined });
     expect(await held(old, Buffer.alloc(0))).toEqual({ gtids: `${A}:1-2`, problem: undefined });
   });
 
   test("reads a corrupt log up to the corruption and skips an unreadable log", async () => {
-    const damaged = Buffer.concat([build(next), Buffer.alloc(100)]);
+    const damaged = Buffer.concat([buildSampleBinlog(next), Buffer.alloc(100)]);
     const problem = (pattern: RegExp): unknown => expect.stringMatching(pattern);
     expect(await held(old, damaged)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: problem(/corrupt/) });
     expect(await held(old, Buffer.alloc(100))).toEqual({ gtids: `${A}:1-2`, problem: problem(/not a/) });
@@ -87,35 +100,46 @@ describe("saving discarded transactions", () => {
   const discard = async (gtids: string, lacks?: string) => ({
     gtids,
     lacks,
-    pieces: (await locate(await logs(...month), parseGtidSet(gtids))).pieces,
+    pieces: (await locateTransactions(await logs(...sampleLogs), parseGtidSet(gtids))).pieces,
   });
 
   test("saves only the requested transactions, after the format description of each file", async () => {
-    const fate = await saveDiscarded(await discard(`${A}:2:5`), place());
+    const fate = await saveDiscardedTransactions(await discard(`${A}:2:5`), place());
     expect(fate).toMatchObject({ gtids: `${A}:2:5`, kept: `kept in discarded/${name}.binlog` });
     const saved = await readFile(join(directory, "discarded", `${name}.binlog`));
-    const head = build({ gtids: [] }).subarray(0, 4 + 19 + 99 + 4);
+    const head = buildSampleBinlog({ gtids: [] }).subarray(0, 4 + 19 + 99 + 4);
     expect(saved.subarray(0, head.length)).toEqual(head);
-    expect(saved.indexOf(head.subarray(4), head.length)).toBeGreaterThan(saved.indexOf(gtidEvent(`${A}:2`)));
+    expect(saved.indexOf(head.subarray(4), head.length)).toBeGreaterThan(
+      saved.indexOf(buildSampleGtidEvent(`${A}:2`)),
+    );
     for (const [gtid, there] of [
       [`${A}:2`, true],
       [`${A}:3`, false],
       [`${A}:5`, true],
     ] as const)
-      expect(saved.includes(gtidEvent(gtid))).toBe(there);
+      expect(saved.includes(buildSampleGtidEvent(gtid))).toBe(there);
   });
 
   test("reuses the record of an earlier attempt even if the logs have changed", async () => {
-    const first = await saveDiscarded(await discard(`${A}:2-4`), place());
-    expect(await saveDiscarded({ gtids: `${A}:4`, pieces: [] }, place(1000))).toEqual(first);
+    const first = await saveDiscardedTransactions(await discard(`${A}:2-4`), place());
+    expect(await saveDiscardedTransactions({ gtids: `${A}:4`, pieces: [] }, place(1000))).toEqual(first);
     expect(await readdir(join(directory, "discarded"))).toHaveLength(2);
   });
 
   test("saves a partial copy, or only a record, when transactions are missing", async () => {
-    const part = await saveDiscarded(await discard(`${A}:5`, "1 of 2 not found, x is encrypted"), place());
-    expect([isWhole(part), isWhole({ kept: `kept in discarded/${name}.binlog` })]).toEqual([false, true]);
+    const part = await saveDiscardedTransactions(
+      await discard(`${A}:5`, "1 of 2 not found, x is encrypted"),
+      place(),
+    );
+    expect([
+      isDiscardFullySaved(part),
+      isDiscardFullySaved({ kept: `kept in discarded/${name}.binlog` }),
+    ]).toEqual([false, true]);
     expect(part.kept).toBe(`kept in part in discarded/${name}.binlog: 1 of 2 not found, x is encrypted`);
-    const none = await saveDiscarded({ gtids: `${B}:7`, pieces: [], lacks: "no log has them" }, place(1000));
+    const none = await saveDiscardedTransactions(
+      { gtids: `${B}:7`, pieces: [], lacks: "no log has them" },
+      place(1000),
+    );
     expect(none.kept).toBe("not kept: no log has them");
     const notes = (await readdir(join(directory, "discarded"))).filter((each) => each.endsWith(".json"));
     const last = await readFile(join(directory, "discarded", notes.sort().at(-1) ?? ""), "utf8");
@@ -124,14 +148,14 @@ describe("saving discarded transactions", () => {
 
   test("reports a write failure without rejecting, so that the member can rejoin", async () => {
     await writeFile(join(directory, "discarded"), "in the way");
-    expect((await saveDiscarded(await discard(`${A}:5`), place())).kept).toMatch(/^not kept: E/);
+    expect((await saveDiscardedTransactions(await discard(`${A}:5`), place())).kept).toMatch(/^not kept: E/);
   });
 
   test("ignores records that are incomplete or from an older release", async () => {
     await mkdir(join(directory, "discarded"));
     await writeFile(join(directory, "discarded", "a.json"), '{"gtids": "');
     await writeFile(join(directory, "discarded", "b.json"), JSON.stringify({ gtids: `${A}:5` }));
-    expect((await saveDiscarded(await discard(`${A}:5`), place())).kept).toMatch(/^kept in/);
+    expect((await saveDiscardedTransactions(await discard(`${A}:5`), place())).kept).toMatch(/^kept in/);
   });
 
   const MIB = 1024 ** 2;
@@ -148,6 +172,6 @@ describe("saving discarded transactions", () => {
       says: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
     },
   ])("checks the space for $name", ({ room, says }) => {
-    expect(refusalOf(room)).toBe(says);
+    expect(checkDiscardSpace(room)).toBe(says);
   });
 });

@@ -6,18 +6,18 @@ import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { MAGIC } from "../../api/mysql/binlog";
+import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { clearLog } from "./copyRanges";
-import { cutTail } from "./cutTail";
-import type { LogKeys } from "./encrypted";
-import { gtidsInLogs } from "./locate";
-import { scanFile } from "./scan";
-import { findTail } from "./tail";
+import { streamDecryptedLog } from "./copyRanges";
+import { truncateBinlogTail } from "./cutTail";
+import type { BinlogKeyLookup } from "./encrypted";
+import { readGtidsFromLogs } from "./locate";
+import { scanBinlogFile } from "./scan";
+import { findErrantTail } from "./tail";
 
 const SERVER = "11111111-2222-4333-8444-555555555555";
 const KEY = Buffer.from("008D4154DFB0221F70A51C9FEDE3E68553CE248DB509500F4E4F437DA5731136", "hex");
-const keys: LogKeys = (name) => (name === `MySQLReplicationKey_${SERVER}_1` ? KEY : undefined);
+const keys: BinlogKeyLookup = (name) => (name === `MySQLReplicationKey_${SERVER}_1` ? KEY : undefined);
 /** A value in one of the file's rows. */
 const TEXT = "geheimgeheim";
 
@@ -32,25 +32,25 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-async function clear(path: string): Promise<Buffer> {
+async function readDecrypted(path: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
-  for await (const chunk of clearLog(path, keys)) chunks.push(chunk);
+  for await (const chunk of streamDecryptedLog(path, keys)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
 test("reads an encrypted log with its key and reports a missing or wrong key", async () => {
-  const { gtids, problem } = await gtidsInLogs(index, keys);
+  const { gtids, problem } = await readGtidsFromLogs(index, keys);
   expect([gtids, problem]).toEqual([parseGtidSet(`${SERVER}:1-9`), undefined]);
-  await expect(scanFile(file, () => true)).rejects.toThrow("is encrypted");
+  await expect(scanBinlogFile(file, () => true)).rejects.toThrow("is encrypted");
   await expect(
-    scanFile(
+    scanBinlogFile(
       file,
       () => true,
       () => undefined,
     ),
   ).rejects.toThrow(`the keyring does not contain key MySQLReplicationKey_${SERVER}_1`);
   await expect(
-    scanFile(
+    scanBinlogFile(
       file,
       () => true,
       () => Buffer.alloc(32),
@@ -59,15 +59,15 @@ test("reads an encrypted log with its key and reports a missing or wrong key", a
 });
 
 test("truncates an encrypted log and encrypts the saved tail", async () => {
-  const tail = await findTail(index, parseGtidSet(`${SERVER}:1-2`), keys);
+  const tail = await findErrantTail(index, parseGtidSet(`${SERVER}:1-2`), keys);
   if (tail.kind !== "cut")
     throw new Error(`expected a tail that can be truncated, got ${JSON.stringify(tail)}`);
   const place = { directory: join(directory, "discarded"), serverUuid: SERVER, at: new Date(0), keys };
-  expect(await cutTail(tail, place)).toMatch(/^kept in discarded/);
-  expect((await gtidsInLogs(index, keys)).gtids).toEqual(parseGtidSet(`${SERVER}:1-2`));
+  expect(await truncateBinlogTail(tail, place)).toMatch(/^kept in discarded/);
+  expect((await readGtidsFromLogs(index, keys)).gtids).toEqual(parseGtidSet(`${SERVER}:1-2`));
   const copy = join(place.directory, `1970-01-01T00-00-00-000Z-${SERVER}.binlog`);
   expect((await readFile(copy)).includes(TEXT)).toBe(false);
-  const copied = await clear(copy);
-  expect(copied.subarray(0, 4)).toEqual(MAGIC);
+  const copied = await readDecrypted(copy);
+  expect(copied.subarray(0, 4)).toEqual(BINLOG_MAGIC);
   expect(copied.includes(TEXT)).toBe(true);
 });

@@ -4,31 +4,31 @@
  * of files.
  */
 import { existsSync } from "node:fs";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import {
-  countGtid,
-  EMPTY,
+  countGtids,
+  EMPTY_GTID_SET,
   hasGtid,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import type { LogKeys } from "./encrypted";
-import { scanFile, EmptyLog, Unreadable, type Transaction } from "./scan";
-import { readIndex } from "./tail";
+import type { BinlogKeyLookup } from "./encrypted";
+import { scanBinlogFile, EmptyBinlogError, UnreadableBinlogError, type BinlogTransaction } from "./scan";
+import { readBinlogIndex } from "./tail";
 
 /** A run of consecutive, complete transactions. */
-export interface LogRange {
+export interface BinlogRange {
   readonly file: string;
   readonly from: number;
   /** The end offset, exclusive. */
   readonly to: number;
 }
 
-export interface Located {
+export interface LocatedTransactions {
   /** Oldest first. */
-  readonly pieces: readonly LogRange[];
+  readonly pieces: readonly BinlogRange[];
   /** The number of transactions that were not found or are incomplete. */
   readonly missing: number;
   /** What could not be read, and why. */
@@ -39,43 +39,47 @@ export interface Located {
  * Returns the logs, newest first. A missing index means no logs. An interrupted clone can remove listed
  * files.
  */
-async function logsOf(index: string): Promise<string[]> {
-  const files = await readIndex(index).catch(() => []);
+async function listLogs(index: string): Promise<string[]> {
+  const files = await readBinlogIndex(index).catch(() => []);
   return files.filter((file) => existsSync(file)).reverse();
 }
 
 /** Searches the files that `index` lists. Never rejects. */
-export async function locate(index: string, wanted: GtidSet, keys?: LogKeys): Promise<Located> {
-  const pieces: LogRange[] = [];
+export async function locateTransactions(
+  index: string,
+  wanted: GtidSet,
+  keys?: BinlogKeyLookup,
+): Promise<LocatedTransactions> {
+  const pieces: BinlogRange[] = [];
   const problems: string[] = [];
-  let [left, missing] = [wanted, countGtid(wanted)];
-  for (const file of await logsOf(index)) {
+  let [left, missing] = [wanted, countGtids(wanted)];
+  for (const file of await listLogs(index)) {
     if (left.size === 0) break;
     try {
-      const { previous } = await scanFile(file, () => false, keys);
+      const { previous } = await scanBinlogFile(file, () => false, keys);
       // The transactions in PREVIOUS_GTIDS are in older files.
-      const here = subtractGtid(left, previous);
-      left = subtractGtid(left, here);
+      const here = subtractGtidSet(left, previous);
+      left = subtractGtidSet(left, here);
       const hits = here.size === 0 ? undefined : await search(file, here, keys);
       pieces.unshift(...(hits?.pieces ?? []));
       missing -= hits?.count ?? 0;
       if (hits?.problem !== undefined) problems.push(hits.problem);
     } catch (error) {
-      if (!(error instanceof EmptyLog)) problems.push(errorText(error));
+      if (!(error instanceof EmptyBinlogError)) problems.push(getErrorMessage(error));
     }
   }
   return { pieces, missing, problems };
 }
 
-interface Hits {
-  readonly pieces: readonly LogRange[];
+interface SearchResult {
+  readonly pieces: readonly BinlogRange[];
   readonly count: number;
   /** Where the file is corrupt. Anything after that point is not included. */
   readonly problem?: string;
 }
 
-async function search(file: string, wanted: GtidSet, keys?: LogKeys): Promise<Hits> {
-  const pieces: LogRange[] = [];
+async function search(file: string, wanted: GtidSet, keys?: BinlogKeyLookup): Promise<SearchResult> {
+  const pieces: BinlogRange[] = [];
   let count = 0;
   let from: number | undefined;
   const close = (to: number): void => {
@@ -83,7 +87,7 @@ async function search(file: string, wanted: GtidSet, keys?: LogKeys): Promise<Hi
     from = undefined;
   };
   try {
-    const note = ({ offset, gtid }: Transaction): boolean => {
+    const visit = ({ offset, gtid }: BinlogTransaction): boolean => {
       if (gtid === undefined || !hasGtid(wanted, gtid)) close(offset);
       else {
         from ??= offset;
@@ -91,11 +95,11 @@ async function search(file: string, wanted: GtidSet, keys?: LogKeys): Promise<Hi
       }
       return true;
     };
-    const { end } = await scanFile(file, note, keys);
+    const { end } = await scanBinlogFile(file, visit, keys);
     close(end);
     return { pieces, count };
   } catch (error) {
-    if (!(error instanceof Unreadable)) throw error;
+    if (!(error instanceof UnreadableBinlogError)) throw error;
     if (from !== undefined) count -= 1; // The last transaction may be incomplete.
     close(error.end);
     return { pieces, count, problem: error.message };
@@ -108,27 +112,28 @@ export interface LoggedGtids {
   readonly problem?: string;
 }
 
-const FOLD_EVERY = 1_000;
+const MERGE_BATCH_SIZE = 1_000;
 
 /** Returns all GTIDs in the logs of a server that can no longer start. Never rejects. */
-export async function gtidsInLogs(index: string, keys?: LogKeys): Promise<LoggedGtids> {
+export async function readGtidsFromLogs(index: string, keys?: BinlogKeyLookup): Promise<LoggedGtids> {
   let problem: string | undefined;
-  const note = (error: unknown): void => {
-    if (!(error instanceof EmptyLog)) problem ??= errorText(error);
+  const recordProblem = (error: unknown): void => {
+    if (!(error instanceof EmptyBinlogError)) problem ??= getErrorMessage(error);
   };
-  for (const file of await logsOf(index)) {
+  for (const file of await listLogs(index)) {
     let held: GtidSet | undefined;
     const names: string[] = [];
-    const fold = (): void => void (held = unionGtid(held ?? EMPTY, parseGtidSet(names.splice(0).join(","))));
-    await scanFile(file, () => false, keys).then(({ previous }) => (held = previous), note);
+    const fold = (): void =>
+      void (held = unionGtidSets(held ?? EMPTY_GTID_SET, parseGtidSet(names.splice(0).join(","))));
+    await scanBinlogFile(file, () => false, keys).then(({ previous }) => (held = previous), recordProblem);
     if (held === undefined) continue; // Fall back to the previous file.
-    const add = ({ gtid }: Transaction): boolean => {
-      if (gtid !== undefined && names.push(gtid) >= FOLD_EVERY) fold();
+    const add = ({ gtid }: BinlogTransaction): boolean => {
+      if (gtid !== undefined && names.push(gtid) >= MERGE_BATCH_SIZE) fold();
       return true;
     };
-    await scanFile(file, add, keys).catch(note);
+    await scanBinlogFile(file, add, keys).catch(recordProblem);
     fold();
     return { gtids: held, problem };
   }
-  return { gtids: EMPTY, problem };
+  return { gtids: EMPTY_GTID_SET, problem };
 }

@@ -2,21 +2,26 @@
  * Scans a binary log event by event. Memory use is bounded regardless of the size of the file or of an event.
  */
 import { open, type FileHandle } from "node:fs/promises";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import type { GtidSet } from "../../api/mysql/gtid";
 import * as format from "../../api/mysql/binlog";
-import { coderOf, HEAD_BYTES, type Coder, type LogKeys } from "./encrypted";
+import {
+  createBinlogCipher,
+  ENCRYPTION_HEADER_BYTES,
+  type BinlogCipher,
+  type BinlogKeyLookup,
+} from "./encrypted";
 
 const CHUNK_BYTES = 1024 * 1024;
 
-export interface Transaction {
+export interface BinlogTransaction {
   /** The file offset of the GTID event, which is where the log can be truncated. */
   readonly offset: number;
   /** Undefined for an anonymous transaction. */
   readonly gtid?: string;
 }
 
-export interface Scan {
+export interface BinlogScanResult {
   /** The GTIDs of all earlier files, including purged ones. */
   readonly previous: GtidSet;
   /** The end of the last complete event. Anything after it is a partial write left by a crash. */
@@ -27,7 +32,7 @@ export interface Scan {
  * The file is corrupt, is not a binary log, or its key is missing. It cannot be truncated, so the member
  * needs a clone.
  */
-export class Unreadable extends Error {
+export class UnreadableBinlogError extends Error {
   readonly code = "BINLOG_UNREADABLE";
 
   constructor(
@@ -41,68 +46,73 @@ export class Unreadable extends Error {
 }
 
 /** The creation of the file was interrupted, so it never contained a transaction. */
-export class EmptyLog extends Unreadable {}
+export class EmptyBinlogError extends UnreadableBinlogError {}
 
 /**
  * Calls `visit` for each transaction in order, until it returns false.
  * @throws UnreadableBinlogError
  */
-export async function scanFile(
+export async function scanBinlogFile(
   path: string,
-  each: (transaction: Transaction) => boolean,
-  keys?: LogKeys,
-): Promise<Scan> {
+  visit: (transaction: BinlogTransaction) => boolean,
+  keys?: BinlogKeyLookup,
+): Promise<BinlogScanResult> {
   const file = await open(path, "r");
   try {
-    return await scan(await openWindow(file, path, keys), each);
+    return await scan(await openBinlogReader(file, path, keys), visit);
   } finally {
     await file.close();
   }
 }
 
-async function scan(file: Window, each: (transaction: Transaction) => boolean): Promise<Scan> {
+async function scan(
+  file: BinlogFileReader,
+  visit: (transaction: BinlogTransaction) => boolean,
+): Promise<BinlogScanResult> {
   let previous: GtidSet | undefined;
   let checksum = 0;
-  let offset = format.MAGIC.length;
-  while (offset + format.HEADER_BYTES <= file.size) {
+  let offset = format.BINLOG_MAGIC.length;
+  while (offset + format.EVENT_HEADER_BYTES <= file.size) {
     // Buffered bytes are read without a promise, because a file can have a million events.
-    const header = file.held(offset, format.HEADER_BYTES) ?? (await file.read(offset, format.HEADER_BYTES));
-    const { type, length } = decode(file, offset, format.eventHeader, header);
+    const header =
+      file.readBuffered(offset, format.EVENT_HEADER_BYTES) ??
+      (await file.read(offset, format.EVENT_HEADER_BYTES));
+    const { type, length } = decode(file, offset, format.parseBinlogEventHeader, header);
     if (offset + length > file.size) break; // mysqld truncates an incomplete event itself.
-    const from = offset + format.HEADER_BYTES;
-    const bodyBytes = length - format.HEADER_BYTES;
-    if (type === format.EVENT.formatDescription) {
+    const from = offset + format.EVENT_HEADER_BYTES;
+    const bodyBytes = length - format.EVENT_HEADER_BYTES;
+    if (type === format.BINLOG_EVENT.formatDescription) {
       const bytes = await file.read(from, bodyBytes);
-      checksum = decode(file, offset, format.hasChecksum, bytes) ? 4 : 0;
-    } else if (type === format.EVENT.previousGtids) {
+      checksum = decode(file, offset, format.hasEventChecksums, bytes) ? 4 : 0;
+    } else if (type === format.BINLOG_EVENT.previousGtids) {
       const bytes = await file.read(from, bodyBytes);
       const set = bytes.subarray(0, bytes.length - checksum);
-      previous = decode(file, offset, format.previousGtids, set);
-    } else if (TRANSACTION.has(type)) {
-      const most = Math.min(bodyBytes, format.GTID_BYTES);
-      const bytes = file.held(from, most) ?? (await file.read(from, most));
-      const gtid = decode(file, offset, gtidOf, type, bytes);
-      if (!each({ offset: file.base + offset, gtid })) break;
+      previous = decode(file, offset, format.parsePreviousGtidsEvent, set);
+    } else if (TRANSACTION_START_EVENTS.has(type)) {
+      const prefixBytes = Math.min(bodyBytes, format.GTID_EVENT_PREFIX_BYTES);
+      const bytes = file.readBuffered(from, prefixBytes) ?? (await file.read(from, prefixBytes));
+      const gtid = decode(file, offset, readOptionalGtid, type, bytes);
+      if (!visit({ offset: file.base + offset, gtid })) break;
     }
     offset += length;
   }
   // Every file begins with PREVIOUS_GTIDS.
-  if (previous === undefined) throw new EmptyLog(`${file.path} ends before its PREVIOUS_GTIDS event`);
+  if (previous === undefined) throw new EmptyBinlogError(`${file.path} ends before its PREVIOUS_GTIDS event`);
   return { previous, end: file.base + offset };
 }
 
-const TRANSACTION: ReadonlySet<number> = new Set([
-  format.EVENT.anonymous,
-  format.EVENT.gtid,
-  format.EVENT.taggedGtid,
+const TRANSACTION_START_EVENTS: ReadonlySet<number> = new Set([
+  format.BINLOG_EVENT.anonymous,
+  format.BINLOG_EVENT.gtid,
+  format.BINLOG_EVENT.taggedGtid,
 ]);
 
-const gtidOf = (type: number, body: Buffer): string | undefined =>
-  type === format.EVENT.anonymous ? undefined : format.gtidOf(type, body);
+const readOptionalGtid = (type: number, body: Buffer): string | undefined =>
+  type === format.BINLOG_EVENT.anonymous ? undefined : format.parseGtidEvent(type, body);
 
 /** Reports a parse failure as corruption, which a retry cannot fix. @throws UnreadableBinlogError */
 function decode<A extends unknown[], T>(
-  { path }: Window,
+  { path }: BinlogFileReader,
   offset: number,
   read: (...from: A) => T,
   ...from: A
@@ -110,23 +120,31 @@ function decode<A extends unknown[], T>(
   try {
     return read(...from);
   } catch (cause) {
-    throw new Unreadable(`${path} is corrupt at offset ${offset}: ${errorText(cause)}`, offset, { cause });
+    throw new UnreadableBinlogError(
+      `${path} is corrupt at offset ${offset}: ${getErrorMessage(cause)}`,
+      offset,
+      { cause },
+    );
   }
 }
 
-export interface Window {
+export interface BinlogFileReader {
   readonly path: string;
   /** The file offset at which the log starts. All other offsets are relative to it. */
   readonly base: number;
   readonly size: number;
   read(offset: number, length: number): Promise<Buffer>;
   /** Returns the bytes if they are already buffered. */
-  held(offset: number, length: number): Buffer | undefined;
+  readBuffered(offset: number, length: number): Buffer | undefined;
 }
 
 /** Reads through one sliding buffer, which avoids a system call for each small event. */
-async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<Window> {
-  const base = decrypt === undefined ? 0 : HEAD_BYTES;
+async function createReader(
+  file: FileHandle,
+  path: string,
+  decrypt?: BinlogCipher,
+): Promise<BinlogFileReader> {
+  const base = decrypt === undefined ? 0 : ENCRYPTION_HEADER_BYTES;
   const size = (await file.stat()).size - base;
   const chunk = Buffer.alloc(CHUNK_BYTES);
   let from = 0;
@@ -144,31 +162,38 @@ async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<
     if (length > CHUNK_BYTES) {
       const large = Buffer.alloc(length);
       if ((await fill(large, offset)) !== length)
-        throw new Unreadable(`${path} was truncated while it was being read`);
+        throw new UnreadableBinlogError(`${path} was truncated while it was being read`);
       return large;
     }
     const known = held(offset, length);
     if (known !== undefined) return known;
     from = offset;
     have = await fill(chunk, offset);
-    if (have < length) throw new Unreadable(`${path} was truncated while it was being read`);
+    if (have < length) throw new UnreadableBinlogError(`${path} was truncated while it was being read`);
     return chunk.subarray(0, length);
   };
-  if (size < format.MAGIC.length) throw new EmptyLog(`${path} is empty`);
-  return { path, base, size, read, held };
+  if (size < format.BINLOG_MAGIC.length) throw new EmptyBinlogError(`${path} is empty`);
+  return { path, base, size, read, readBuffered: held };
 }
 
 /** @throws UnreadableBinlogError */
-export async function openWindow(file: FileHandle, path: string, keys?: LogKeys): Promise<Window> {
-  const plain = await window(file, path);
-  const magic = await plain.read(0, format.MAGIC.length);
-  if (magic.equals(format.MAGIC)) return plain;
-  if (!magic.equals(format.ENCRYPTED_MAGIC)) throw new Unreadable(`${path} is not a binary log`);
-  if (keys === undefined) throw new Unreadable(`${path} is encrypted`);
-  if (plain.size < HEAD_BYTES + format.MAGIC.length) throw new EmptyLog(`${path} is empty`);
-  const head = Buffer.from(await plain.read(0, HEAD_BYTES));
-  const inside = await window(file, path, decode(plain, 0, coderOf, head, keys));
-  const known = await inside.read(0, format.MAGIC.length);
-  if (!known.equals(format.MAGIC)) throw new Unreadable(`${path} is encrypted with a different key`);
+export async function openBinlogReader(
+  file: FileHandle,
+  path: string,
+  keys?: BinlogKeyLookup,
+): Promise<BinlogFileReader> {
+  const plain = await createReader(file, path);
+  const magic = await plain.read(0, format.BINLOG_MAGIC.length);
+  if (magic.equals(format.BINLOG_MAGIC)) return plain;
+  if (!magic.equals(format.ENCRYPTED_BINLOG_MAGIC))
+    throw new UnreadableBinlogError(`${path} is not a binary log`);
+  if (keys === undefined) throw new UnreadableBinlogError(`${path} is encrypted`);
+  if (plain.size < ENCRYPTION_HEADER_BYTES + format.BINLOG_MAGIC.length)
+    throw new EmptyBinlogError(`${path} is empty`);
+  const head = Buffer.from(await plain.read(0, ENCRYPTION_HEADER_BYTES));
+  const inside = await createReader(file, path, decode(plain, 0, createBinlogCipher, head, keys));
+  const known = await inside.read(0, format.BINLOG_MAGIC.length);
+  if (!known.equals(format.BINLOG_MAGIC))
+    throw new UnreadableBinlogError(`${path} is encrypted with a different key`);
   return inside;
 }

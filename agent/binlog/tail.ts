@@ -8,12 +8,12 @@
  */
 import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
-import { formatGtidSet, hasGtid, subtractGtid, type GtidSet, type GtidText } from "../../api/mysql/gtid";
-import { gtidText } from "../../api/mysql/binlog";
-import type { LogKeys } from "./encrypted";
-import { scanFile, Unreadable, type Transaction } from "./scan";
+import { formatGtidSet, hasGtid, subtractGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
+import { formatGtidList } from "../../api/mysql/binlog";
+import type { BinlogKeyLookup } from "./encrypted";
+import { scanBinlogFile, UnreadableBinlogError, type BinlogTransaction } from "./scan";
 
-export type Tail =
+export type BinlogTail =
   | { readonly kind: "none" }
   | {
       readonly kind: "cut";
@@ -27,7 +27,7 @@ export type Tail =
 /**
  * Returns the paths of the binary logs in order. Relative paths are resolved against the index's directory.
  */
-export async function readIndex(index: string): Promise<string[]> {
+export async function readBinlogIndex(index: string): Promise<string[]> {
   const lines = (await readFile(index, "utf8")).split("\n").filter((line) => line !== "");
   return lines.map((line) => (isAbsolute(line) ? line : join(dirname(index), line)));
 }
@@ -36,26 +36,31 @@ export async function readIndex(index: string): Promise<string[]> {
  * Finds logged transactions that are not in `keep`. It reads only the last file, whose PREVIOUS_GTIDS covers
  * the others.
  */
-export async function findTail(index: string, keep: GtidSet, keys?: LogKeys): Promise<Tail> {
-  const file = (await readIndex(index)).at(-1);
+export async function findErrantTail(
+  index: string,
+  keep: GtidSet,
+  keys?: BinlogKeyLookup,
+): Promise<BinlogTail> {
+  const file = (await readBinlogIndex(index)).at(-1);
   if (file === undefined) return { kind: "none" };
-  const transactions: Transaction[] = [];
+  const transactions: BinlogTransaction[] = [];
   let errantSeen = false;
   try {
-    const note = (transaction: Transaction): boolean => {
+    const visit = (transaction: BinlogTransaction): boolean => {
       errantSeen ||= !isKept(transaction, keep);
       if (errantSeen) transactions.push(transaction); // Only the tail is held in memory.
       return true;
     };
-    const { previous } = await scanFile(file, note, keys);
-    return judge({ file, keep, errantBefore: subtractGtid(previous, keep), transactions });
+    const { previous } = await scanBinlogFile(file, visit, keys);
+    return classifyTail({ file, keep, errantBefore: subtractGtidSet(previous, keep), transactions });
   } catch (error) {
-    if (error instanceof Unreadable) return { kind: "impossible", reason: error.message, errant: "" };
+    if (error instanceof UnreadableBinlogError)
+      return { kind: "impossible", reason: error.message, errant: "" };
     throw error;
   }
 }
 
-function isKept({ gtid }: Transaction, keep: GtidSet): boolean {
+function isKept({ gtid }: BinlogTransaction, keep: GtidSet): boolean {
   return gtid !== undefined && hasGtid(keep, gtid);
 }
 
@@ -64,15 +69,19 @@ interface FoundTail {
   readonly keep: GtidSet;
   readonly errantBefore: GtidSet;
   /** The first errant transaction and all that follow it. */
-  readonly transactions: readonly Transaction[];
+  readonly transactions: readonly BinlogTransaction[];
 }
 
-function judge({ file, keep, errantBefore, transactions }: FoundTail): Tail {
+function classifyTail({ file, keep, errantBefore, transactions }: FoundTail): BinlogTail {
   const names = transactions.flatMap(({ gtid }) => (gtid === undefined ? [] : [gtid]));
-  const errant = gtidText(names.filter((gtid) => !hasGtid(keep, gtid)));
-  const impossible = (reason: string, all = errant): Tail => ({ kind: "impossible", reason, errant: all });
+  const errant = formatGtidList(names.filter((gtid) => !hasGtid(keep, gtid)));
+  const impossible = (reason: string, all = errant): BinlogTail => ({
+    kind: "impossible",
+    reason,
+    errant: all,
+  });
   if (errantBefore.size > 0) {
-    const all = gtidText([formatGtidSet(errantBefore), errant]);
+    const all = formatGtidList([formatGtidSet(errantBefore), errant]);
     return impossible("an earlier binary log contains transactions that the primary does not have", all);
   }
   const [first] = transactions;

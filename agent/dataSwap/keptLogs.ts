@@ -3,20 +3,24 @@
  * directory's keyring. An in-place restore moves the directory aside and eventually deletes it, so the keys
  * are copied to the restored keyring.
  */
-import { KeyringKeeper } from "../../keyring/keeper";
-import { encryptionOf, type AgentEnv } from "../env";
-import type { Log } from "../log";
-import type { SwapOrder } from "./swap";
+import { KeyringManager } from "../../keyring/keeper";
+import { buildEncryptionOptions, type AgentEnv } from "../env";
+import type { AgentLogger } from "../log";
+import type { DataSwapRequest } from "./swap";
 
-export async function keepLogKeys(env: AgentEnv, { take }: Pick<SwapOrder, "take">, log: Log): Promise<void> {
-  const encryption = encryptionOf(env, () => undefined);
+export async function preserveDiscardedLogKeys(
+  env: AgentEnv,
+  { take }: Pick<DataSwapRequest, "take">,
+  log: AgentLogger,
+): Promise<void> {
+  const encryption = buildEncryptionOptions(env, () => undefined);
   if (encryption === undefined || take !== "prepared") return;
   const { paths, mysqld: command } = env;
-  const keeper = new KeyringKeeper({
+  const keeper = new KeyringManager({
     command,
     encryption,
     datadir: paths.datadir,
     log: (text, fields) => log.info(fields ?? {}, text),
   });
-  await keeper.keepLogKeysOf(paths.former);
+  await keeper.importBinlogKeys(paths.former);
 }

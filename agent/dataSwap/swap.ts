@@ -6,14 +6,14 @@
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { replaceFile } from "../../api/wire/replaceFile";
-import type { RestoreSwap } from "../../api/wire/restore";
-import { syncPath } from "../../api/wire/syncPath";
-import { changeRecord } from "../store/store";
-import { exchangedRecord } from "../store/record";
+import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import type { RestoreSwapRequest } from "../../api/wire/restore";
+import { fsyncPath } from "../../api/wire/syncPath";
+import { updateAgentStateFile } from "../store/store";
+import { buildRecordAfterDataSwap } from "../store/record";
 
 /** `order.json`, format 1. */
-export interface SwapOrder extends Pick<RestoreSwap, "take" | "clusterId"> {
+export interface DataSwapRequest extends Pick<RestoreSwapRequest, "take" | "clusterId"> {
   readonly format: 1;
 }
 
@@ -28,14 +28,14 @@ export interface RestorePaths {
   readonly former: string;
 }
 
-const ownPaths = ({ prepared }: RestorePaths) => ({
+const getSwapPaths = ({ prepared }: RestorePaths) => ({
   order: join(dirname(prepared), "order.json"),
   /** Restored data that was rolled back. */
   undone: join(dirname(prepared), "undone"),
 });
 
 /** Which directories exist at some point during a swap. */
-export interface Places {
+export interface SwapDirectoryPresence {
   /** The replacement data has not been moved in yet. */
   readonly source: boolean;
   readonly current: boolean;
@@ -43,10 +43,10 @@ export interface Places {
   readonly aside: boolean;
 }
 
-export type SwapStep = "setAside" | "moveIn" | "begin";
+export type DataSwapStep = "setAside" | "moveIn" | "begin";
 
 /** @throws Error if no swap could have left the directories in this state. */
-export function nextStep({ source, current, aside }: Places): SwapStep {
+export function chooseNextSwapStep({ source, current, aside }: SwapDirectoryPresence): DataSwapStep {
   if (!source && !current)
     throw new Error(
       "a restore is in progress, but the restored data and the data directory are both missing",
@@ -60,47 +60,49 @@ export function nextStep({ source, current, aside }: Places): SwapStep {
 }
 
 /** The changes that a swap makes to the volume. Each is on disk when its promise resolves. */
-export interface SwapFiles {
+export interface SwapFileOperations {
   move(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   /** Makes this member the only member of a new cluster with the given ID. */
   begin(agentState: string, clusterId: string): Promise<void>;
 }
 
-export const swapFiles: SwapFiles = {
+export const swapFileOperations: SwapFileOperations = {
   async move(from, to) {
     await rename(from, to);
-    for (const folder of new Set([dirname(to), dirname(from)])) await syncPath(folder);
+    for (const folder of new Set([dirname(to), dirname(from)])) await fsyncPath(folder);
   },
   async remove(path) {
     await rm(path, { recursive: true, force: true });
-    if (existsSync(dirname(path))) await syncPath(dirname(path));
+    if (existsSync(dirname(path))) await fsyncPath(dirname(path));
   },
-  begin: (agentState, clusterId) => changeRecord(agentState, (record) => begunOnce(record, clusterId)),
+  begin: (agentState, clusterId) =>
+    updateAgentStateFile(agentState, (record) => ensureNewClusterRecord(record, clusterId)),
 };
 
 /** After an interrupted swap, the record may already have the new cluster ID. */
-const begunOnce = (record: Parameters<typeof exchangedRecord>[0], clusterId: string) =>
-  record.durable.clusterId === clusterId ? record : exchangedRecord(record, clusterId);
+const ensureNewClusterRecord = (record: Parameters<typeof buildRecordAfterDataSwap>[0], clusterId: string) =>
+  record.durable.clusterId === clusterId ? record : buildRecordAfterDataSwap(record, clusterId);
 
 /** Checks whether this particular swap is already pending, since the request may arrive twice. */
-export function isOrdered(paths: RestorePaths, clusterId: string): boolean {
-  const { order } = ownPaths(paths);
-  return existsSync(order) && readOrder(order).clusterId === clusterId;
+export function isDataSwapPending(paths: RestorePaths, clusterId: string): boolean {
+  const { order } = getSwapPaths(paths);
+  return existsSync(order) && readSwapRequest(order).clusterId === clusterId;
 }
 
-const readOrder = (file: string): SwapOrder => JSON.parse(readFileSync(file, "utf8")) as SwapOrder;
+const readSwapRequest = (file: string): DataSwapRequest =>
+  JSON.parse(readFileSync(file, "utf8")) as DataSwapRequest;
 
 /** Stores the request. The agent executes it when it next starts. */
-export async function orderSwap(
+export async function requestDataSwap(
   paths: RestorePaths,
-  { take, clusterId }: Omit<SwapOrder, "format">,
+  { take, clusterId }: Omit<DataSwapRequest, "format">,
 ): Promise<void> {
-  const { order, undone } = ownPaths(paths);
-  const text: SwapOrder = { format: 1, take, clusterId };
+  const { order, undone } = getSwapPaths(paths);
+  const text: DataSwapRequest = { format: 1, take, clusterId };
   await rm(undone, { recursive: true, force: true }); // Left over from an earlier rollback.
   await mkdir(dirname(order), { recursive: true, mode: 0o750 });
-  await replaceFile(order, JSON.stringify(text), { synced: "contentAndName" });
+  await replaceFileAtomically(order, JSON.stringify(text), { synced: "contentAndName" });
 }
 
 /**
@@ -109,27 +111,34 @@ export async function orderSwap(
  * @returns the request, or undefined if there was none.
  * @throws Error from the file system, after which nothing else on the volume may be used.
  */
-export async function finishSwap(
+export async function finishPendingDataSwap(
   paths: RestorePaths,
-  endMysqld: () => Promise<void>,
+  stopMysqld: () => Promise<void>,
   {
-    files = swapFiles,
+    files = swapFileOperations,
     afterMove,
-  }: { readonly files?: SwapFiles; readonly afterMove?: (order: SwapOrder) => Promise<void> } = {},
-): Promise<SwapOrder | undefined> {
-  const { order, undone } = ownPaths(paths);
+  }: {
+    readonly files?: SwapFileOperations;
+    readonly afterMove?: (order: DataSwapRequest) => Promise<void>;
+  } = {},
+): Promise<DataSwapRequest | undefined> {
+  const { order, undone } = getSwapPaths(paths);
   if (!existsSync(order)) return undefined;
-  const wanted = readOrder(order);
-  const { take, clusterId } = wanted;
+  const request = readSwapRequest(order);
+  const { take, clusterId } = request;
   const { datadir, prepared, preparedNote, former, agentState } = paths;
   const [source, aside] = take === "prepared" ? [prepared, former] : [former, undone];
-  await endMysqld();
-  const places = (): Places => ({
+  await stopMysqld();
+  const checkDirectories = (): SwapDirectoryPresence => ({
     source: existsSync(source),
     current: existsSync(datadir),
     aside: existsSync(aside),
   });
-  for (let step = nextStep(places()); step !== "begin"; step = nextStep(places())) {
+  for (
+    let step = chooseNextSwapStep(checkDirectories());
+    step !== "begin";
+    step = chooseNextSwapStep(checkDirectories())
+  ) {
     if (step === "setAside") await files.move(datadir, aside);
     else {
       // The next GTIDs of this server UUID may already have been used and undone, so mysqld gets a new UUID.
@@ -137,18 +146,21 @@ export async function finishSwap(
       await files.move(source, datadir);
     }
   }
-  await afterMove?.(wanted);
+  await afterMove?.(request);
   await files.begin(agentState, clusterId);
   await files.remove(preparedNote);
   await files.remove(order);
-  return wanted;
+  return request;
 }
 
 /** Deletes the prepared or previous data, if it exists. */
-export async function discard(paths: RestorePaths, what: "prepared" | "former"): Promise<void> {
-  const { undone } = ownPaths(paths);
+export async function deleteInactiveRestoreData(
+  paths: RestorePaths,
+  what: "prepared" | "former",
+): Promise<void> {
+  const { undone } = getSwapPaths(paths);
   const { prepared, preparedNote, former } = paths;
   // The marker file is deleted first, so that partial data is never mistaken for complete data.
   const all = what === "prepared" ? [preparedNote, `${preparedNote}.tmp`, prepared] : [former, undone];
-  for (const path of all) await swapFiles.remove(path);
+  for (const path of all) await swapFileOperations.remove(path);
 }

@@ -3,31 +3,33 @@
  * running. To the other members this looks like a failed machine, so they need no special handling. The
  * request is part of the intent, which is stored on the volume and so survives agent and pod restarts.
  */
-import type { FencedInstance, Intent } from "../../api/wire/intent";
-import { glance } from "../glance";
-import type { Log } from "../log";
-import type { Topology } from "../topology/topology";
+import type { FencedInstance, ClusterIntent } from "../../api/wire/intent";
+import { pollOnSharedTimer } from "../glance";
+import type { AgentLogger } from "../log";
+import type { ReplicationTopology } from "../topology/topology";
 
-export const fenceOf = (intent: Intent | undefined, instance: string): FencedInstance | undefined =>
-  intent?.fenced?.find(({ name }) => name === instance);
+export const findInstanceFence = (
+  intent: ClusterIntent | undefined,
+  instance: string,
+): FencedInstance | undefined => intent?.fenced?.find(({ name }) => name === instance);
 
-export interface WatchedFence {
+export interface FenceWatchDependencies {
   readonly instance: string;
-  readonly intent: () => Intent | undefined;
-  readonly topology: Pick<Topology, "member" | "close">;
-  readonly log: Log;
+  readonly intent: () => ClusterIntent | undefined;
+  readonly topology: Pick<ReplicationTopology, "member" | "close">;
+  readonly log: AgentLogger;
 }
 
 /**
  * Stops mysqld and exits once the instance is fenced. The next agent runs as in fencedMember.ts. A leader is
  * never stopped: the controller does not fence one, but the member may have been elected since the request.
  */
-export function obeyFence({ instance, intent, topology, log }: WatchedFence): void {
-  const end = glance(() => {
-    const fence = fenceOf(intent(), instance);
+export function stopMysqldWhenFenced({ instance, intent, topology, log }: FenceWatchDependencies): void {
+  const stopPolling = pollOnSharedTimer(() => {
+    const fence = findInstanceFence(intent(), instance);
     const { role, mayWrite, isEnding } = topology.member();
     if (fence === undefined || role === "primary" || mayWrite || isEnding) return;
-    end();
+    stopPolling();
     log.warn(fence, "the instance was fenced; stopping mysqld until it is unfenced");
     topology.close();
   });

@@ -3,35 +3,40 @@
  * unfenced. The supervisor then restarts it, and the member rejoins as it would after any outage.
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { ROUTE_HOLD_MS, type Route } from "../../api/wire/route";
-import type { AgentApi, Probes } from "../http/apps";
+import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../api/wire/route";
+import type { AgentApi, AgentHealthEndpoints } from "../http/apps";
 import type { IntentStore } from "../http/intent";
-import { createMetrics } from "../http/metrics";
-import { toldToAll } from "../http/status";
+import { createAgentMetrics } from "../http/metrics";
+import { redactMemberStatus } from "../http/status";
 import { SupervisorClient } from "../mysqld/supervisorClient";
-import { emptyHistory } from "../topology/history";
+import { EMPTY_MEMBER_HISTORY } from "../topology/history";
 import { sleep } from "../sleep";
-import { fenceOf } from "./fence";
+import { findInstanceFence } from "./fence";
 
-export interface FencedPorts {
+export interface FencedAgentDependencies {
   readonly instance: string;
   readonly intents: IntentStore;
   readonly status: () => MemberStatus;
   /** Called when the fence is lifted. */
-  readonly unfenced: () => void;
+  readonly onUnfenced: () => void;
 }
 
 const REASON = "the instance is fenced; unfence it first";
 const refused = { status: 409, reason: REASON } as const;
 
 /** The API on port 9443. */
-export function fencedApi({ instance, intents, status, unfenced }: FencedPorts): AgentApi {
+export function createFencedAgentApi({
+  instance,
+  intents,
+  status,
+  onUnfenced: unfenced,
+}: FencedAgentDependencies): AgentApi {
   return {
     status,
     generation: () => intents.current()?.generation ?? 0,
     async putIntent(body) {
       const result = await intents.put(body);
-      if (result.taken && fenceOf(intents.current(), instance) === undefined) unfenced();
+      if (result.taken && findInstanceFence(intents.current(), instance) === undefined) unfenced();
       return result;
     },
     membersPort: () => undefined,
@@ -45,7 +50,7 @@ export function fencedApi({ instance, intents, status, unfenced }: FencedPorts):
     verify: () => refused,
     checksum: async () => refused,
     renew: async () => refused,
-    gone: async () => refused,
+    findRemovedFeatures: async () => refused,
     statements: async () => refused,
     example: async () => refused,
     accounts: () => ({ isComplete: false, users: [], databases: [] }),
@@ -55,11 +60,13 @@ export function fencedApi({ instance, intents, status, unfenced }: FencedPorts):
 }
 
 /** The probes on port 8080. */
-export function fencedProbes({ status }: Pick<FencedPorts, "status">): Probes {
+export function createFencedProbes({
+  status,
+}: Pick<FencedAgentDependencies, "status">): AgentHealthEndpoints {
   const no = (): boolean => false;
-  const metrics = createMetrics({
+  const metrics = createAgentMetrics({
     status,
-    history: () => emptyHistory,
+    history: () => EMPTY_MEMBER_HISTORY,
     canCommit: no,
     waiting: () => undefined,
   });
@@ -68,18 +75,18 @@ export function fencedProbes({ status }: Pick<FencedPorts, "status">): Probes {
     ready: no,
     primary: no,
     replica: no,
-    route: (after) => fencedRoute(status(), after),
-    status: () => toldToAll(status()),
+    route: (after) => buildFencedRoute(status(), after),
+    status: () => redactMemberStatus(status()),
     metrics: () => metrics.text(),
     metricsType: metrics.contentType,
   };
 }
 
 /** A fenced member accepts no clients and knows nothing about the other members. */
-async function fencedRoute(status: MemberStatus, after: string | undefined): Promise<Route> {
+async function buildFencedRoute(status: MemberStatus, after: string | undefined): Promise<AgentRoute> {
   const { name: instance, clusterId = "", formerClusterIds = [], term } = status;
   const tag = `fenced-${term}`;
-  if (after === tag) await sleep(ROUTE_HOLD_MS);
+  if (after === tag) await sleep(ROUTE_LONG_POLL_MS);
   const nobody = { leads: false, serves: false, ip: "", others: [] };
   return { tag, instance, clusterId, formerClusterIds, term, ...nobody };
 }
@@ -88,9 +95,9 @@ async function fencedRoute(status: MemberStatus, after: string | undefined): Pro
  * Checks that no mysqld is running. If one is, the normal agent must first stop it cleanly. Otherwise the
  * connection to the supervisor stays open, and `onShutdown` is called when the pod terminates.
  */
-export async function mysqldIsOff(socket: string, end: () => void): Promise<boolean> {
+export async function checkMysqldStopped(socket: string, onShutdown: () => void): Promise<boolean> {
   const ignore = (): void => undefined;
-  const client = new SupervisorClient(socket, { onExit: ignore, onShutdown: end, onLost: end });
+  const client = new SupervisorClient(socket, { onExit: ignore, onShutdown, onLost: onShutdown });
   const { pid } = await client.request({ do: "state" });
   if (pid === undefined) return true;
   client.close();

@@ -1,13 +1,13 @@
 /** Builds the status of a fenced member. */
-import type { FencedInstance, Intent } from "../../api/wire/intent";
+import type { FencedInstance, ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
+import { AGENT_SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 
-export interface FencedFacts {
+export interface FencedStatusInput {
   readonly instance: string;
   readonly version: string;
   readonly fence: FencedInstance;
-  readonly intent?: Intent;
+  readonly intent?: ClusterIntent;
   /** The persistent state from `state.json`. */
   readonly durable: {
     readonly memberId: string;
@@ -23,7 +23,7 @@ export interface FencedFacts {
   readonly bundle: MemberStatus["bundle"];
 }
 
-export function fencedStatus({ durable, intent, fence, ...facts }: FencedFacts): MemberStatus {
+export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedStatusInput): MemberStatus {
   const { memberId, clusterId, former, term, config, quarantined } = durable;
   const { by, since } = fence;
   return {
@@ -47,7 +47,7 @@ export function fencedStatus({ durable, intent, fence, ...facts }: FencedFacts):
     rssBytes: { agent: facts.rssBytes },
     // Quorum loss recovery must not treat this member as if it had no data.
     waitsForOthers: true,
-    safetyLevel: SAFETY_LEVEL,
+    safetyLevel: AGENT_SAFETY_LEVEL,
     readsScrypt: true,
     fences: true,
     fenced: { by, since },

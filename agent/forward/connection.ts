@@ -5,8 +5,8 @@ import { sleep } from "../sleep";
 /** A response is considered complete once the server has sent nothing for this long. */
 const QUIET_MS = 50;
 /** A statement that runs longer than this is interrupted, as it would be by any pod termination. */
-const ANSWER_LIMIT_MS = 3_000;
-const LOOK_MS = 10;
+const RESPONSE_TIMEOUT_MS = 3_000;
+const POLL_INTERVAL_MS = 10;
 
 export class ForwardedConnection {
   private server: Socket | undefined;
@@ -20,7 +20,7 @@ export class ForwardedConnection {
   }
 
   /** Connects to the server and relays its handshake. The client's reply is not read until `open`. */
-  greet(host: string, port: number): void {
+  connectToServer(host: string, port: number): void {
     if (this.client.destroyed) return;
     const server = connect({ host, port, noDelay: true });
     this.server = server;
@@ -40,8 +40,9 @@ export class ForwardedConnection {
   async close(): Promise<void> {
     const { server } = this;
     if (server) this.client.unpipe(server).pause();
-    const endsAt = performance.now() + ANSWER_LIMIT_MS;
-    while (server && !server.destroyed && !this.isQuiet() && performance.now() < endsAt) await sleep(LOOK_MS);
+    const endsAt = performance.now() + RESPONSE_TIMEOUT_MS;
+    while (server && !server.destroyed && !this.isQuiet() && performance.now() < endsAt)
+      await sleep(POLL_INTERVAL_MS);
     this.destroy();
   }
 

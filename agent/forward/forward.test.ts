@@ -3,17 +3,17 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { silentLog } from "../log";
-import { forwardClients, type ForwardOptions } from "./forward";
+import { forwardClientsToNewPrimary, type ClientForwardingOptions } from "./forward";
 
 const FORMER = "127.83.0.1";
 const NEXT = "127.83.0.2";
-const PATIENT = { timeout: 10_000, interval: 5 };
+const WAIT_OPTIONS = { timeout: 10_000, interval: 5 };
 
-const ends: (() => void)[] = [];
-const asked: string[] = [];
+const cleanups: (() => void)[] = [];
+const receivedStatements: string[] = [];
 afterEach(() => {
-  ends.splice(0).forEach((end) => end());
-  asked.length = 0;
+  cleanups.splice(0).forEach((end) => end());
+  receivedStatements.length = 0;
 });
 
 /** Starts a server that sends a greeting, as mysqld does, and delays its response to `slow`. */
@@ -23,11 +23,11 @@ async function serve(host: string, port: number, name: string): Promise<Server> 
     socket.write(`${name};`);
     socket.on("data", (chunk) => {
       const statement = String(chunk);
-      asked.push(statement);
+      receivedStatements.push(statement);
       setTimeout(() => socket.write(`${name} did ${statement};`), statement === "slow" ? 200 : 0);
     });
   });
-  ends.push(() => server.close());
+  cleanups.push(() => server.close());
   server.listen(port, host);
   await once(server, "listening");
   return server;
@@ -40,131 +40,131 @@ interface Client {
   readonly closed: Promise<unknown>;
 }
 
-function call(host: string, port: number, from?: string): Client {
+function connectClient(host: string, port: number, from?: string): Client {
   let heard = "";
   const socket = connect({ host, port, localAddress: from });
   socket.on("data", (chunk) => (heard += String(chunk))).on("error", () => undefined);
-  ends.push(() => socket.destroy());
+  cleanups.push(() => socket.destroy());
   return { socket, heard: () => heard, closed: new Promise((resolve) => socket.once("close", resolve)) };
 }
 
 /** Retries until the port has a listener. */
-async function reach(port: number): Promise<Client> {
+async function connectWithRetry(port: number): Promise<Client> {
   return vi.waitFor(async () => {
-    const client = call(FORMER, port);
+    const client = connectClient(FORMER, port);
     await once(client.socket, "connect");
     return client;
-  }, PATIENT);
+  }, WAIT_OPTIONS);
 }
 
-interface Scene {
+interface Fixture {
   readonly port: number;
   readonly former: Server;
-  forward(options?: Partial<ForwardOptions>): Promise<number>;
+  forward(options?: Partial<ClientForwardingOptions>): Promise<number>;
 }
 
-async function scene(): Promise<Scene> {
+async function createFixture(): Promise<Fixture> {
   const former = await serve(FORMER, 0, "former");
   const { port } = former.address() as AddressInfo;
   await serve(NEXT, port, "next");
-  const options: ForwardOptions = {
+  const options: ClientForwardingOptions = {
     host: FORMER,
     port,
     self: FORMER,
-    leadsTo: () => Promise.resolve([NEXT]),
-    isOpen: () => Promise.resolve(true),
+    readPrimaryAddresses: () => Promise.resolve([NEXT]),
+    isWritablePrimary: () => Promise.resolve(true),
     members: [],
     lateMs: 400,
     successorMs: 10_000,
     log: silentLog,
   };
-  return { port, former, forward: (other) => forwardClients({ ...options, ...other }) };
+  return { port, former, forward: (other) => forwardClientsToNewPrimary({ ...options, ...other }) };
 }
 
 test("forwards new clients to the new primary as soon as mysqld releases its port", async () => {
-  const { port, former, forward } = await scene();
+  const { port, former, forward } = await createFixture();
   const forwarded = forward();
-  const early = call(FORMER, port);
-  await vi.waitFor(() => expect(early.heard()).toBe("former;"), PATIENT);
+  const early = connectClient(FORMER, port);
+  await vi.waitFor(() => expect(early.heard()).toBe("former;"), WAIT_OPTIONS);
   early.socket.destroy();
   former.close();
-  const client = await reach(port);
+  const client = await connectWithRetry(port);
   client.socket.write("insert");
-  await vi.waitFor(() => expect(client.heard()).toBe("next;next did insert;"), PATIENT);
+  await vi.waitFor(() => expect(client.heard()).toBe("next;next did insert;"), WAIT_OPTIONS);
   await client.closed;
   expect(await forwarded).toBe(1);
 });
 
 test("briefly holds clients that connect before the new primary is known and writable", async () => {
-  const { port, former, forward } = await scene();
+  const { port, former, forward } = await createFixture();
   former.close();
   let leadsTo = [FORMER];
   let looks = 0;
   let isOpen = false;
   const forwarded = forward({
-    isOpen: () => Promise.resolve(isOpen),
-    leadsTo: () => {
+    isWritablePrimary: () => Promise.resolve(isOpen),
+    readPrimaryAddresses: () => {
       looks += 1;
       return looks === 1
         ? Promise.reject(new Error("the API server is unavailable"))
         : Promise.resolve(leadsTo);
     },
   });
-  const early = await reach(port);
+  const early = await connectWithRetry(port);
   await early.closed;
   expect(early.heard()).toBe("");
   leadsTo = [NEXT];
   await vi.waitFor(async () => {
-    const greeted = await reach(port);
+    const greeted = await connectWithRetry(port);
     greeted.socket.write("too early");
     await greeted.closed;
     expect(greeted.heard()).toBe("next;");
-  }, PATIENT);
-  expect(asked).toEqual([]);
+  }, WAIT_OPTIONS);
+  expect(receivedStatements).toEqual([]);
   isOpen = true;
   await vi.waitFor(async () => {
-    const client = await reach(port);
+    const client = await connectWithRetry(port);
     await Promise.race([client.closed, once(client.socket, "data")]);
     expect(client.heard()).toBe("next;");
-  }, PATIENT);
+  }, WAIT_OPTIONS);
   await forwarded;
 });
 
 test("delivers the response to every forwarded statement before closing", async () => {
-  const { port, former, forward } = await scene();
+  const { port, former, forward } = await createFixture();
   former.close();
   const forwarded = forward({ lateMs: 1_000 });
-  const client = await reach(port);
+  const client = await connectWithRetry(port);
   const answers = (): number => client.heard().split("did slow;").length - 1;
   while (!client.socket.destroyed) {
     const before = answers();
     client.socket.write("slow");
-    await Promise.race([client.closed, vi.waitFor(() => expect(answers()).toBe(before + 1), PATIENT)]);
+    await Promise.race([client.closed, vi.waitFor(() => expect(answers()).toBe(before + 1), WAIT_OPTIONS)]);
   }
   await forwarded;
   expect(answers()).toBeGreaterThan(0);
-  expect(asked).toHaveLength(answers());
+  expect(receivedStatements).toHaveLength(answers());
 });
 
 test("never forwards a member, which would replicate from an unexpected source", async () => {
-  const { port, former, forward } = await scene();
+  const { port, former, forward } = await createFixture();
   former.close();
   const member = "127.83.0.3";
   const forwarded = forward({ members: [member] });
-  await reach(port);
-  const replica = call(FORMER, port, member);
+  await connectWithRetry(port);
+  const replica = connectClient(FORMER, port, member);
   await replica.closed;
   expect(replica.heard()).toBe("");
   expect(await forwarded).toBe(1);
 });
 
 test("stops forwarding in time if there is no new primary or mysqld keeps its port", async () => {
-  const { port, former, forward } = await scene();
+  const { port, former, forward } = await createFixture();
   const none = { leadsTo: () => Promise.resolve([FORMER]), successorMs: 100 };
   expect(await forward({ lateMs: 50 })).toBe(0);
   former.close();
   const forwarded = forward(none);
-  const client = await reach(port);
+  const client = await connectWithRetry(port);
   await client.closed;
   expect(client.heard()).toBe("");
   expect(await forwarded).toBe(0);

@@ -8,20 +8,20 @@
  * (publish/conditionalWrite.ts), and a mysqld that is not yet writable rejects clients.
  */
 import { createServer, type Server } from "node:net";
-import type { Log } from "../log";
+import type { AgentLogger } from "../log";
 import { sleep } from "../sleep";
 import { ForwardedConnection } from "./connection";
 
-export interface ForwardOptions {
+export interface ClientForwardingOptions {
   /** The address on which mysqld listened. Defaults to all addresses. */
   readonly host?: string;
   readonly port: number;
   /** This pod's own address. */
   readonly self: string;
   /** Returns the current endpoint addresses of the primary Service. @throws if they cannot be read. */
-  readonly leadsTo: () => Promise<readonly string[]>;
+  readonly readPrimaryAddresses: () => Promise<readonly string[]>;
   /** Checks whether the member at this address is a writable primary. Never throws. */
-  readonly isOpen: (address: string) => Promise<boolean>;
+  readonly isWritablePrimary: (address: string) => Promise<boolean>;
   /**
    * The members' addresses. Members are never forwarded, because a replica must know which source it uses.
    */
@@ -30,38 +30,40 @@ export interface ForwardOptions {
   readonly lateMs: number;
   /** How long to wait for the new primary. */
   readonly successorMs: number;
-  readonly log: Log;
+  readonly log: AgentLogger;
 }
 
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 /**
  * Measured from the Service change. If the probe is unreachable, the new primary's mysqld accepts or rejects
  * the client.
  */
-const OPEN_MS = 1_000;
+const WRITABLE_TIMEOUT_MS = 1_000;
 /**
  * How long a client is held while the new primary is not yet writable; after that it must reconnect. An
  * application's connect timeout, which includes the login, may be as short as half a second.
  */
-const HOLD_MS = 200;
+const MAX_CLIENT_HOLD_MS = 200;
 /** mysqld releases its port a few milliseconds after SIGTERM. */
-const PORT_MS = 5;
+const LISTEN_RETRY_MS = 5;
 
 /** Forwards clients until kube-proxy has caught up, and returns how many were forwarded. Never throws. */
-export async function forwardClients(options: ForwardOptions): Promise<number> {
+export async function forwardClientsToNewPrimary(options: ClientForwardingOptions): Promise<number> {
   const { port, lateMs, log } = options;
   const connections: ForwardedConnection[] = [];
-  const successorFound = findSuccessor(options);
-  const opened = successorFound.then((address) => awaitOpen(options, address));
+  const successorFound = findNewPrimary(options);
+  const opened = successorFound.then((address) => waitUntilWritable(options, address));
   const server = createServer({ pauseOnConnect: true }, (client) => {
     const from = (client.remoteAddress ?? "").replace(/^::ffff:/, "");
     if (options.members.includes(from)) return void client.destroy();
     const connection = new ForwardedConnection(client);
     connections.push(connection);
-    const timer = setTimeout(() => connection.destroy(), HOLD_MS);
+    const timer = setTimeout(() => connection.destroy(), MAX_CLIENT_HOLD_MS);
     // The handshake costs a new server thread and a round trip, so start it before the new primary is
     // writable.
-    void successorFound.then((address) => void (address !== undefined && connection.greet(address, port)));
+    void successorFound.then(
+      (address) => void (address !== undefined && connection.connectToServer(address, port)),
+    );
     void opened.then(() => {
       clearTimeout(timer);
       connection.open();
@@ -84,36 +86,44 @@ export async function forwardClients(options: ForwardOptions): Promise<number> {
 }
 
 /** Returns the Service's first endpoint other than this pod, or undefined on timeout. */
-function findSuccessor({ self, leadsTo, successorMs }: ForwardOptions): Promise<string | undefined> {
+function findNewPrimary({
+  self,
+  readPrimaryAddresses: leadsTo,
+  successorMs,
+}: ClientForwardingOptions): Promise<string | undefined> {
   return poll(async () => (await leadsTo().catch(() => [])).find((address) => address !== self), successorMs);
 }
 
 /** A client that logs in before the new primary is writable is rejected and must reconnect. */
-async function awaitOpen({ isOpen }: ForwardOptions, successor: string | undefined): Promise<void> {
-  if (successor !== undefined) await poll(async () => (await isOpen(successor)) || undefined, OPEN_MS);
+async function waitUntilWritable(
+  { isWritablePrimary: isOpen }: ClientForwardingOptions,
+  successor: string | undefined,
+): Promise<void> {
+  if (successor !== undefined)
+    await poll(async () => (await isOpen(successor)) || undefined, WRITABLE_TIMEOUT_MS);
 }
 
 /** Polls until there is a result. Returns undefined if there is none within `limitMs`. */
-async function poll<T>(ask: () => Promise<T | undefined>, limitMs: number): Promise<T | undefined> {
+async function poll<T>(read: () => Promise<T | undefined>, limitMs: number): Promise<T | undefined> {
   const endsAt = performance.now() + limitMs;
   while (performance.now() < endsAt) {
-    const answer = await ask();
+    const answer = await read();
     if (answer !== undefined) return answer;
-    await sleep(LOOK_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
   return undefined;
 }
 
 /** Starts listening as soon as mysqld releases the port. */
-function takePort(server: Server, { host, port }: ForwardOptions): { giveUp(): void } {
+function takePort(server: Server, { host, port }: ClientForwardingOptions): { giveUp(): void } {
   let timer: NodeJS.Timeout | undefined;
-  let wanted = true;
-  const listen = (): void => void (wanted && server.listen(port, host));
-  server.on("error", () => (timer = setTimeout(listen, PORT_MS)));
+  let isActive = true;
+  const listen = (): void => void (isActive && server.listen(port, host));
+  server.on("error", () => (timer = setTimeout(listen, LISTEN_RETRY_MS)));
   listen();
   return {
     giveUp() {
-      wanted = false;
+      isActive = false;
       clearTimeout(timer);
     },
   };

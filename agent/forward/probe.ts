@@ -3,7 +3,7 @@ import { get } from "node:http";
 /**
  * Checks whether the member at `host` is a writable primary, with the probe that proxies use. Never throws.
  */
-export function isOpenAt(host: string, port: number, timeoutMs: number): Promise<boolean> {
+export function probeWritablePrimary(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const request = get({ host, port, path: "/primary", agent: false, timeout: timeoutMs }, (response) => {
       response.resume();

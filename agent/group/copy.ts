@@ -1,19 +1,21 @@
 /** Decides whether a joining member is cloned or catches up from the binary logs. */
-import { countGtid, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
-import { contains } from "./accounts";
+import { countGtids, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
+import { containsAllGtids } from "./accounts";
 
 /** Above this number of transactions, replaying is no faster than cloning. */
-const REPLAY_MAX = 10_000;
+const MAX_REPLAY_TRANSACTIONS = 10_000;
 
-export interface Inside {
+export interface GroupDonorGtids {
   readonly has?: GtidText;
   /** The GTIDs that have been purged from the member's binary logs, if known. */
   readonly purged?: GtidText;
 }
 
 /** `has` is undefined if the joining member's data is incomplete. */
-export function takesCopy(has: GtidText | undefined, inside: readonly Inside[]): boolean {
+export function needsCloneToJoin(has: GtidText | undefined, donors: readonly GroupDonorGtids[]): boolean {
   if (has === undefined) return true;
-  if (inside.every(({ purged = "" }) => !contains(has, purged))) return true;
-  return has === "" && inside.some((one) => countGtid(parseGtidSet(one.has ?? "")) > REPLAY_MAX);
+  if (donors.every(({ purged = "" }) => !containsAllGtids(has, purged))) return true;
+  return (
+    has === "" && donors.some((one) => countGtids(parseGtidSet(one.has ?? "")) > MAX_REPLAY_TRANSACTIONS)
+  );
 }

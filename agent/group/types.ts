@@ -14,15 +14,15 @@ import type { GtidText } from "../../api/mysql/gtid";
 export type MemberId = string;
 
 /** Increases with each bootstrap of a group and each change of primary. It never decreases. */
-export type Term = number;
+export type GroupTerm = number;
 
 /**
  * The group as a member last knew it. Every commit of that group, including its later views, is stored on one
  * of these members. Groups are ordered by (term, view).
  */
-export interface LastGroup {
+export interface LastKnownGroup {
   /** The term in which the group was bootstrapped. */
-  readonly term: Term;
+  readonly term: GroupTerm;
   /** MySQL's view number, which counts the group's membership changes. */
   readonly view: number;
   readonly members: readonly MemberId[];
@@ -35,23 +35,23 @@ export interface LastGroup {
  * - in: the member is in a group that has a majority.
  * - lost: the member's group has lost its majority or has expelled the member.
  */
-export type Standing = "down" | "out" | "joins" | "in" | "lost";
+export type GroupMembershipState = "down" | "out" | "joins" | "in" | "lost";
 
 /** A member's request for votes to bootstrap the group. */
-export interface Request {
-  readonly term: Term;
+export interface GroupBootstrapRequest {
+  readonly term: GroupTerm;
   /** The newest group that the candidate knows of. Absent if the cluster never had one. */
-  readonly since?: Pick<LastGroup, "term" | "view">;
+  readonly since?: Pick<LastKnownGroup, "term" | "view">;
   /** The known members of that group. Every one of them must vote for the candidate. */
   readonly needed: readonly MemberId[];
 }
 
 /** The state that a member reports to its peers. */
-export interface Account {
+export interface GroupPeerReport {
   readonly from: MemberId;
   /** The highest term that the member knows. */
-  readonly term: Term;
-  readonly standing: Standing;
+  readonly term: GroupTerm;
+  readonly standing: GroupMembershipState;
   /** The GTIDs that the member has executed or received. Absent if unknown. */
   readonly has?: GtidText;
   /**
@@ -60,7 +60,7 @@ export interface Account {
    */
   readonly isCopying?: boolean;
   /** Absent if the member has never belonged to a group. */
-  readonly group?: LastGroup;
+  readonly group?: LastKnownGroup;
   /** The members that its current group lists, in any state. */
   readonly lists?: readonly MemberId[];
   /** The primary of its current group. */
@@ -76,13 +76,13 @@ export interface Account {
    * before it has logged in.
    */
   readonly isBusy?: boolean;
-  readonly asks?: Request;
+  readonly asks?: GroupBootstrapRequest;
   /** The candidate that the member voted for in `term`. */
   readonly agreedTo?: MemberId;
 }
 
 /** The latest report received from a peer. */
-export interface Heard extends Account {
+export interface ReceivedGroupReport extends GroupPeerReport {
   /** The arrival time on this member's monotonic clock, in milliseconds. */
   readonly at: number;
   /** When the peer's `standing` or GTID set last changed. */
@@ -90,7 +90,7 @@ export interface Heard extends Account {
 }
 
 /** The state that the controller requests for the group. */
-export interface Wanted {
+export interface DesiredGroupState {
   /** The instance names, in order. */
   readonly members: readonly string[];
   /** The cluster has had data. */
@@ -103,11 +103,11 @@ export interface Wanted {
   readonly published: GtidText;
 }
 
-export type Order =
+export type GroupAction =
   /** Each `reason` is shown to users as the member's phase. */
   | { readonly do: "wait"; readonly reason: string }
-  | { readonly do: "ask"; readonly request: Request }
-  | { readonly do: "found"; readonly term: Term }
+  | { readonly do: "ask"; readonly request: GroupBootstrapRequest }
+  | { readonly do: "found"; readonly term: GroupTerm }
   | { readonly do: "join" }
   | { readonly do: "leave"; readonly reason: string }
   /** The member is in the group and may accept clients: for writes on a primary, otherwise for reads. */

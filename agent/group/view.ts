@@ -1,37 +1,37 @@
 /** Derives this member's state from MySQL's list of group members. */
-import type { Standing } from "./types";
+import type { GroupMembershipState } from "./types";
 
 /** A row of performance_schema.replication_group_members. */
-export interface Listed {
+export interface GroupMemberRow {
   readonly uuid: string;
   readonly host: string;
   readonly state: string;
   readonly isPrimary: boolean;
 }
 
-export interface View {
-  readonly standing: Standing;
+export interface GroupView {
+  readonly standing: GroupMembershipState;
   /** The member will not rejoin automatically. */
   readonly isExpelled: boolean;
   /** Empty unless the member is in a group. */
-  readonly members: readonly Listed[];
+  readonly members: readonly GroupMemberRow[];
   /** Absent if there are several primaries. */
-  readonly primary?: Listed;
+  readonly primary?: GroupMemberRow;
 }
 
-const OUT: View = { standing: "out", isExpelled: false, members: [] };
+const OUTSIDE_GROUP: GroupView = { standing: "out", isExpelled: false, members: [] };
 
-export function viewOf(listed: readonly Listed[], self: string): View {
+export function buildGroupView(listed: readonly GroupMemberRow[], self: string): GroupView {
   const own = listed.find(({ uuid }) => uuid === self);
-  if (own === undefined || own.state === "OFFLINE") return OUT;
+  if (own === undefined || own.state === "OFFLINE") return OUTSIDE_GROUP;
   if (own.state === "ERROR") return { standing: "lost", isExpelled: true, members: [] };
   if (own.state === "RECOVERING") return { standing: "joins", isExpelled: false, members: listed };
-  const there = listed.filter(({ state }) => state !== "UNREACHABLE");
+  const reachable = listed.filter(({ state }) => state !== "UNREACHABLE");
   // MySQL takes a few seconds to mark members as unreachable. Until then, this member's commits block.
-  const isMost = 2 * there.length > listed.length;
-  const [primary, second] = there.filter(({ isPrimary }) => isPrimary);
+  const hasMajority = 2 * reachable.length > listed.length;
+  const [primary, second] = reachable.filter(({ isPrimary }) => isPrimary);
   return {
-    standing: isMost ? "in" : "lost",
+    standing: hasMajority ? "in" : "lost",
     isExpelled: false,
     members: listed,
     ...(primary && !second && { primary }),

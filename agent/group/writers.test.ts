@@ -1,19 +1,27 @@
 import { expect, test } from "vitest";
-import { leaderAmong, slotOf } from "./writers";
+import { selectMultiPrimaryLeader, computeAutoIncrementOffset } from "./writers";
 
 const [A, B, C] = ["shop-0.a", "shop-1.b", "shop-2.c"];
-const seats = (...states: string[]) => states.map((state, at) => ({ id: [C, B, A][at], state }));
+const listWithStates = (...states: string[]) => states.map((state, at) => ({ id: [C, B, A][at], state }));
 
 test.each([
-  ["the member that the row names", seats("ONLINE", "ONLINE", "ONLINE"), C],
-  ["unknown while the named member is unreachable", seats("UNREACHABLE", "ONLINE", "ONLINE"), undefined],
-  ["the first online member once the named member is expelled", seats("", "ONLINE", "ONLINE").slice(1), A],
+  ["the member that the row names", listWithStates("ONLINE", "ONLINE", "ONLINE"), C],
   [
-    "the first online member while the named member is recovering",
-    seats("RECOVERING", "ONLINE", "ONLINE"),
+    "unknown while the named member is unreachable",
+    listWithStates("UNREACHABLE", "ONLINE", "ONLINE"),
+    undefined,
+  ],
+  [
+    "the first online member once the named member is expelled",
+    listWithStates("", "ONLINE", "ONLINE").slice(1),
     A,
   ],
-  ["never an unreachable member", seats("RECOVERING", "ONLINE", "UNREACHABLE"), B],
+  [
+    "the first online member while the named member is recovering",
+    listWithStates("RECOVERING", "ONLINE", "ONLINE"),
+    A,
+  ],
+  ["never an unreachable member", listWithStates("RECOVERING", "ONLINE", "UNREACHABLE"), B],
   [
     "unknown while an unidentified member may be the named one",
     [
@@ -23,10 +31,10 @@ test.each([
     undefined,
   ],
 ])("the leader of a multi-primary group is %s", (_, listed, leader) => {
-  expect(leaderAmong(listed, C)).toBe(leader);
+  expect(selectMultiPrimaryLeader(listed, C)).toBe(leader);
 });
 
 test("AUTO_INCREMENT offsets follow the members' positions, not their ordinals", () => {
   const members = ["shop-0", "shop-9", "shop-18"];
-  expect(members.map((name) => slotOf(`${name}.a`, { members }))).toEqual([1, 2, 3]);
+  expect(members.map((name) => computeAutoIncrementOffset(`${name}.a`, { members }))).toEqual([1, 2, 3]);
 });

@@ -1,21 +1,21 @@
 /** Parses the group and GTID state from one poll of mysqld. */
-import { formatGtidSet, parseGtidSet, unionGtid, type GtidText } from "../../api/mysql/gtid";
-import { viewOf, type Listed, type View } from "../group/view";
-import { clean } from "../mysqld/server";
-import type { Row } from "../mysqld/session";
+import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../../api/mysql/gtid";
+import { buildGroupView, type GroupMemberRow, type GroupView } from "../group/view";
+import { stripGtidWhitespace } from "../mysqld/server";
+import type { SqlRow } from "../mysqld/session";
 
 /** The replicated row that names the leader. */
-export interface Named {
+export interface GroupLeaderRow {
   /** 0 if the row does not exist yet. */
   readonly epoch: number;
   readonly holder: string;
 }
 
-export interface Look extends View {
+export interface GroupObservation extends GroupView {
   /** The group is in multi-primary mode. */
   readonly isMulti: boolean;
   /** The leader row. It is read only in multi-primary mode, where it determines the leader. */
-  readonly named?: Named;
+  readonly named?: GroupLeaderRow;
   readonly certifying: number;
   readonly conflicts: number;
   /** MySQL's count of the group's membership changes. */
@@ -32,39 +32,39 @@ export interface Look extends View {
 }
 
 /** Parses the results of GROUP_STATUS_QUERIES. */
-export function lookOf([
+export function parseGroupObservation([
   members = [],
   stats = [],
   channel = [],
   self = [],
-]: readonly (readonly Row[])[]): Look {
+]: readonly (readonly SqlRow[])[]): GroupObservation {
   const own = self[0] ?? {};
   const uuid = String(own["uuid"]);
-  const executed = clean(own["executed"]);
-  const queued = clean(channel[0]?.["received"]);
+  const executed = stripGtidWhitespace(own["executed"]);
+  const queued = stripGtidWhitespace(channel[0]?.["received"]);
   return {
-    ...viewOf(members.map(listedIn), uuid),
-    viewNumber: viewNumberIn(stats[0]?.["view"]),
+    ...buildGroupView(members.map(parseMemberRow), uuid),
+    viewNumber: parseViewNumber(stats[0]?.["view"]),
     isMulti: Number(own["single"]) === 0,
     certifying: Number(stats[0]?.["certifying"] ?? 0),
     conflicts: Number(stats[0]?.["conflicts"] ?? 0),
     uuid,
     version: String(own["version"]),
     executed,
-    received: formatGtidSet(unionGtid(parseGtidSet(executed), parseGtidSet(queued))),
-    purged: clean(own["purged"]),
+    received: formatGtidSet(unionGtidSets(parseGtidSet(executed), parseGtidSet(queued))),
+    purged: stripGtidWhitespace(own["purged"]),
     readOnly: Number(own["readOnly"]) === 1,
     offline: Number(own["offline"]) === 1,
   };
 }
 
 /** Parses the result of READ_LEADER_ROW_SQL. */
-export const namedIn = ([row]: readonly Row[] = []): Named => ({
+export const parseLeaderRow = ([row]: readonly SqlRow[] = []): GroupLeaderRow => ({
   epoch: Number(row?.["epoch"] ?? 0),
   holder: String(row?.["holder"] ?? ""),
 });
 
-const listedIn = ({ uuid, host, state, role }: Row): Listed => ({
+const parseMemberRow = ({ uuid, host, state, role }: SqlRow): GroupMemberRow => ({
   uuid: String(uuid),
   host: String(host),
   state: String(state),
@@ -72,4 +72,4 @@ const listedIn = ({ uuid, host, state, role }: Row): Listed => ({
 });
 
 /** A view ID has the form `<bootstrap time>:<number>`. */
-const viewNumberIn = (view: unknown): number => Number(/:(\d+)$/.exec(String(view))?.[1] ?? 0);
+const parseViewNumber = (view: unknown): number => Number(/:(\d+)$/.exec(String(view))?.[1] ?? 0);

@@ -3,11 +3,11 @@
  * implementation.
  */
 import type { MemberMysqld } from "../replication/control";
-import type { Epoch, MemberId } from "../topology/member";
-import type { Look, Named } from "./look";
-import type { Consistency, Place } from "./sql";
+import type { LeadershipEpoch, MemberId } from "../topology/member";
+import type { GroupObservation, GroupLeaderRow } from "./look";
+import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 
-export interface GroupListener {
+export interface GroupMysqldListener {
   /** mysqld has exited, for any reason. */
   exited(): void;
   /** The pod is terminating. */
@@ -15,7 +15,7 @@ export interface GroupListener {
 }
 
 /** The settings under which a member of a multi-primary group accepts clients. */
-export interface Terms {
+export interface MultiPrimarySettings {
   /** The member's `auto_increment_offset` (agent/group/writers.ts). */
   readonly slot: number;
   /** `spec.readOnly` */
@@ -23,8 +23,8 @@ export interface Terms {
 }
 
 /** Each operation must finish before the next one starts. Unless stated otherwise, MySQL errors propagate. */
-export interface GroupPort extends MemberMysqld {
-  listen(listener: GroupListener): void;
+export interface GroupMysqldPort extends MemberMysqld {
+  listen(listener: GroupMysqldListener): void;
   /** Returns whether a mysqld is already running. If so, it is adopted unchanged. */
   inspect(): Promise<boolean>;
   /**
@@ -36,47 +36,47 @@ export interface GroupPort extends MemberMysqld {
   /**
    * Stops mysqld and deletes its data, because MySQL does not clone onto a member with errant transactions.
    */
-  empty(): Promise<void>;
-  look(): Promise<Look>;
+  deleteData(): Promise<void>;
+  observeGroup(): Promise<GroupObservation>;
   /** Checks whether the password that the member joined with was rotated some time ago. */
-  isOutdated(): Promise<boolean>;
+  isPasswordOutdated(): Promise<boolean>;
   /** Bootstraps the group with this member's data. */
-  found(place: Place): Promise<void>;
-  join(place: Place): Promise<void>;
+  bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void>;
+  join(joinSettings: GroupJoinSettings): Promise<void>;
   /** Kills mysqld, which is the only way to interrupt `join`. Never throws. */
-  abandon(): Promise<void>;
+  abortJoin(): Promise<void>;
   /** Leaves the group. mysqld is killed if it fails to leave. */
   leave(): Promise<void>;
   /**
    * Writes the next epoch to the leader row after the group has elected this member. Only the primary of a
    * majority can do so. `above` is the highest known epoch. If `seen` is given, the row must still match it.
    */
-  claim(self: MemberId, above: Epoch, seen?: Named): Promise<Epoch>;
+  claimLeadership(self: MemberId, above: LeadershipEpoch, seen?: GroupLeaderRow): Promise<LeadershipEpoch>;
   /** Updates the leader row, unless another member has changed it first. */
-  name(from: Named, to: Named): Promise<void>;
+  updateLeaderRow(from: GroupLeaderRow, to: GroupLeaderRow): Promise<void>;
   /** Opens mysqld for writes. `writerSettings` is absent in single-primary mode. */
-  open(epoch: Epoch, terms?: Terms): Promise<void>;
+  open(epoch: LeadershipEpoch, writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Allows the agents to write on a standby group's primary, which the group has left read-only. */
   unseal(): Promise<void>;
   /** Disconnects the open leader's clients so that they reconnect with new settings. */
-  reopen(terms?: Terms): Promise<void>;
+  reopen(writerSettings?: MultiPrimarySettings): Promise<void>;
   /**
    * Resumes leadership of an open mysqld after an agent restart. @returns whether the leader row still
    * matches.
    */
-  resume(own: Named): Promise<boolean>;
+  resume(own: GroupLeaderRow): Promise<boolean>;
   /** Sets the consistency level in the background. A mysqld that is not running gets it when it joins. */
-  setConsistency(level: Consistency | undefined): void;
+  setConsistency(level: GroupConsistencyLevel | undefined): void;
   /** Sets the AUTO_INCREMENT offset in the background. With undefined, the member uses all values. */
-  setSlot(slot: number | undefined): void;
+  setAutoIncrementOffset(slot: number | undefined): void;
   /** Accepts clients for reads, and also for writes if `writerSettings` is given. */
-  serve(terms?: Terms): Promise<void>;
+  serve(writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
   /** Pauses clients before a switchover, at the proxies that support it. Never throws. */
   holdClients(): Promise<void>;
   /** Makes the member with this server UUID the primary. */
-  handOver(uuid: string): Promise<void>;
+  switchPrimary(uuid: string): Promise<void>;
   /** Switches the group to multi-primary mode, or to single-primary mode with this leader as the primary. */
   switchMode(isMulti: boolean): Promise<void>;
 }

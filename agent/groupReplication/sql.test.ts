@@ -1,22 +1,22 @@
 /** Checks the exact text of the Group Replication statements, and the parsing of their results. */
 import { expect, test } from "vitest";
-import { refuseWrites, setGlobals } from "../mysqld/sql";
-import { lookOf } from "./look";
+import { buildSetReadOnlySql, buildSetGlobalSql } from "../mysqld/sql";
+import { parseGroupObservation } from "./look";
 import {
-  beginGroup,
-  nameLeader,
-  numbering,
-  setConsistency,
-  setPrimary,
-  settings,
-  startGroup,
-  switchMode,
-  type Place,
+  buildBootstrapFlagSql,
+  buildUpdateLeaderRowSql,
+  buildAutoIncrementOptions,
+  buildSetConsistencySql,
+  buildSetPrimarySql,
+  buildGroupSettingsSql,
+  buildStartGroupSql,
+  buildSwitchGroupModeSql,
+  type GroupJoinSettings,
 } from "./sql";
 
 const [A, B, C] = ["a", "b", "c"].map((letter) => `${letter.repeat(8)}-0000-4000-8000-000000000001`);
 
-const place: Place = {
+const joinSettings: GroupJoinSettings = {
   clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
   address: "shop-0:3306",
   seeds: ["shop-0:3306", "shop-1:3306", "shop-2:3306"],
@@ -27,18 +27,18 @@ const place: Place = {
 
 test("the Group Replication statements match the golden file", async () => {
   const text = [
-    ...settings(place),
-    ...settings({ ...place, copies: true, isMulti: true, tls: undefined }),
-    beginGroup(true),
-    startGroup({ username: "porpoise_repl", password: "it's" }),
-    setPrimary(String(A), 5),
-    setConsistency("beforeOnPrimaryFailover"),
-    setConsistency(undefined),
-    ...[true, false].map(switchMode),
-    ...setGlobals(numbering(2)),
-    refuseWrites(false),
-    nameLeader({ epoch: 0, holder: "" }, { epoch: 1, holder: "shop-0.a" }),
-    nameLeader({ epoch: 4, holder: "shop-1.b" }, { epoch: 6, holder: "shop-0.a" }),
+    ...buildGroupSettingsSql(joinSettings),
+    ...buildGroupSettingsSql({ ...joinSettings, copies: true, isMulti: true, tls: undefined }),
+    buildBootstrapFlagSql(true),
+    buildStartGroupSql({ username: "porpoise_repl", password: "it's" }),
+    buildSetPrimarySql(String(A), 5),
+    buildSetConsistencySql("beforeOnPrimaryFailover"),
+    buildSetConsistencySql(undefined),
+    ...[true, false].map(buildSwitchGroupModeSql),
+    ...buildSetGlobalSql(buildAutoIncrementOptions(2)),
+    buildSetReadOnlySql(false),
+    buildUpdateLeaderRowSql({ epoch: 0, holder: "" }, { epoch: 1, holder: "shop-0.a" }),
+    buildUpdateLeaderRowSql({ epoch: 4, holder: "shop-1.b" }, { epoch: 6, holder: "shop-0.a" }),
   ];
   await expect(`${text.join("\n").replaceAll(", GLOBAL", ",\n  GLOBAL")}\n`).toMatchFileSnapshot(
     "testdata/group.sql",
@@ -52,8 +52,8 @@ const row = (uuid: string | undefined, state: string, role = "SECONDARY") => ({
   role,
 });
 const self = { executed: `${C}:1-5`, purged: "", readOnly: 0, offline: 1, uuid: A, version: "9.7.4" };
-const look = (members: object[], received = "") =>
-  lookOf([members as never, [{ view: "17661:12" }], [{ received }], [self]]);
+const observe = (members: object[], received = "") =>
+  parseGroupObservation([members as never, [{ view: "17661:12" }], [{ received }], [self]]);
 
 test.each([
   ["in no group", [], "out"],
@@ -68,7 +68,7 @@ test.each([
   ["one of two members unreachable", [row(A, "ONLINE", "PRIMARY"), row(B, "UNREACHABLE")], "lost"],
   ["expelled", [row(A, "ERROR")], "lost"],
 ])("derives the membership state from MySQL's member list: %s", (_, members, standing) => {
-  expect(look(members)).toMatchObject({
+  expect(observe(members)).toMatchObject({
     standing,
     viewNumber: 12,
     isExpelled: standing === "lost" && members.length === 1,
@@ -76,9 +76,13 @@ test.each([
 });
 
 test("the member list of a multi-primary group identifies no leader", () => {
-  expect(look([row(A, "ONLINE", "PRIMARY"), row(B, "ONLINE", "PRIMARY")]).primary).toBeUndefined();
+  expect(observe([row(A, "ONLINE", "PRIMARY"), row(B, "ONLINE", "PRIMARY")]).primary).toBeUndefined();
 });
 
 test("the received set includes transactions that have not been applied yet", () => {
-  expect(look([], `${C}:6-7`)).toMatchObject({ executed: `${C}:1-5`, received: `${C}:1-7`, offline: true });
+  expect(observe([], `${C}:6-7`)).toMatchObject({
+    executed: `${C}:1-5`,
+    received: `${C}:1-7`,
+    offline: true,
+  });
 });

@@ -1,32 +1,32 @@
 /** Holds the state of a group member and persists its durable part. */
-import type { GroupAccount } from "../../api/wire/group";
-import type { Agreement } from "../group/agree";
-import type { LastGroup, Wanted } from "../group/types";
-import type { GroupPort } from "../groupReplication/port";
-import type { Place } from "../groupReplication/sql";
-import type { Log } from "../log";
+import type { GroupMemberReport } from "../../api/wire/group";
+import type { GroupBootstrapVote } from "../group/agree";
+import type { LastKnownGroup, DesiredGroupState } from "../group/types";
+import type { GroupMysqldPort } from "../groupReplication/port";
+import type { GroupJoinSettings } from "../groupReplication/sql";
+import type { AgentLogger } from "../log";
 import type { ClockPort } from "../ports";
-import type { Store } from "../store/store";
-import { withGroup, type GroupState } from "./state";
+import type { AgentStateStore } from "../store/store";
+import { withLastKnownGroup, type GroupMemberState } from "./state";
 
-export interface DeskPorts {
-  readonly mysqld: GroupPort;
-  readonly store: Pick<Store, "durable" | "save">;
+export interface GroupLoopDependencies {
+  readonly mysqld: GroupMysqldPort;
+  readonly store: Pick<AgentStateStore, "durable" | "save">;
   /** The pod's IP address. */
   readonly address: string;
   /** Returns the desired state, or undefined if the controller has not sent an intent yet. */
-  readonly wanted: () => WantedCluster | undefined;
-  readonly place: () => Omit<Place, "copies" | "clusterId" | "isMulti">;
-  readonly tell: (account: GroupAccount) => void;
-  readonly changed: (before: GroupState, after: GroupState) => void;
+  readonly getDesiredState: () => DesiredGroupCluster | undefined;
+  readonly getJoinSettings: () => Omit<GroupJoinSettings, "copies" | "clusterId" | "isMulti">;
+  readonly broadcastReport: (report: GroupMemberReport) => void;
+  readonly onStateChange: (before: GroupMemberState, after: GroupMemberState) => void;
   /** Called when the group has elected this member, so clients of the primary may be routed here. */
-  readonly elected: (epoch: number) => void;
+  readonly onElected: (epoch: number) => void;
   readonly clock: ClockPort;
-  readonly log: Log;
+  readonly log: AgentLogger;
   readonly fatal: (error: unknown) => void;
 }
 
-export interface WantedCluster extends Wanted {
+export interface DesiredGroupCluster extends DesiredGroupState {
   readonly clusterId: string;
   readonly formerClusterIds: readonly string[];
   /** The group should be in multi-primary mode. */
@@ -34,13 +34,13 @@ export interface WantedCluster extends Wanted {
   readonly readOnly: boolean;
 }
 
-type Durable = GroupState["durable"];
+type Durable = GroupMemberState["durable"];
 
-export class Desk {
-  private now: GroupState;
+export class GroupStateStore {
+  private current: GroupMemberState;
 
-  constructor(readonly ports: DeskPorts) {
-    this.now = {
+  constructor(readonly ports: GroupLoopDependencies) {
+    this.current = {
       durable: ports.store.durable,
       mysqld: "down",
       others: [],
@@ -52,34 +52,37 @@ export class Desk {
     };
   }
 
-  get state(): GroupState {
-    return this.now;
+  get state(): GroupMemberState {
+    return this.current;
   }
 
-  set(change: Partial<GroupState>): void {
-    const before = this.now;
-    this.now = { ...before, ...change };
-    this.ports.changed(before, this.now);
+  set(change: Partial<GroupMemberState>): void {
+    const before = this.current;
+    this.current = { ...before, ...change };
+    this.ports.onStateChange(before, this.current);
   }
 
   /** Resolves once the change is on disk. */
   async save(change: Partial<Durable>): Promise<void> {
-    this.set({ durable: { ...this.now.durable, ...change } });
-    await this.ports.store.save(this.now.durable);
+    this.set({ durable: { ...this.current.durable, ...change } });
+    await this.ports.store.save(this.current.durable);
   }
 
-  remember(group: LastGroup): Promise<void> {
-    return this.save(withGroup(this.now.durable, group));
+  saveLastGroup(group: LastKnownGroup): Promise<void> {
+    return this.save(withLastKnownGroup(this.current.durable, group));
   }
 
   /** From this point, the member remembers only the group that it voted for. */
-  agree({ term, to, group }: Agreement, ids = this.ofCluster()): Promise<void> {
-    return this.save({ ...withGroup(this.now.durable, group), term, vote: to, ...ids });
+  saveBootstrapVote(
+    { term, to, group }: GroupBootstrapVote,
+    ids = this.getClusterIdToAdopt(),
+  ): Promise<void> {
+    return this.save({ ...withLastKnownGroup(this.current.durable, group), term, vote: to, ...ids });
   }
 
   /** An empty volume belongs to the cluster from its first vote. */
-  ofCluster(): Partial<Durable> {
-    const clusterId = this.ports.wanted()?.clusterId;
-    return this.now.durable.clusterId === "" && clusterId !== undefined ? { clusterId } : {};
+  getClusterIdToAdopt(): Partial<Durable> {
+    const clusterId = this.ports.getDesiredState()?.clusterId;
+    return this.current.durable.clusterId === "" && clusterId !== undefined ? { clusterId } : {};
   }
 }

@@ -1,11 +1,11 @@
 /** Builds the Kubernetes events for changes in a group. The reasons are in api/kinds/events.ts. */
-import { EVENTS, type EventReason } from "../../api/kinds/events";
-import { instanceOfMember } from "../../api/kinds/names";
-import type { EventText } from "../topology/surroundings";
-import { memberByUuid, type GroupState } from "./state";
+import { EVENT_TYPE_BY_REASON, type EventReason } from "../../api/kinds/events";
+import { getInstanceName } from "../../api/kinds/names";
+import type { KubernetesEventText } from "../topology/surroundings";
+import { findMemberByServerUuid, type GroupMemberState } from "./state";
 
-const event = (reason: EventReason, message: string): EventText => ({
-  type: EVENTS[reason],
+const buildEvent = (reason: EventReason, message: string): KubernetesEventText => ({
+  type: EVENT_TYPE_BY_REASON[reason],
   reason,
   message,
 });
@@ -13,50 +13,54 @@ const event = (reason: EventReason, message: string): EventText => ({
 /**
  * Returns at most one event. Of simultaneous changes, the one that is checked first is the most informative.
  */
-export function announcementOf(
-  before: GroupState,
-  after: GroupState,
+export function buildGroupChangeEvent(
+  before: GroupMemberState,
+  after: GroupMemberState,
   instance: string,
-): EventText | undefined {
-  if (after.leadership === "open" && before.leadership !== "open") return opened(after, instance);
+): KubernetesEventText | undefined {
+  if (after.leadership === "open" && before.leadership !== "open")
+    return buildNewPrimaryEvent(after, instance);
   if (after.leadership !== "open") return undefined;
-  const [was, is] = [onlineIn(before), onlineIn(after)];
+  const [was, is] = [listOnlineMembers(before), listOnlineMembers(after)];
   const joined = is.find((id) => !was.includes(id));
   if (was.length > 0 && joined !== undefined)
-    return event(
+    return buildEvent(
       "MemberJoined",
-      `${instanceOfMember(joined)} joined the replication group, whose primary is ${instance}`,
+      `${getInstanceName(joined)} joined the replication group, whose primary is ${instance}`,
     );
   const left = was.find((id) => !is.includes(id));
   if (is.length > 0 && left !== undefined)
-    return event(
+    return buildEvent(
       "MemberRemoved",
-      `${instanceOfMember(left)} left the replication group, whose primary is ${instance}`,
+      `${getInstanceName(left)} left the replication group, whose primary is ${instance}`,
     );
   return undefined;
 }
 
-function opened({ durable: { term }, cause }: GroupState, instance: string): EventText | undefined {
+function buildNewPrimaryEvent(
+  { durable: { term }, cause }: GroupMemberState,
+  instance: string,
+): KubernetesEventText | undefined {
   switch (cause) {
     case undefined: // Only the agent was restarted.
       return undefined;
     case "transfer":
-      return event("SwitchedOver", `${instance} took over as primary in term ${term}`);
+      return buildEvent("SwitchedOver", `${instance} took over as primary in term ${term}`);
     case "bootstrap":
     case "restart":
-      return event(
+      return buildEvent(
         "PrimaryElected",
         `${instance} bootstrapped the replication group and became primary in term ${term}`,
       );
     default:
-      return event(
+      return buildEvent(
         "FailedOver",
         `${instance} took over as primary in term ${term} because the previous primary is unavailable`,
       );
   }
 }
 
-const onlineIn = (state: GroupState): readonly string[] =>
+const listOnlineMembers = (state: GroupMemberState): readonly string[] =>
   (state.look?.members ?? [])
     .filter((listed) => listed.state === "ONLINE")
-    .flatMap(({ uuid }) => memberByUuid(state, uuid) ?? []);
+    .flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []);

@@ -2,119 +2,125 @@
  * The main loop of a group member: poll mysqld, persist, report to the peers, decide and execute. The
  * decisions are made in agent/group. The member keeps reporting while an action is running.
  */
-import type { GroupAccount } from "../../api/wire/group";
-import { agree, agreementOn } from "../group/agree";
-import { decide, isJoinInVain } from "../group/decide";
-import { isSame, remember } from "../group/remember";
-import type { Order } from "../group/types";
-import { Desk, type DeskPorts, type WantedCluster } from "./desk";
-import { Orders } from "./orders";
-import { accountOf, isPrimary, lastGroupOf, memberByUuid, type GroupState, type HeardAccount } from "./state";
+import type { GroupMemberReport } from "../../api/wire/group";
+import { decideBootstrapVote, buildBootstrapVote } from "../group/agree";
+import { decideGroupAction, hasGroupDissolved } from "../group/decide";
+import { isSameGroup, computeLastGroup } from "../group/remember";
+import type { GroupAction } from "../group/types";
+import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster } from "./desk";
+import { GroupActionExecutor } from "./orders";
+import {
+  buildGroupPeerReport,
+  isGroupLeader,
+  getLastKnownGroup,
+  findMemberByServerUuid,
+  type GroupMemberState,
+  type ReceivedGroupMessage,
+} from "./state";
 
 /** A poll takes only a millisecond, and writers wait for the next poll after each change of primary. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** Much shorter than the time after which peers consider a member unresponsive. */
-const TELL_MS = 300;
+const REPORT_INTERVAL_MS = 300;
 /** How long a terminating pod waits for the action in progress. */
-const LAST_STEP_MS = 10_000;
+const SHUTDOWN_WAIT_MS = 10_000;
 
-export class GroupLoop {
-  private readonly desk: Desk;
-  private readonly orders: Orders;
-  private told = { at: -Infinity, news: "" };
-  private beganAt: number | undefined;
+export class GroupMemberLoop {
+  private readonly store: GroupStateStore;
+  private readonly executor: GroupActionExecutor;
+  private lastReport = { at: -Infinity, news: "" };
+  private tickStartedAt: number | undefined;
 
-  constructor(private readonly ports: DeskPorts) {
-    this.desk = new Desk(ports);
-    this.orders = new Orders(this.desk);
+  constructor(private readonly ports: GroupLoopDependencies) {
+    this.store = new GroupStateStore(ports);
+    this.executor = new GroupActionExecutor(this.store);
   }
 
-  get state(): GroupState {
-    return this.desk.state;
+  get state(): GroupMemberState {
+    return this.store.state;
   }
 
   /** The monotonic time at which the current iteration started, or undefined if the loop is idle. */
   get busySince(): number | undefined {
-    return this.beganAt;
+    return this.tickStartedAt;
   }
 
   /** `onShutdown` is called when the pod is terminating. */
   async start(onShutdown: () => void): Promise<void> {
     const { mysqld } = this.ports;
     mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
-    if (await mysqld.inspect()) await this.takeOver();
-    this.again();
+    if (await mysqld.inspect()) await this.adoptRunningMysqld();
+    this.scheduleTick();
   }
 
   /** Only the agent was restarted, so connected clients keep writing. */
-  private async takeOver(): Promise<void> {
-    const { mysqld, elected } = this.ports;
-    this.desk.set({ mysqld: "running" });
-    await this.look();
-    if (!isPrimary(this.state) || this.state.look?.offline !== false) return;
+  private async adoptRunningMysqld(): Promise<void> {
+    const { mysqld, onElected: elected } = this.ports;
+    this.store.set({ mysqld: "running" });
+    await this.pollMysqld();
+    if (!isGroupLeader(this.state) || this.state.look?.offline !== false) return;
     // In multi-primary mode, mysqld is also open if the row has just named this member and it has not claimed
     // leadership yet.
     const { memberId, ledTerm: epoch } = this.state.durable;
     if (!(await mysqld.resume({ epoch, holder: memberId }))) return;
-    this.desk.set({ leadership: "open" });
+    this.store.set({ leadership: "open" });
     elected(epoch);
   }
 
-  hear(account: GroupAccount): void {
+  receiveReport(report: GroupMemberReport): void {
     const at = this.ports.clock.now();
-    const before = this.state.others.find(({ from }) => from === account.from);
-    const isNews = before?.standing !== account.standing || before.has !== account.has;
-    if (account.handsOver) this.desk.set({ handedOver: { term: account.term, at } });
+    const before = this.state.others.find(({ from }) => from === report.from);
+    const hasChanged = before?.standing !== report.standing || before.has !== report.has;
+    if (report.handsOver) this.store.set({ handedOver: { term: report.term, at } });
     // The local mysqld may have been paused and not yet know that the group continued without it.
-    if (
-      this.state.leadership === "open" &&
-      account.standing === "in" &&
-      account.term > this.state.durable.term
-    )
-      this.desk.set({ leadership: "ending" });
+    if (this.state.leadership === "open" && report.standing === "in" && report.term > this.state.durable.term)
+      this.store.set({ leadership: "ending" });
     // The group lists an exited mysqld for a few seconds, and would reject its replacement during that time.
-    const serverUuid = account.serverUuid ?? before?.serverUuid;
-    const heard: HeardAccount = { ...account, serverUuid, at, since: isNews ? at : before.since };
-    this.desk.set({ others: [...this.state.others.filter(({ from }) => from !== account.from), heard] });
+    const serverUuid = report.serverUuid ?? before?.serverUuid;
+    const heard: ReceivedGroupMessage = { ...report, serverUuid, at, since: hasChanged ? at : before.since };
+    this.store.set({ others: [...this.state.others.filter(({ from }) => from !== report.from), heard] });
   }
 
   /** @throws Error if a switchover is not possible now. */
-  async handOver(to: string | undefined): Promise<void> {
-    await this.orders.idle();
+  async switchOver(to: string | undefined): Promise<void> {
+    await this.executor.waitUntilIdle();
     await new Promise<void>((resolve, reject) => {
-      this.orders.begin("hand over", () => this.orders.handOver(to).then(resolve, reject));
+      this.executor.startStep("hand over", () => this.executor.switchOver(to).then(resolve, reject));
     });
   }
 
   continueAs(clusterId: string): void {
-    this.desk.set({ others: [], asks: undefined });
+    this.store.set({ others: [], asks: undefined });
     const { memberId, term, former, clusterId: before } = this.state.durable;
     const ids = { clusterId, former: [...former, before] };
-    void this.desk.agree(agreementOn(memberId, term + 1), ids).catch(this.ports.fatal);
+    void this.store.saveBootstrapVote(buildBootstrapVote(memberId, term + 1), ids).catch(this.ports.fatal);
   }
 
   /** Leaves the group cleanly. A leader switches over first, unless the whole cluster is stopping. */
-  async end(): Promise<void> {
-    this.desk.set({ isEnding: true });
+  async shutDown(): Promise<void> {
+    this.store.set({ isEnding: true });
     const { clock, mysqld } = this.ports;
-    await Promise.race([this.orders.idle(), new Promise<void>((done) => clock.after(LAST_STEP_MS, done))]);
+    await Promise.race([
+      this.executor.waitUntilIdle(),
+      new Promise<void>((done) => clock.after(SHUTDOWN_WAIT_MS, done)),
+    ]);
     if (this.state.look === undefined || this.state.look.standing === "out") return;
-    if (this.ports.wanted()?.stopped) await mysqld.leave();
-    else await this.orders.leave();
+    if (this.ports.getDesiredState()?.stopped) await mysqld.leave();
+    else await this.executor.leave();
   }
 
   private onExit(): void {
     const gone = { look: undefined, cause: undefined, asks: undefined, admitted: undefined };
-    this.desk.set({ mysqld: "down", leadership: "none", ...gone });
+    this.store.set({ mysqld: "down", leadership: "none", ...gone });
   }
 
-  private again(): void {
-    this.ports.clock.after(LOOK_MS, () => {
-      this.beganAt = this.ports.clock.now();
+  private scheduleTick(): void {
+    this.ports.clock.after(POLL_INTERVAL_MS, () => {
+      this.tickStartedAt = this.ports.clock.now();
       this.tick()
         .then(() => {
-          this.beganAt = undefined;
-          this.again();
+          this.tickStartedAt = undefined;
+          this.scheduleTick();
         })
         .catch(this.ports.fatal);
     });
@@ -123,91 +129,97 @@ export class GroupLoop {
   private async tick(): Promise<void> {
     // Read this before polling, because a poll that starts before an action finishes may not show its
     // effects.
-    const { isIdle } = this.orders;
-    await this.look();
-    const wanted = this.ports.wanted();
-    if (wanted !== undefined) await this.writeDown(wanted);
-    this.tell();
-    if (this.state.doing === "join" && isJoinInVain(this.state.others, this.ports.clock.now()))
-      await this.ports.mysqld.abandon();
-    if (this.state.isEnding || wanted === undefined || !isIdle || !this.orders.isIdle) return;
-    if (this.state.mysqld === "down") return this.orders.startMysqld();
-    const order = this.decide(wanted);
-    if (JSON.stringify(order) !== JSON.stringify(this.state.order)) this.desk.set({ order });
-    await this.orders.carryOut(order, wanted);
+    const { isIdle } = this.executor;
+    await this.pollMysqld();
+    const desired = this.ports.getDesiredState();
+    if (desired !== undefined) await this.persistState(desired);
+    this.sendReportIfDue();
+    if (this.state.doing === "join" && hasGroupDissolved(this.state.others, this.ports.clock.now()))
+      await this.ports.mysqld.abortJoin();
+    if (this.state.isEnding || desired === undefined || !isIdle || !this.executor.isIdle) return;
+    if (this.state.mysqld === "down") return this.executor.startMysqld();
+    const order = this.decide(desired);
+    if (JSON.stringify(order) !== JSON.stringify(this.state.order)) this.store.set({ order });
+    await this.executor.execute(order, desired);
   }
 
-  private decide(wanted: WantedCluster): Order {
+  private decide(desired: DesiredGroupCluster): GroupAction {
     const { others, look } = this.state;
     const now = this.ports.clock.now();
-    return decide({ self: accountOf(this.state), others, wanted, now, expelled: look?.isExpelled });
+    return decideGroupAction({
+      self: buildGroupPeerReport(this.state),
+      others,
+      wanted: desired,
+      now,
+      expelled: look?.isExpelled,
+    });
   }
 
   /** If mysqld does not respond, its state is assumed unchanged. An exit is reported separately. */
-  private async look(): Promise<void> {
+  private async pollMysqld(): Promise<void> {
     const { mysqld } = this.ports;
     if (this.state.mysqld !== "running") return;
-    const look = await mysqld.look().catch(() => undefined);
-    const isOutdated = await mysqld.isOutdated().catch(() => false);
+    const look = await mysqld.observeGroup().catch(() => undefined);
+    const isOutdated = await mysqld.isPasswordOutdated().catch(() => false);
     if (look === undefined || this.state.mysqld !== "running") return;
     const { lagMs = 0, accountsDue } = mysqld.snapshot();
-    this.desk.set({ look, isOutdated, lagMs });
+    this.store.set({ look, isOutdated, lagMs });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
     const isReady = this.state.leadership === "open" && accountsDue !== true;
-    this.desk.set({ isBusy: isPrimary(this.state) && look.members.length === 1 && !isReady });
+    this.store.set({ isBusy: isGroupLeader(this.state) && look.members.length === 1 && !isReady });
   }
 
   /** The state must be on disk before it is reported and before clients are accepted. */
-  private async writeDown(wanted: WantedCluster): Promise<void> {
+  private async persistState(desired: DesiredGroupCluster): Promise<void> {
     const { look, others, durable } = this.state;
     const now = this.ports.clock.now();
-    if (look?.standing === "in") return this.rememberGroup(wanted);
-    if (wanted.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(wanted);
-    const agreement = agree(accountOf(this.state), others, now);
-    if (agreement === undefined) return;
-    this.desk.set({ asks: undefined });
+    if (look?.standing === "in") return this.persistGroup(desired);
+    if (desired.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(desired);
+    const vote = decideBootstrapVote(buildGroupPeerReport(this.state), others, now);
+    if (vote === undefined) return;
+    this.store.set({ asks: undefined });
     this.ports.log.info(
-      { ...agreement, before: durable.term },
+      { ...vote, before: durable.term },
       "voting for another member to bootstrap the group",
     );
-    await this.desk.agree(agreement);
+    await this.store.saveBootstrapVote(vote);
   }
 
   /**
    * An administrator has recovered the cluster without this member, or restored other data. The member gives
    * up its own data once it has left the old group.
    */
-  private async followRecovery({ clusterId, formerClusterIds: former }: WantedCluster): Promise<void> {
-    if (accountOf(this.state).standing !== "out") return;
-    this.desk.set({ others: [], asks: undefined });
+  private async followRecovery({ clusterId, formerClusterIds: former }: DesiredGroupCluster): Promise<void> {
+    if (buildGroupPeerReport(this.state).standing !== "out") return;
+    this.store.set({ others: [], asks: undefined });
     const forgotten = { config: undefined, vote: undefined, cloning: true, abstain: false };
-    await this.desk.save({ clusterId, former, ...forgotten });
+    await this.store.save({ clusterId, former, ...forgotten });
   }
 
-  private async rememberGroup(wanted: WantedCluster): Promise<void> {
+  private async persistGroup(desired: DesiredGroupCluster): Promise<void> {
     const { look, others, durable } = this.state;
     const inside = others.filter(({ standing }) => standing === "in");
-    const before = lastGroupOf(durable);
+    const before = getLastKnownGroup(durable);
     const term = Math.max(before?.term ?? 0, ...inside.map(({ group }) => group?.term ?? 0));
-    const lists = (look?.members ?? []).map(({ uuid }) => memberByUuid(this.state, uuid));
+    const lists = (look?.members ?? []).map(({ uuid }) => findMemberByServerUuid(this.state, uuid));
     const seen = { term, view: look?.viewNumber ?? 0, lists };
-    const group = remember(before, seen, { others, wanted, now: this.ports.clock.now() });
-    if (!isSame(before, group)) await this.desk.remember(group);
+    const group = computeLastGroup(before, seen, { others, wanted: desired, now: this.ports.clock.now() });
+    if (!isSameGroup(before, group)) await this.store.saveLastGroup(group);
     // The leader determines the epoch. A former leader that has not closed must not adopt it, or it would
     // publish itself in its successor's epoch.
     const epoch = Math.max(durable.term, ...inside.map((one) => one.term));
     if (epoch > durable.term && this.state.leadership === "none")
-      await this.desk.save({ term: epoch, vote: undefined });
-    if (durable.cloning) await this.desk.save({ cloning: false });
+      await this.store.save({ term: epoch, vote: undefined });
+    if (durable.cloning) await this.store.save({ cloning: false });
   }
 
-  private tell(): void {
+  private sendReportIfDue(): void {
     const at = this.ports.clock.now();
-    const account = accountOf(this.state);
-    const news = JSON.stringify([account.standing, account.term, account.lists, account.writes]);
-    if (at - this.told.at < TELL_MS && news === this.told.news) return;
-    this.told = { at, news };
-    this.ports.tell(account);
+    const report = buildGroupPeerReport(this.state);
+    const news = JSON.stringify([report.standing, report.term, report.lists, report.writes]);
+    if (at - this.lastReport.at < REPORT_INTERVAL_MS && news === this.lastReport.news) return;
+    this.lastReport = { at, news };
+    this.ports.broadcastReport(report);
   }
 }

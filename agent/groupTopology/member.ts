@@ -1,33 +1,36 @@
 /** Derives the topology-independent view of this member from its group state. */
-import { instanceOfMember } from "../../api/kinds/names";
-import { recent } from "../group/accounts";
-import type { Member, Reader } from "../topology/member";
-import type { Successor } from "../topology/topology";
-import { isPrimary, leaderOf, memberByUuid, type GroupState } from "./state";
+import { getInstanceName } from "../../api/kinds/names";
+import { filterRecentReports } from "../group/accounts";
+import type { MemberSummary, ReadEndpointCandidate } from "../topology/member";
+import type { SwitchoverTargetResult } from "../topology/topology";
+import { isGroupLeader, findGroupLeader, findMemberByServerUuid, type GroupMemberState } from "./state";
 
 /** `desiredMembers` is absent until the controller has sent an intent. */
-export function memberOf(state: GroupState, wanted?: readonly string[]): Member {
+export function summariseGroupMember(
+  state: GroupMemberState,
+  desiredMembers?: readonly string[],
+): MemberSummary {
   const { durable, leadership, isEnding, lagMs } = state;
-  const writer = leaderOf(state);
+  const writer = findGroupLeader(state);
   return {
     id: durable.memberId,
     clusterId: durable.clusterId,
     formerClusterIds: durable.former,
-    role: roleOf(state),
+    role: getRole(state),
     epoch: durable.term,
     leadership,
     stage: leadership === "none" ? "secondary" : leadership,
     writers: writer === undefined ? [] : [writer],
     cause: state.cause,
-    mayWrite: leadership !== "none" || isPrimary(state),
+    mayWrite: leadership !== "none" || isGroupLeader(state),
     isEnding,
-    configuration: configurationOf(state, wanted),
-    servesReads: servesReads(state),
+    configuration: buildConfiguration(state, desiredMembers),
+    servesReads: isGroupSecondaryReadable(state),
     lagMs,
   };
 }
 
-function roleOf({ leadership, durable }: GroupState): Member["role"] {
+function getRole({ leadership, durable }: GroupMemberState): MemberSummary["role"] {
   if (leadership === "open") return "primary";
   return durable.config === undefined ? "unknown" : "replica";
 }
@@ -36,37 +39,40 @@ function roleOf({ leadership, durable }: GroupState): Member["role"] {
  * The voters are the members that the group lists. A majority of them agrees on each commit before the client
  * receives OK.
  */
-function configurationOf(state: GroupState, wanted: readonly string[] | undefined): Member["configuration"] {
+function buildConfiguration(
+  state: GroupMemberState,
+  desiredMembers: readonly string[] | undefined,
+): MemberSummary["configuration"] {
   const { config } = state.durable;
   if (config === undefined) return undefined;
-  const listed = state.look?.members.flatMap(({ uuid }) => memberByUuid(state, uuid) ?? []) ?? [];
+  const listed = state.look?.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []) ?? [];
   // A member that has left permanently must report that, because the controller does not remove it until
   // then.
-  const remembered = config.voters.filter((id) => wanted?.includes(instanceOfMember(id)) !== false);
+  const remembered = config.voters.filter((id) => desiredMembers?.includes(getInstanceName(id)) !== false);
   const voters = listed.length > 0 ? [...listed].sort() : remembered;
   return { ...config, voters, k: Math.floor(voters.length / 2) };
 }
 
-export const servesReads = ({ look, leadership }: GroupState): boolean =>
+export const isGroupSecondaryReadable = ({ look, leadership }: GroupMemberState): boolean =>
   leadership === "none" && look?.standing === "in" && !look.offline;
 
 /**
  * The local member list may be stale, so a majority of the listed members must have reported recently without
  * having dropped this member.
  */
-export function isConfirmed(state: GroupState, now: number): boolean {
+export function isMembershipConfirmed(state: GroupMemberState, now: number): boolean {
   const { look, others, durable } = state;
   const listed = look?.members.map(({ uuid }) => uuid) ?? [];
-  const agreeing = recent(others, now).filter(
+  const agreeing = filterRecentReports(others, now).filter(
     ({ serverUuid = "", lists }) =>
       listed.includes(serverUuid) && lists?.includes(durable.memberId) !== false,
   );
   return 2 * (agreeing.length + 1) > listed.length;
 }
 
-export const readersOf = (state: GroupState, now: number): readonly Reader[] =>
-  recent(state.others, now).map(({ from, address, serving, lagMs, standing, writes }) => ({
-    instance: instanceOfMember(from),
+export const listGroupReaders = (state: GroupMemberState, now: number): readonly ReadEndpointCandidate[] =>
+  filterRecentReports(state.others, now).map(({ from, address, serving, lagMs, standing, writes }) => ({
+    instance: getInstanceName(from),
     ip: address,
     serving,
     lagMs,
@@ -75,20 +81,24 @@ export const readersOf = (state: GroupState, now: number): readonly Reader[] =>
   }));
 
 /** After a switchover, writers wait until the target has applied its backlog. */
-const LAG_MAX_MS = 10_000;
+const MAX_TARGET_LAG_MS = 10_000;
 
 /** Selects the requested member, or by default the member with the least lag. */
-export function successorOf(state: GroupState, to: string | undefined, now: number): Successor {
-  const self = instanceOfMember(state.durable.memberId);
-  if (!isPrimary(state)) return { reason: `${self} is not the primary` };
+export function selectGroupSwitchoverTarget(
+  state: GroupMemberState,
+  to: string | undefined,
+  now: number,
+): SwitchoverTargetResult {
+  const self = getInstanceName(state.durable.memberId);
+  if (!isGroupLeader(state)) return { reason: `${self} is not the primary` };
   if (to === self) return { reason: `${self} is already the primary` };
-  const fit = recent(state.others, now)
-    .filter(({ standing, lagMs }) => standing === "in" && lagMs <= LAG_MAX_MS)
+  const eligible = filterRecentReports(state.others, now)
+    .filter(({ standing, lagMs }) => standing === "in" && lagMs <= MAX_TARGET_LAG_MS)
     .sort((a, b) => a.lagMs - b.lagMs)
-    .map(({ from }) => instanceOfMember(from));
-  const found = to === undefined ? fit[0] : fit.find((name) => name === to);
+    .map(({ from }) => getInstanceName(from));
+  const found = to === undefined ? eligible[0] : eligible.find((name) => name === to);
   if (found !== undefined) return { to: found };
-  const limit = `${LAG_MAX_MS / 1_000} s`;
+  const limit = `${MAX_TARGET_LAG_MS / 1_000} s`;
   return {
     reason:
       to === undefined

@@ -1,30 +1,35 @@
 /** Runs three agents against fake mysqlds and checks their actions and reports. */
 import { afterEach, expect, test } from "vitest";
-import { CLUSTER, clockOf, Played, PlayedGroup } from "../../test/samples/playedGroup";
+import {
+  FAKE_GROUP_CLUSTER_ID,
+  createFakeMemberClock,
+  FakeGroupMember,
+  FakeReplicationGroup,
+} from "../../test/samples/playedGroup";
 import { waitUntil } from "../../testkit/waits";
-import type { Intent } from "../../api/wire/intent";
-import type { GroupPort } from "../groupReplication/port";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { GroupMysqldPort } from "../groupReplication/port";
 import { silentLog } from "../log";
-import { exchangedRecord, NEW_HOST, newRecord } from "../store/record";
+import { buildRecordAfterDataSwap, INITIAL_HOST_BOOT_RECORD, createAgentStateRecord } from "../store/record";
 import { createGroupTopology } from "./topology";
 
 const NAMES = ["shop-0", "shop-1", "shop-2"];
 const NEXT = "1b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const LIMIT_MS = 20_000;
 
-let intent: Intent;
-const all = new Map<string, Played>();
+let intent: ClusterIntent;
+const all = new Map<string, FakeGroupMember>();
 afterEach(() => {
   for (const played of all.values()) played.isGone = true;
   all.clear();
 });
 
-async function start(): Promise<Played[]> {
+async function start(): Promise<FakeGroupMember[]> {
   const members = NAMES.map((name) => ({ name, role: "voter" as const }));
   intent = {
     epoch: 1,
     generation: 1,
-    clusterId: CLUSTER,
+    clusterId: FAKE_GROUP_CLUSTER_ID,
     formerClusterIds: [],
     members,
     initialised: false,
@@ -34,18 +39,18 @@ async function start(): Promise<Played[]> {
     usePrimary: "fallback",
     onlineConfig: {},
   };
-  const group = new PlayedGroup();
-  for (const name of NAMES) all.set(name, new Played(name, group));
-  await Promise.all([...all.values()].map(begin));
+  const group = new FakeReplicationGroup();
+  for (const name of NAMES) all.set(name, new FakeGroupMember(name, group));
+  await Promise.all([...all.values()].map(startAgent));
   return [...all.values()];
 }
 
 /** Each member's persistent state, which survives an agent restart. */
-const records = new Map<Played, ReturnType<typeof newRecord>["durable"]>();
-async function begin(played: Played): Promise<void> {
+const records = new Map<FakeGroupMember, ReturnType<typeof createAgentStateRecord>["durable"]>();
+async function startAgent(played: FakeGroupMember): Promise<void> {
   const { name, port, events, published } = played;
   const store = {
-    durable: records.get(played) ?? newRecord(name, "00000001").durable,
+    durable: records.get(played) ?? createAgentStateRecord(name, "00000001").durable,
     restored: false,
     save(durable: typeof store.durable) {
       records.set(played, (store.durable = durable));
@@ -55,9 +60,9 @@ async function begin(played: Played): Promise<void> {
   const topology = createGroupTopology({
     instance: name,
     store,
-    mysqld: port as GroupPort,
+    mysqld: port as GroupMysqldPort,
     intent: () => intent,
-    clock: clockOf(played),
+    clock: createFakeMemberClock(played),
     log: silentLog,
     peers: {
       sendByName: (to, message) => {
@@ -65,9 +70,9 @@ async function begin(played: Played): Promise<void> {
         const body: unknown = JSON.parse(JSON.stringify(message));
         if (to === name || played.isGone || other?.isGone !== false) return;
         // Only messages from another cluster are rejected.
-        expect(other.topology.hear(body, { address: name })?.status ?? 409).toBe(409);
+        expect(other.topology.receiveMessage(body, { address: name })?.status ?? 409).toBe(409);
       },
-      seen: () => undefined,
+      recordSender: () => undefined,
     },
     publications: {
       publishPrimary: (epoch) => void published.push(epoch),
@@ -87,14 +92,14 @@ async function begin(played: Played): Promise<void> {
   await topology.start();
 }
 
-const leader = (members: readonly Played[]): Played | undefined =>
+const findLeader = (members: readonly FakeGroupMember[]): FakeGroupMember | undefined =>
   members.find(({ topology, isGone }) => !isGone && topology.canCommit());
-const whole = (members: readonly Played[]) => () =>
-  leader(members) !== undefined && members.every(({ topology }) => topology.isReady());
+const isHealthy = (members: readonly FakeGroupMember[]) => () =>
+  findLeader(members) !== undefined && members.every(({ topology }) => topology.isReady());
 
 test("empty members bootstrap one group with one leader", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   expect(members.flatMap(({ orders }) => orders).sort()).toEqual(["found", "join", "join"]);
   const [first] = members;
   expect(first?.topology.member()).toMatchObject({ role: "primary", leadership: "open", epoch: 2 });
@@ -112,25 +117,25 @@ test("empty members bootstrap one group with one leader", async () => {
 
 test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, second] = members;
   first?.die();
-  await waitUntil("another member is the leader", () => leader(members) === second);
+  await waitUntil("another member is the leader", () => findLeader(members) === second);
   expect(second?.topology.history().lastFailover).toMatchObject({ reason: "leader-silent", term: 3 });
-  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
-  expect(second?.topology.successor("shop-0")).toEqual({ to: "shop-0" });
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(second?.topology.selectSwitchoverTarget("shop-0")).toEqual({ to: "shop-0" });
   second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
-  await waitUntil("shop-0 is the leader", () => leader(members) === first);
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
   expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
 });
 
 test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, ...others] = members;
   first?.freeze();
-  await waitUntil("another member is the leader", () => leader(others) !== undefined);
+  await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
   expect(first?.topology.canCommit()).toBe(false);
   await waitUntil("shop-0 is closed", () => first?.offline === true);
   expect(first?.topology.member().role).toBe("replica");
@@ -138,29 +143,29 @@ test("an expelled primary closes because of its peers' reports, even if its mysq
 
 test("after all members crash, the one with the most transactions bootstraps the group and the others join", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [, , third] = members;
   for (const member of members) member.die();
   if (third) third.rows += 1;
-  await waitUntil("shop-2 is the leader", () => leader(members) === third);
-  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
+  await waitUntil("shop-2 is the leader", () => findLeader(members) === third);
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
   expect(third?.orders).toEqual(["join", "found"]);
 });
 
 test("a terminating primary switches over before it leaves the group", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, ...others] = members;
   first?.topology.close();
   await waitUntil("the agent has exited", () => first?.isGone === true);
-  await waitUntil("another member is the leader", () => leader(others) !== undefined);
-  expect(leader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
+  await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
+  expect(findLeader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
 });
 
 test("a removed member leaves the group and reports that it is no longer a voter", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   intent = { ...intent, members: intent.members.slice(0, 2) };
   const voters = (): unknown[] =>
     members.map(({ topology }) => topology.member().configuration?.voters.length);
@@ -170,23 +175,23 @@ test("a removed member leaves the group and reports that it is no longer a voter
 
 test("restarting the agent leaves the group primary open in the same epoch", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first] = members;
-  if (first) await begin(first);
+  if (first) await startAgent(first);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
   expect(first?.offline).toBe(false);
 });
 
 test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   for (const member of members) member.isOutdated = true;
   await waitUntil(
     "all members have the new password",
     () => members.every(({ isOutdated }) => !isOutdated),
     LIMIT_MS,
   );
-  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
   expect(members.map(({ orders }) => orders)).toEqual([
     ["found", "join"],
     ["join", "join"],
@@ -196,59 +201,66 @@ test("after a replication password rotation, the members rejoin one at a time an
 
 test("after quorum loss recovery, returning members discard their data and join under the new cluster ID", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [first, second, third] = members;
   for (const member of members) member.die();
   for (const member of [second, third]) if (member) member.isGone = true;
   const { recovery } = first?.topology ?? {};
-  await waitUntil("shop-0 can be recovered", () => recovery?.remains().obstacle === undefined, LIMIT_MS);
+  await waitUntil(
+    "shop-0 can be recovered",
+    () => recovery?.getSurvivorState().obstacle === undefined,
+    LIMIT_MS,
+  );
   const clusterId = NEXT;
   recovery?.continueAs(clusterId);
-  await waitUntil("shop-0 is the leader", () => leader(members) === first, LIMIT_MS);
-  intent = { ...intent, clusterId, formerClusterIds: [CLUSTER] };
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first, LIMIT_MS);
+  intent = { ...intent, clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   for (const member of [second, third])
     if (member) {
       member.isGone = false;
-      await begin(member);
+      await startAgent(member);
     }
-  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
-  expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [CLUSTER] });
+  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] });
   expect(second?.orders).toEqual(["join", "empty", "copy"]);
 });
 
 test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
-  const [first, ...others] = members as [Played, ...Played[]];
-  expect(first.topology.closure().whyOpen).toMatch(/has not closed to clients yet/);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const [first, ...others] = members as [FakeGroupMember, ...FakeGroupMember[]];
+  expect(first.topology.getSwapReadiness().whyOpen).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
   await waitUntil("all members are closed", () => members.every(({ topology }) => topology.report().closed));
-  await waitUntil("shop-0 has stepped down", () => first.topology.closure().whyOpen === undefined);
-  expect(members.map(({ topology }) => topology.closure().ledLast)).toEqual([true, false, false]);
+  await waitUntil("shop-0 has stepped down", () => first.topology.getSwapReadiness().whyOpen === undefined);
+  expect(members.map(({ topology }) => topology.getSwapReadiness().ledLast)).toEqual([true, false, false]);
 
   first.topology.close();
   await waitUntil("the agent has exited", () => first.isGone);
-  const durable = records.get(first) ?? newRecord("", "").durable;
-  const restored = Object.assign(new Played(first.name, new PlayedGroup()), { rows: 1 });
-  records.set(restored, exchangedRecord({ format: 1, durable, host: NEW_HOST }, NEXT).durable);
+  const durable = records.get(first) ?? createAgentStateRecord("", "").durable;
+  const restored = Object.assign(new FakeGroupMember(first.name, new FakeReplicationGroup()), { rows: 1 });
+  records.set(
+    restored,
+    buildRecordAfterDataSwap({ format: 1, durable, host: INITIAL_HOST_BOOT_RECORD }, NEXT).durable,
+  );
   all.set(first.name, restored);
-  await begin(restored);
+  await startAgent(restored);
   await waitUntil("the restored member is the leader", () => restored.topology.canCommit(), LIMIT_MS);
 
-  intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [CLUSTER] };
+  intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   await waitUntil("the old group has dissolved", () => first.group.members.length === 0);
   for (const other of others) other.group = restored.group;
-  await waitUntil("all members have rejoined", whole([restored, ...others]), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy([restored, ...others]), LIMIT_MS);
   for (const { orders, published } of others)
     expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
 });
 
 test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, second] = members;
-  const writers = (): readonly string[] => leader(members)?.topology.report().group?.writers ?? [];
+  const writers = (): readonly string[] => findLeader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
   await waitUntil("three writers", () => writers().length === 3 && members.every(({ terms }) => terms));
   expect(members.flatMap(({ orders }) => orders)).toEqual(["found", "join", "join"]);
@@ -257,11 +269,15 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
 
   first?.die();
-  await waitUntil("shop-1 is the leader", () => leader(members) === second);
-  await waitUntil("all members have rejoined", () => whole(members)() && writers().length === 3, LIMIT_MS);
-  expect(leader(members)).toBe(second);
+  await waitUntil("shop-1 is the leader", () => findLeader(members) === second);
+  await waitUntil(
+    "all members have rejoined",
+    () => isHealthy(members)() && writers().length === 3,
+    LIMIT_MS,
+  );
+  expect(findLeader(members)).toBe(second);
   second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
-  await waitUntil("shop-0 is the leader", () => leader(members) === first);
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
 
   intent = { ...intent, readOnly: true };
@@ -274,10 +290,10 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
 
 test("a group keeps a single primary for as long as it replicates from another site", async () => {
   const members = await start();
-  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const { port } = members[0];
   const site = { phase: "follows", epoch: 0 };
-  const { look, snapshot } = port as GroupPort;
+  const { observeGroup: look, snapshot } = port as GroupMysqldPort;
   let polls = 0;
   Object.assign(port, {
     snapshot: () => ({ ...snapshot(), site }),

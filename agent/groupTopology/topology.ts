@@ -2,44 +2,57 @@
  * The Group Replication topology (docs/adr/0033). The group elects the primary and certifies transactions.
  * The agents bootstrap the group, rejoin members, and open mysqld on the group's primary.
  */
-import { errorText } from "../../api/kinds/errorText";
-import { instanceOfMember } from "../../api/kinds/names";
-import { GROUP_ACCOUNT } from "../../api/wire/group";
-import type { Intent } from "../../api/wire/intent";
-import { messageIn } from "../../api/wire/schema";
-import { slotOf } from "../group/writers";
-import type { GroupPort } from "../groupReplication/port";
-import type { Log } from "../log";
-import type { Peers } from "../peers";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { getInstanceName } from "../../api/kinds/names";
+import { GROUP_MEMBER_REPORT_SCHEMA } from "../../api/wire/group";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { parseWireMessage } from "../../api/wire/schema";
+import { computeAutoIncrementOffset } from "../group/writers";
+import type { GroupMysqldPort } from "../groupReplication/port";
+import type { AgentLogger } from "../log";
+import type { PeerNetwork } from "../peers";
 import type { ClockPort } from "../ports";
-import type { Store } from "../store/store";
-import { emptyHistory, onTransition, type History } from "../topology/history";
-import type { Member, MemberReport, Reader } from "../topology/member";
-import type { Publications, Traffic } from "../topology/surroundings";
-import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
-import type { DeskPorts, WantedCluster } from "./desk";
-import { announcementOf } from "./events";
-import { GroupLoop } from "./loop";
-import { isConfirmed, memberOf, readersOf, servesReads, successorOf } from "./member";
-import { reportOf } from "./report";
-import { isPrimary, type GroupState } from "./state";
-import { wantedOf } from "./wanted";
+import type { AgentStateStore } from "../store/store";
+import { EMPTY_MEMBER_HISTORY, recordLeadershipTransition, type MemberHistory } from "../topology/history";
+import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
+import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/surroundings";
+import type {
+  PeerMessageSender,
+  DataSwapReadiness,
+  QuorumLossRecovery,
+  PeerMessageRejection,
+  SwitchoverTargetResult,
+  ReplicationTopology,
+} from "../topology/topology";
+import type { GroupLoopDependencies, DesiredGroupCluster } from "./desk";
+import { buildGroupChangeEvent } from "./events";
+import { GroupMemberLoop } from "./loop";
+import {
+  isMembershipConfirmed,
+  summariseGroupMember,
+  listGroupReaders,
+  isGroupSecondaryReadable,
+  selectGroupSwitchoverTarget,
+} from "./member";
+import { buildGroupStatusReport } from "./report";
+import { isGroupLeader, type GroupMemberState } from "./state";
+import { deriveDesiredGroupCluster } from "./wanted";
 
-export interface GroupOptions {
+export interface GroupTopologyOptions {
   readonly instance: string;
-  readonly store: Pick<Store, "durable" | "restored" | "save">;
-  readonly mysqld: GroupPort;
-  readonly peers: Pick<Peers, "sendByName" | "seen">;
-  readonly publications: Publications;
-  readonly traffic: Traffic;
-  readonly intent: () => Intent | undefined;
+  readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
+  readonly mysqld: GroupMysqldPort;
+  readonly peers: Pick<PeerNetwork, "sendByName" | "recordSender">;
+  readonly publications: TopologyPublisher;
+  readonly traffic: TopologyMetricsRecorder;
+  readonly intent: () => ClusterIntent | undefined;
   /** Returns the `host:port` of an instance's mysqld. */
   readonly addressOf: (instance: string) => string;
   readonly tls?: string;
   /** This pod's IP address. */
   readonly ip: string;
   readonly clock: ClockPort;
-  readonly log: Log;
+  readonly log: AgentLogger;
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
@@ -47,33 +60,34 @@ export interface GroupOptions {
 }
 
 /** An older poll of mysqld says nothing about its current state. */
-const FRESH_MS = 3_000;
+const MAX_OBSERVATION_AGE_MS = 3_000;
 
-export const createGroupTopology = (options: GroupOptions): Topology => new GroupTopology(options);
+export const createGroupTopology = (options: GroupTopologyOptions): ReplicationTopology =>
+  new GroupTopology(options);
 
-class GroupTopology implements Topology {
-  private readonly loop: GroupLoop;
-  private past: History = emptyHistory;
-  private lookedAt = -Infinity;
+class GroupTopology implements ReplicationTopology {
+  private readonly loop: GroupMemberLoop;
+  private electionHistory: MemberHistory = EMPTY_MEMBER_HISTORY;
+  private observedAt = -Infinity;
 
-  constructor(private readonly options: GroupOptions) {
+  constructor(private readonly options: GroupTopologyOptions) {
     const { mysqld, store, ip, clock, log, fatal, publications } = options;
-    this.loop = new GroupLoop({
+    this.loop = new GroupMemberLoop({
       mysqld,
       store,
       address: ip,
       clock,
       log,
       fatal,
-      wanted: () => this.wanted(),
-      place: () => this.place(),
-      tell: (account) => {
+      getDesiredState: () => this.getDesiredState(),
+      getJoinSettings: () => this.getJoinSettings(),
+      broadcastReport: (report) => {
         for (const { name } of options.intent()?.members ?? [])
-          options.peers.sendByName(name, account, account.type);
-        options.traffic.message(account.type, "out");
+          options.peers.sendByName(name, report, report.type);
+        options.traffic.message(report.type, "out");
       },
-      changed: (before, after) => this.onChange(before, after),
-      elected: (epoch) => publications.publishPrimary(epoch),
+      onStateChange: (before, after) => this.onChange(before, after),
+      onElected: (epoch) => publications.publishPrimary(epoch),
     });
   }
 
@@ -81,101 +95,115 @@ class GroupTopology implements Topology {
     return this.loop.start(() => this.close());
   }
 
-  member(): Member {
-    return memberOf(
+  member(): MemberSummary {
+    return summariseGroupMember(
       this.loop.state,
       this.options.intent()?.members.map(({ name }) => name),
     );
   }
 
-  report(): MemberReport {
-    return reportOf({ state: this.loop.state, wanted: this.wanted(), now: this.options.clock.now() });
+  report(): TopologyStatusReport {
+    return buildGroupStatusReport({
+      state: this.loop.state,
+      wanted: this.getDesiredState(),
+      now: this.options.clock.now(),
+    });
   }
 
-  history(): History {
-    return this.past;
+  history(): MemberHistory {
+    return this.electionHistory;
   }
 
   isReady(): boolean {
     if (this.canCommit()) return true;
-    return servesReads(this.loop.state) && this.options.mysqld.snapshot().caughtUp === true;
+    return isGroupSecondaryReadable(this.loop.state) && this.options.mysqld.snapshot().caughtUp === true;
   }
 
   canCommit(): boolean {
     const { state } = this.loop;
     const now = this.options.clock.now();
-    const isFresh = state.look?.standing === "in" && now - this.lookedAt < FRESH_MS;
-    return state.leadership === "open" && isFresh && isConfirmed(state, now);
+    const isFresh = state.look?.standing === "in" && now - this.observedAt < MAX_OBSERVATION_AGE_MS;
+    return state.leadership === "open" && isFresh && isMembershipConfirmed(state, now);
   }
 
-  readers(): readonly Reader[] {
-    return readersOf(this.loop.state, this.options.clock.now());
+  readers(): readonly ReadEndpointCandidate[] {
+    return listGroupReaders(this.loop.state, this.options.clock.now());
   }
 
   /** The loop reads the rest of the intent on each poll. */
-  take({ consistency }: Intent): void {
+  applyIntent({ consistency }: ClusterIntent): void {
     const { mysqld } = this.options;
-    const wanted = this.wanted();
+    const wanted = this.getDesiredState();
     mysqld.setConsistency(consistency);
-    mysqld.setSlot(wanted?.isMulti ? slotOf(this.loop.state.durable.memberId, wanted) : undefined);
+    mysqld.setAutoIncrementOffset(
+      wanted?.isMulti ? computeAutoIncrementOffset(this.loop.state.durable.memberId, wanted) : undefined,
+    );
   }
 
-  hear(body: unknown, { address, membersPort }: Caller): Refusal | undefined {
-    const account = messageIn(GROUP_ACCOUNT, body);
-    if (typeof account === "string") return { status: 400, refused: `groupAccount: ${account}` };
+  receiveMessage(
+    body: unknown,
+    { address, membersPort }: PeerMessageSender,
+  ): PeerMessageRejection | undefined {
+    const report = parseWireMessage(GROUP_MEMBER_REPORT_SCHEMA, body);
+    if (typeof report === "string") return { status: 400, refused: `groupAccount: ${report}` };
     const clusterId = this.loop.state.durable.clusterId || (this.options.intent()?.clusterId ?? "");
-    if (clusterId !== "" && account.clusterId !== "" && account.clusterId !== clusterId)
+    if (clusterId !== "" && report.clusterId !== "" && report.clusterId !== clusterId)
       return {
         status: 409,
-        refused: `the message is from cluster ${account.clusterId}, but this is cluster ${clusterId}`,
+        refused: `the message is from cluster ${report.clusterId}, but this is cluster ${clusterId}`,
       };
-    this.options.peers.seen(account.from, address, membersPort);
-    this.options.traffic.message(account.type, "in");
-    this.loop.hear(account);
+    this.options.peers.recordSender(report.from, address, membersPort);
+    this.options.traffic.message(report.type, "in");
+    this.loop.receiveReport(report);
     return undefined;
   }
 
-  successor(to?: string): Successor {
-    return successorOf(this.loop.state, to, this.options.clock.now());
+  selectSwitchoverTarget(to?: string): SwitchoverTargetResult {
+    return selectGroupSwitchoverTarget(this.loop.state, to, this.options.clock.now());
   }
 
   transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
     const { log, publications, clock } = this.options;
-    const successor = this.successor(to);
+    const successor = this.selectSwitchoverTarget(to);
     if ("reason" in successor) return log.info({ to, reason, why: successor.reason }, "cannot switch over");
-    const id = this.loop.state.others.find(({ from }) => instanceOfMember(from) === successor.to)?.from;
+    const id = this.loop.state.others.find(({ from }) => getInstanceName(from) === successor.to)?.from;
     log.info({ to: successor.to, reason }, "switching over");
     const begin = (): void =>
       void this.loop
-        .handOver(id)
+        .switchOver(id)
         .catch((error: unknown) =>
-          log.warn({ error: errorText(error) }, "the switchover failed; this member remains the primary"),
+          log.warn(
+            { error: getErrorMessage(error) },
+            "the switchover failed; this member remains the primary",
+          ),
         );
     clock.after(publications.busyMs(), begin);
   }
 
-  closure(): Closure {
+  getSwapReadiness(): DataSwapReadiness {
     const { state } = this.loop;
     const isClosed = this.options.intent()?.stopped === true && state.leadership === "none";
     const whyOpen = isClosed
       ? undefined
       : "has not closed to clients yet, so the cluster may still accept writes";
-    return { whyOpen, ledLast: isPrimary(state) };
+    return { whyOpen, ledLast: isGroupLeader(state) };
   }
 
   close(): void {
     if (this.loop.state.isEnding) return;
     const { log, exit } = this.options;
     void this.loop
-      .end()
-      .catch((error: unknown) => log.warn({ error: errorText(error) }, "failed to leave the group cleanly"))
+      .shutDown()
+      .catch((error: unknown) =>
+        log.warn({ error: getErrorMessage(error) }, "failed to leave the group cleanly"),
+      )
       .then(() => exit(true));
   }
 
-  readonly recovery: LoneRecovery = {
-    remains: () => {
+  readonly recovery: QuorumLossRecovery = {
+    getSurvivorState: () => {
       const { look, durable } = this.loop.state;
-      const obstacle = obstacleOf(this.loop.state);
+      const obstacle = findRecoveryBlocker(this.loop.state);
       return {
         obstacle,
         waitsForOthers: false,
@@ -193,33 +221,38 @@ class GroupTopology implements Topology {
     return this.loop.busySince;
   }
 
-  private wanted(): WantedCluster | undefined {
+  private getDesiredState(): DesiredGroupCluster | undefined {
     const { intent, store } = this.options;
     const wanted = intent();
-    return wanted && wantedOf(wanted, this.loop.state.durable, store.restored);
+    return wanted && deriveDesiredGroupCluster(wanted, this.loop.state.durable, store.restored);
   }
 
-  private place(): ReturnType<DeskPorts["place"]> {
+  private getJoinSettings(): ReturnType<GroupLoopDependencies["getJoinSettings"]> {
     const { intent, instance, addressOf, tls } = this.options;
     const seeds = (intent()?.members ?? []).map(({ name }) => addressOf(name));
     return { address: addressOf(instance), seeds, tls, consistency: intent()?.consistency };
   }
 
-  private onChange(before: GroupState, after: GroupState): void {
+  private onChange(before: GroupMemberState, after: GroupMemberState): void {
     const { clock, publications, instance } = this.options;
-    if (after.look !== before.look) this.lookedAt = clock.now();
+    if (after.look !== before.look) this.observedAt = clock.now();
     const now = clock.now();
     const wall = new Date().toISOString();
-    this.past = onTransition(this.past, { before: memberOf(before), after: memberOf(after), now, wall });
-    const event = announcementOf(before, after, instance);
+    this.electionHistory = recordLeadershipTransition(this.electionHistory, {
+      before: summariseGroupMember(before),
+      after: summariseGroupMember(after),
+      now,
+      wall,
+    });
+    const event = buildGroupChangeEvent(before, after, instance);
     if (event !== undefined) publications.announce(event);
     publications.follow();
   }
 }
 
 /** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
-function obstacleOf({ mysqld, look, durable }: GroupState): string | undefined {
-  const name = instanceOfMember(durable.memberId);
+function findRecoveryBlocker({ mysqld, look, durable }: GroupMemberState): string | undefined {
+  const name = getInstanceName(durable.memberId);
   if (mysqld !== "running" || look === undefined) return `mysqld is not running on ${name}`;
   if (durable.cloning || durable.config === undefined)
     return `${name} does not have a complete copy of the data`;

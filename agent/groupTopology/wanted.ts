@@ -1,13 +1,17 @@
 /** Interprets the controller's intent for this member's volume. */
-import { instanceOfMember } from "../../api/kinds/names";
-import type { Intent } from "../../api/wire/intent";
-import type { WantedCluster } from "./desk";
-import type { GroupState } from "./state";
+import { getInstanceName } from "../../api/kinds/names";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { DesiredGroupCluster } from "./desk";
+import type { GroupMemberState } from "./state";
 
 /** `isRestored` means that the volume contains the backup that the cluster is bootstrapped from. */
-export function wantedOf(intent: Intent, durable: GroupState["durable"], isRestored: boolean): WantedCluster {
+export function deriveDesiredGroupCluster(
+  intent: ClusterIntent,
+  durable: GroupMemberState["durable"],
+  isRestored: boolean,
+): DesiredGroupCluster {
   const { initialised, clusterId, formerClusterIds } = intent;
-  const wanted: WantedCluster = {
+  const desired: DesiredGroupCluster = {
     members: intent.members.filter(({ role }) => role === "voter").map(({ name }) => name),
     initialised,
     clusterId,
@@ -21,9 +25,9 @@ export function wantedOf(intent: Intent, durable: GroupState["durable"], isResto
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
   // primary.
   if (durable.former.includes(clusterId)) {
-    const alone = { members: [instanceOfMember(durable.memberId)], stopped: false, published: "" };
-    return { ...wanted, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
+    const alone = { members: [getInstanceName(durable.memberId)], stopped: false, published: "" };
+    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
   }
   // The members of the old cluster may still form a group, which must never open again.
-  return formerClusterIds.includes(durable.clusterId) ? { ...wanted, members: [] } : wanted;
+  return formerClusterIds.includes(durable.clusterId) ? { ...desired, members: [] } : desired;
 }

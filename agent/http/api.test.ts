@@ -1,33 +1,36 @@
 /** Tests the handlers against a stub topology. */
 import { describe, expect, test } from "vitest";
-import type { Intent } from "../../api/wire/intent";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import type { Member } from "../topology/member";
-import type { Successor, Topology } from "../topology/topology";
-import { agentApi, probesOf, type AgentParts } from "./api";
-import type { Metrics } from "./metrics";
-import type { TransferVerdict } from "./transferCheck";
+import type { MemberSummary } from "../topology/member";
+import type { SwitchoverTargetResult, ReplicationTopology } from "../topology/topology";
+import { createAgentApi, createHealthEndpoints, type AgentApiDependencies } from "./api";
+import type { AgentMetrics } from "./metrics";
+import type { SwitchoverCheckResult } from "./transferCheck";
 
-const partsOf = (topology: Partial<Topology>, more: object = {}): AgentParts =>
-  ({ topology, ...more }) as unknown as AgentParts;
+const stubDependencies = (topology: Partial<ReplicationTopology>, more: object = {}): AgentApiDependencies =>
+  ({ topology, ...more }) as unknown as AgentApiDependencies;
 
 describe("switchover request", () => {
   const wanted = { to: "x-1", reason: "asked for" };
   /** `successors` lists the results of the topology's successive checks of x-1. */
-  async function ask(successors: Successor[], verdict: TransferVerdict = {}) {
+  async function requestSwitchover(
+    successors: SwitchoverTargetResult[],
+    verdict: SwitchoverCheckResult = {},
+  ) {
     const ordered: unknown[] = [];
-    const topology: Partial<Topology> = {
-      successor: () => successors.shift() ?? { reason: "not expected" },
+    const topology: Partial<ReplicationTopology> = {
+      selectSwitchoverTarget: () => successors.shift() ?? { reason: "not expected" },
       transfer: (order) => void ordered.push(order),
-      member: () => ({ epoch: 7 }) as Member,
+      member: () => ({ epoch: 7 }) as MemberSummary,
     };
-    const api = agentApi(partsOf(topology, { transferCheck: () => Promise.resolve(verdict) }));
+    const api = createAgentApi(stubDependencies(topology, { transferCheck: () => Promise.resolve(verdict) }));
     return { answer: await api.transfer(wanted), ordered };
   }
   const fit = { to: "x-1" };
 
   test("returns the ending term and the interrupted work", async () => {
-    const { answer, ordered } = await ask([fit, fit], { loses: "a long transaction" });
+    const { answer, ordered } = await requestSwitchover([fit, fit], { loses: "a long transaction" });
     expect(answer).toEqual({ accepted: true, term: 7, loses: "a long transaction" });
     expect(ordered).toEqual([{ to: "x-1", reason: "asked for; interrupted: a long transaction" }]);
   });
@@ -40,7 +43,7 @@ describe("switchover request", () => {
       reason: "x-1 is gone",
     },
   ])("is rejected when $name", async ({ successors, reason }) => {
-    expect(await ask(successors)).toEqual({ answer: { accepted: false, reason }, ordered: [] });
+    expect(await requestSwitchover(successors)).toEqual({ answer: { accepted: false, reason }, ordered: [] });
   });
 });
 
@@ -48,9 +51,9 @@ describe("replica probe", () => {
   const follower = { role: "replica", servesReads: true, lagMs: 0 } as const;
   const cases: {
     name: string;
-    member: Partial<Member>;
+    member: Partial<MemberSummary>;
     canCommit?: boolean;
-    usePrimary?: Intent["usePrimary"];
+    usePrimary?: ClusterIntent["usePrimary"];
     snapshot?: MysqldSnapshot;
     serves: boolean;
   }[] = [
@@ -80,9 +83,9 @@ describe("replica probe", () => {
     },
   ];
   test.each(cases)("$name", ({ member, canCommit = false, usePrimary = "fallback", snapshot, serves }) => {
-    const topology = { member: () => member as Member, canCommit: () => canCommit };
+    const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };
     const intents = { current: () => ({ usePrimary, maxLagMs: 1_000 }) };
-    const parts = partsOf(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
-    expect(probesOf(parts, {} as Metrics).replica()).toBe(serves);
+    const parts = stubDependencies(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
+    expect(createHealthEndpoints(parts, {} as AgentMetrics).replica()).toBe(serves);
   });
 });

@@ -1,61 +1,61 @@
 /** Implements the handlers of both HTTP servers, using the topology, the intent and the mysqld snapshot. */
 import { randomUUID } from "node:crypto";
-import type { Intent } from "../../api/wire/intent";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { errorText } from "../../api/kinds/errorText";
-import { TOLD_PASSWORDS } from "../../api/wire/passwords";
-import { messageIn } from "../../api/wire/schema";
-import { SITE_REQUEST } from "../../api/wire/site";
-import { TRANSFER } from "../../api/wire/transfer";
-import { WANTED_ACCOUNTS } from "../../api/wire/users";
-import { inForceDigest } from "../../api/plan/inForce";
-import { privateBytes, type HostStats } from "../hostStats";
-import type { LoginsPort } from "../users/logins/keeper";
-import type { GonePort } from "../mysqld/gone";
-import type { DeclaredPort, SitePort, TablesPort } from "../replication/control";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
+import { parseWireMessage } from "../../api/wire/schema";
+import { WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
+import { SWITCHOVER_REQUEST_SCHEMA } from "../../api/wire/transfer";
+import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
+import { digestActiveCertificate } from "../../api/plan/inForce";
+import { readPrivateMemoryBytes, type HostStats } from "../hostStats";
+import type { AuthCacheWarmerPort } from "../users/logins/keeper";
+import type { UpgradeChecker } from "../mysqld/gone";
+import type { DeclaredAccountsPort, SiteSwitchoverPort, DataVerificationPort } from "../replication/control";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { CertificateSource } from "../peers";
-import type { Publisher, RouteTeller } from "../publish";
-import type { Topology } from "../topology/topology";
-import { messageOfCluster } from "./ofCluster";
-import type { AgentApi, Probes } from "./apps";
+import type { EndpointPublisher, ProxyRouteNotifier } from "../publish";
+import type { ReplicationTopology } from "../topology/topology";
+import { parseAccountsRequest } from "./ofCluster";
+import type { AgentApi, AgentHealthEndpoints } from "./apps";
 import type { IntentStore } from "./intent";
-import type { Metrics } from "./metrics";
-import type { Recovery } from "./recovery";
-import type { Renewal } from "./renewal";
-import type { Restoring } from "./restore";
-import { memberStatus, toldToAll } from "./status";
-import type { Verification } from "../verify/job";
-import { answerChecksum } from "../verify/reader";
-import type { StatementsPort } from "../statements/keeper";
-import type { TransferCheck } from "./transferCheck";
+import type { AgentMetrics } from "./metrics";
+import type { QuorumRecoveryHandler } from "./recovery";
+import type { AgentUpgradeHandler } from "./renewal";
+import type { InPlaceRestoreHandler } from "./restore";
+import { buildMemberStatus, redactMemberStatus } from "./status";
+import type { DataVerifier } from "../verify/job";
+import { handleChecksumRequest } from "../verify/reader";
+import type { StatementStatisticsSource } from "../statements/keeper";
+import type { SwitchoverCheck } from "./transferCheck";
 
-export interface AgentParts {
+export interface AgentApiDependencies {
   readonly instance: string;
   readonly version: string;
-  readonly topology: Topology;
-  readonly mysql: { snapshot(): MysqldSnapshot } & DeclaredPort &
-    LoginsPort &
-    GonePort &
-    SitePort &
-    TablesPort;
+  readonly topology: ReplicationTopology;
+  readonly mysql: { snapshot(): MysqldSnapshot } & DeclaredAccountsPort &
+    AuthCacheWarmerPort &
+    UpgradeChecker &
+    SiteSwitchoverPort &
+    DataVerificationPort;
   readonly intents: IntentStore;
   readonly hostStats: HostStats;
-  readonly publisher: Publisher;
-  readonly proxies: Pick<RouteTeller, "answer">;
+  readonly publisher: EndpointPublisher;
+  readonly proxies: Pick<ProxyRouteNotifier, "poll">;
   readonly certificates: Pick<CertificateSource, "current">;
-  readonly recovery: Recovery;
-  readonly renewal: Renewal;
-  readonly restoring: Restoring;
-  readonly verification: Verification;
-  readonly transferCheck: TransferCheck;
-  readonly statements: StatementsPort;
+  readonly recovery: QuorumRecoveryHandler;
+  readonly renewal: AgentUpgradeHandler;
+  readonly restoring: InPlaceRestoreHandler;
+  readonly verification: DataVerifier;
+  readonly transferCheck: SwitchoverCheck;
+  readonly statements: StatementStatisticsSource;
   /** SHA-256 of the running bundle. */
   readonly sha256: string;
   /** Returns the reason why the last uploaded bundle is not in use. */
   readonly refusedBundle: () => string | undefined;
   /** Passes a changed intent to the topology and to mysqld. */
-  readonly onIntent: (intent: Intent) => void;
+  readonly onIntent: (intent: ClusterIntent) => void;
   /** Monotonic ms. */
   readonly now: () => number;
 }
@@ -64,17 +64,17 @@ export interface AgentParts {
  * An event loop that spends longer than this on one event is stuck, usually on a disk, and the pod must be
  * restarted.
  */
-const STUCK_MS = 30_000;
+const STUCK_LOOP_THRESHOLD_MS = 30_000;
 
 /** Identifies this process, so that the controller resends the passwords after an agent restart. */
-const SINCE = randomUUID();
+const PROCESS_ID = randomUUID();
 
-const certificatesOf = ({ cert, ca }: ReturnType<CertificateSource["current"]>): string =>
-  inForceDigest(cert, ca);
+const digestCertificates = ({ cert, ca }: ReturnType<CertificateSource["current"]>): string =>
+  digestActiveCertificate(cert, ca);
 
-export function statusOf(
-  parts: Omit<
-    AgentParts,
+export function collectMemberStatus(
+  dependencies: Omit<
+    AgentApiDependencies,
     | "onIntent"
     | "proxies"
     | "recovery"
@@ -85,88 +85,90 @@ export function statusOf(
     | "statements"
   >,
 ): MemberStatus {
-  const { topology, mysql, intents, hostStats } = parts;
+  const { topology, mysql, intents, hostStats } = dependencies;
   const snapshot = mysql.snapshot();
-  return memberStatus({
+  return buildMemberStatus({
     member: topology.member(),
     report: topology.report(),
     ready: topology.isReady(),
-    bundle: { sha256: parts.sha256, refused: parts.refusedBundle() },
-    unpublished: parts.publisher.unpublished(),
-    certificates: certificatesOf(parts.certificates.current()),
-    instance: parts.instance,
-    agentVersion: parts.version,
+    bundle: { sha256: dependencies.sha256, refused: dependencies.refusedBundle() },
+    unpublished: dependencies.publisher.getPublishError(),
+    certificates: digestCertificates(dependencies.certificates.current()),
+    instance: dependencies.instance,
+    agentVersion: dependencies.version,
     snapshot,
     history: topology.history(),
     intent: intents.current(),
-    foreign: intents.foreign(),
+    foreign: intents.clusterMismatch(),
     disk: hostStats.disk(),
     pid: process.pid,
     rssBytes: process.memoryUsage.rss(),
     supervisorRssBytes: hostStats.supervisorRssBytes(),
-    mysqldBytes: snapshot.pid === undefined ? undefined : privateBytes(snapshot.pid),
+    mysqldBytes: snapshot.pid === undefined ? undefined : readPrivateMemoryBytes(snapshot.pid),
   });
 }
 
-const unanswered = (error: unknown) => ({ status: 409, reason: errorText(error) });
+const toConflictResponse = (error: unknown) => ({ status: 409, reason: getErrorMessage(error) });
 
 /** Creates the handlers of port 9443. */
-export function agentApi(parts: AgentParts): AgentApi {
-  const { topology, intents, publisher, onIntent } = parts;
+export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
+  const { topology, intents, publisher, onIntent } = dependencies;
   return {
-    status: () => statusOf(parts),
+    status: () => collectMemberStatus(dependencies),
     generation: () => intents.current()?.generation ?? 0,
     putIntent: (body) => intents.put(body, onIntent),
     async transfer(body) {
-      const wanted = messageIn(TRANSFER, body);
-      if (typeof wanted === "string") return wanted;
-      const first = topology.successor(wanted.to);
+      const request = parseWireMessage(SWITCHOVER_REQUEST_SCHEMA, body);
+      if (typeof request === "string") return request;
+      const first = topology.selectSwitchoverTarget(request.to);
       if ("reason" in first) return { accepted: false, reason: first.reason };
-      const verdict = await parts.transferCheck(wanted);
+      const verdict = await dependencies.transferCheck(request);
       if ("accepted" in verdict) return verdict;
-      const target = topology.successor(wanted.to); // The state may have changed during the check.
+      const target = topology.selectSwitchoverTarget(request.to); // The state may have changed during the check.
       if ("reason" in target) return { accepted: false, reason: target.reason };
       const { loses } = verdict;
-      const reason = loses === undefined ? wanted.reason : `${wanted.reason}; interrupted: ${loses}`;
+      const reason = loses === undefined ? request.reason : `${request.reason}; interrupted: ${loses}`;
       topology.transfer({ to: target.to, reason });
       return { accepted: true, term: topology.member().epoch, loses };
     },
-    membersPort: () => parts.mysql.snapshot().membersPort,
-    raft: (body, caller) => topology.hear(body, caller),
-    publish: (request) => publisher.writeFor(request),
+    membersPort: () => dependencies.mysql.snapshot().membersPort,
+    raft: (body, caller) => topology.receiveMessage(body, caller),
+    publish: (request) => publisher.writeForPeer(request),
     async site(body) {
-      const wanted = messageIn(SITE_REQUEST, body);
-      return typeof wanted === "string"
-        ? { status: 400, reason: wanted }
-        : parts.mysql.orderSite(wanted).catch(unanswered);
+      const request = parseWireMessage(WRITER_ROLE_REQUEST_SCHEMA, body);
+      return typeof request === "string"
+        ? { status: 400, reason: request }
+        : dependencies.mysql.handleSiteRequest(request).catch(toConflictResponse);
     },
-    recover: (body) => parts.recovery.handle(body),
-    restore: (body) => parts.restoring.handle(body),
-    verify: (body) => parts.verification.handle(body),
+    recover: (body) => dependencies.recovery.handle(body),
+    restore: (body) => dependencies.restoring.handle(body),
+    verify: (body) => dependencies.verification.handle(body),
     async checksum(body) {
-      const answer = await answerChecksum(parts.mysql.tables, body);
+      const answer = await handleChecksumRequest(dependencies.mysql.tables, body);
       return typeof answer === "string" ? { status: 400, reason: answer } : answer;
     },
-    renew: (bundle, sha256) => parts.renewal.renew(bundle, sha256),
-    gone: (series) =>
-      parts.mysql
-        .gone(series)
+    renew: (bundle, sha256) => dependencies.renewal.renew(bundle, sha256),
+    findRemovedFeatures: (series) =>
+      dependencies.mysql
+        .checkUpgrade(series)
         .then(
           (findings) => ({ gone: findings.map(({ message }) => message), findings: [...findings] }),
-          unanswered,
+          toConflictResponse,
         ),
-    statements: () => parts.statements.now().catch(unanswered),
-    example: (digest) => parts.statements.example(digest).catch(unanswered),
-    accounts: () => parts.mysql.declared(),
+    statements: () => dependencies.statements.now().catch(toConflictResponse),
+    example: (digest) => dependencies.statements.example(digest).catch(toConflictResponse),
+    accounts: () => dependencies.mysql.declared(),
     putAccounts(body) {
-      const wanted = messageOfCluster(WANTED_ACCOUNTS, body, intents.current()?.clusterId);
-      if ("reason" in wanted) return wanted;
-      const reason = parts.mysql.declare(wanted);
-      return reason === undefined ? parts.mysql.declared() : { status: 409, reason };
+      const request = parseAccountsRequest(DESIRED_ACCOUNTS_SCHEMA, body, intents.current()?.clusterId);
+      if ("reason" in request) return request;
+      const reason = dependencies.mysql.declare(request);
+      return reason === undefined ? dependencies.mysql.declared() : { status: 409, reason };
     },
     putPasswords(body) {
-      const told = messageOfCluster(TOLD_PASSWORDS, body, intents.current()?.clusterId);
-      return "reason" in told ? told : { since: SINCE, known: parts.mysql.know(told.passwords) };
+      const request = parseAccountsRequest(PASSWORDS_REQUEST_SCHEMA, body, intents.current()?.clusterId);
+      return "reason" in request
+        ? request
+        : { since: PROCESS_ID, known: dependencies.mysql.addPasswords(request.passwords) };
     },
   };
 }
@@ -174,12 +176,12 @@ export function agentApi(parts: AgentParts): AgentApi {
 /**
  * Checks whether clients may read from this member. A replica must be replicating and within the lag limit.
  */
-export function mayBeRead({
+export function canServeReads({
   topology,
   intents,
   mysql,
 }: {
-  readonly topology: Pick<Topology, "member" | "canCommit">;
+  readonly topology: Pick<ReplicationTopology, "member" | "canCommit">;
   readonly intents: Pick<IntentStore, "current">;
   readonly mysql: { snapshot(): Pick<MysqldSnapshot, "lagMs"> };
 }): boolean {
@@ -191,18 +193,21 @@ export function mayBeRead({
 }
 
 /** Creates the handlers of port 8080. */
-export function probesOf(parts: AgentParts, metrics: Metrics): Probes {
-  const { topology, now } = parts;
+export function createHealthEndpoints(
+  dependencies: AgentApiDependencies,
+  metrics: AgentMetrics,
+): AgentHealthEndpoints {
+  const { topology, now } = dependencies;
   return {
     live() {
       const since = topology.busySince();
-      return since === undefined || now() - since < STUCK_MS;
+      return since === undefined || now() - since < STUCK_LOOP_THRESHOLD_MS;
     },
     ready: () => topology.isReady(),
     primary: () => topology.canCommit(),
-    replica: () => mayBeRead(parts),
-    route: (after, holder) => parts.proxies.answer(after, { holder }),
-    status: () => toldToAll(statusOf(parts)),
+    replica: () => canServeReads(dependencies),
+    route: (after, holder) => dependencies.proxies.poll(after, { holder }),
+    status: () => redactMemberStatus(collectMemberStatus(dependencies)),
     metrics: () => metrics.text(),
     metricsType: metrics.contentType,
   };

@@ -5,35 +5,35 @@
 import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { PasswordsAnswer } from "../../api/wire/passwords";
-import type { IntentAnswer } from "../../api/wire/intent";
+import type { PasswordsResponse } from "../../api/wire/passwords";
+import type { IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import type { StatementExample, Statements } from "../../api/wire/statements";
-import type { GoneAnswer } from "../../api/wire/upgradeCheck";
-import { PUBLISH_REQUEST, type PublishRequest } from "../../api/wire/publish";
-import { messageIn } from "../../api/wire/schema";
-import type { RenewAnswer } from "../../api/wire/renewal";
-import { ROUTE_PATH, type Route } from "../../api/wire/route";
-import type { TransferAnswer } from "../../api/wire/transfer";
-import type { Recovered, RecoverPlan } from "../../api/wire/recovery";
-import type { RestoreAnswer } from "../../api/wire/restore";
-import type { PublishOutcome } from "../publish/conditionalWrite";
-import { MEMBERS_PORT } from "../peers";
-import { MESSAGE_BYTES_MAX } from "../peers/frames";
-import type { Caller, Refusal } from "../topology/topology";
-import type { AccountsRefused } from "./ofCluster";
-import type { SiteAnswer } from "../../api/wire/site";
-import type { PutResult } from "./intent";
-import type { RecoveryRefused } from "./recovery";
-import type { RenewRefused } from "./renewal";
-import type { RestoreRefused } from "./restore";
-import type { ChecksumAnswer, VerifyReport } from "../../api/wire/verification";
-import type { VerifyRefused } from "../verify/job";
+import type { StatementExample, TopStatementsReport } from "../../api/wire/statements";
+import type { UpgradeCheckResponse } from "../../api/wire/upgradeCheck";
+import { PUBLISH_REQUEST_SCHEMA, type PublishEndpointsRequest } from "../../api/wire/publish";
+import { parseWireMessage } from "../../api/wire/schema";
+import type { AgentUpdateResponse } from "../../api/wire/renewal";
+import { ROUTE_PATH, type AgentRoute } from "../../api/wire/route";
+import type { SwitchoverResponse } from "../../api/wire/transfer";
+import type { QuorumRecoveryResult, QuorumRecoveryPlan } from "../../api/wire/recovery";
+import type { InPlaceRestoreResponse } from "../../api/wire/restore";
+import type { EndpointPublishOutcome } from "../publish/conditionalWrite";
+import { MEMBERS_PORT_HEADER } from "../peers";
+import { MAX_PEER_MESSAGE_BYTES } from "../peers/frames";
+import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
+import type { AccountsRequestRejection } from "./ofCluster";
+import type { WriterRoleResponse } from "../../api/wire/site";
+import type { IntentUpdateResult } from "./intent";
+import type { QuorumRecoveryRejection } from "./recovery";
+import type { AgentUpgradeRejection } from "./renewal";
+import type { InPlaceRestoreRejection } from "./restore";
+import type { ChecksumResponse, DataVerificationReport } from "../../api/wire/verification";
+import type { VerificationRejection } from "../verify/job";
 
 /** A response, or a validation error. */
-type Transferred = TransferAnswer | string;
+type TransferResult = SwitchoverResponse | string;
 
-interface Unanswered {
+interface ErrorResponse {
   readonly status: number;
   readonly reason: string;
 }
@@ -44,32 +44,32 @@ export interface AgentApi {
    */
   membersPort(): number | undefined;
   status(): MemberStatus;
-  putIntent(body: unknown): Promise<PutResult>;
+  putIntent(body: unknown): Promise<IntentUpdateResult>;
   /** Returns the generation of the current intent. */
   generation(): number;
-  transfer(body: unknown): Transferred | Promise<Transferred>;
+  transfer(body: unknown): TransferResult | Promise<TransferResult>;
   /** Handles a message from a peer. Returns undefined if it was accepted. */
-  raft(body: unknown, caller: Caller): Refusal | undefined;
+  raft(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
   /** Runs one step of a switchover between a source cluster and its standby. */
-  site(body: unknown): Promise<SiteAnswer | Unanswered>;
-  publish(request: PublishRequest): Promise<PublishOutcome>;
-  recover(body: unknown): Promise<RecoverPlan | Recovered | RecoveryRefused>;
-  restore(body: unknown): Promise<RestoreAnswer | RestoreRefused>;
-  verify(body: unknown): VerifyReport | VerifyRefused;
-  checksum(body: unknown): Promise<ChecksumAnswer | VerifyRefused>;
-  renew(bundle: Buffer, sha256: string): Promise<RenewAnswer | RenewRefused>;
+  site(body: unknown): Promise<WriterRoleResponse | ErrorResponse>;
+  publish(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome>;
+  recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
+  restore(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
+  verify(body: unknown): DataVerificationReport | VerificationRejection;
+  checksum(body: unknown): Promise<ChecksumResponse | VerificationRejection>;
+  renew(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
   /** Lists the features in use here that the given MySQL series has removed. */
-  gone(series: string): Promise<GoneAnswer | Unanswered>;
+  findRemovedFeatures(series: string): Promise<UpgradeCheckResponse | ErrorResponse>;
   /** Returns the most expensive recent statements. */
-  statements(): Promise<Statements | Unanswered>;
+  statements(): Promise<TopStatementsReport | ErrorResponse>;
   /** Returns a sample statement for the digest, with its execution plan. */
-  example(digest: string): Promise<StatementExample | Unanswered>;
+  example(digest: string): Promise<StatementExample | ErrorResponse>;
   accounts(): AccountsReport;
-  putAccounts(body: unknown): AccountsReport | AccountsRefused;
-  putPasswords(body: unknown): PasswordsAnswer | AccountsRefused;
+  putAccounts(body: unknown): AccountsReport | AccountsRequestRejection;
+  putPasswords(body: unknown): PasswordsResponse | AccountsRequestRejection;
 }
 
-export interface Probes {
+export interface AgentHealthEndpoints {
   /** True while the agent's event loop is making progress. */
   live(): boolean;
   ready(): boolean;
@@ -80,28 +80,28 @@ export interface Probes {
    * Long-polls for the route: resolves when its tag differs from `after`, or after a timeout. `holder` is the
    * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
-  route(after?: string, holder?: string): Promise<Route>;
+  route(after?: string, holder?: string): Promise<AgentRoute>;
   status(): MemberStatus;
   metrics(): Promise<string>;
   readonly metricsType: string;
 }
 
 /** The GTID sets of old clusters reach a few hundred kB, so no valid request is as large as 1 MiB. */
-const BODY_MAX = "1mb";
+const MAX_BODY_SIZE = "1mb";
 /**
  * A declared account takes about 400 bytes, so this allows 10,000. A larger document would not fit into the
  * agent's memory (96 MB).
  */
-const ACCOUNTS_MAX = "4mb";
+const MAX_ACCOUNTS_SIZE = "4mb";
 /** The agent bundle is about 3 MB. */
-const BUNDLE_MAX = "32mb";
+const MAX_BUNDLE_SIZE = "32mb";
 
 /** Checks whether the caller presented this cluster's agent certificate, which the controller also uses. */
-export type IsAgent = (request: IncomingMessage) => boolean;
+export type AgentIdentityCheck = (request: IncomingMessage) => boolean;
 
 /** Creates the application for port 9443. */
-export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
-  const app = newApp();
+export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): Express {
+  const app = createBaseApp();
   const agentsOnly = (request: Request, response: Response, next: NextFunction): void => {
     if (isAgent(request)) return next();
     response
@@ -110,35 +110,38 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   };
   app.use((_request, response, next) => {
     const port = api.membersPort();
-    if (port !== undefined) response.setHeader(MEMBERS_PORT, String(port));
+    if (port !== undefined) response.setHeader(MEMBERS_PORT_HEADER, String(port));
     next();
   });
   app.get("/v1/ping", (_request, response) => void response.status(204).end());
   // All other routes change or reveal state, and the same CA may have issued certificates to other clients.
   app.use(agentsOnly);
-  app.post("/v1/raft", express.json({ limit: MESSAGE_BYTES_MAX }), (request, response) => {
-    const caller = { address: request.socket.remoteAddress ?? "", membersPort: request.get(MEMBERS_PORT) };
+  app.post("/v1/raft", express.json({ limit: MAX_PEER_MESSAGE_BYTES }), (request, response) => {
+    const caller = {
+      address: request.socket.remoteAddress ?? "",
+      membersPort: request.get(MEMBERS_PORT_HEADER),
+    };
     const refusal = api.raft(request.body, caller);
     if (refusal) response.status(refusal.status).json({ reason: refusal.refused });
     else response.status(204).end();
   });
   app.get("/v1/gone/:series", async (request, response) => {
-    send(response, await api.gone(request.params.series));
+    send(response, await api.findRemovedFeatures(request.params.series));
   });
   app.get("/v1/statements", async (_request, response) => send(response, await api.statements()));
   app.get("/v1/statements/:digest", async (request, response) => {
     send(response, await api.example(request.params.digest));
   });
   app.get("/v1/accounts", (_request, response) => void response.json(api.accounts()));
-  app.put("/v1/accounts", express.json({ limit: ACCOUNTS_MAX }), (request, response) => {
+  app.put("/v1/accounts", express.json({ limit: MAX_ACCOUNTS_SIZE }), (request, response) => {
     send(response, api.putAccounts(request.body));
   });
-  app.use(express.json({ limit: BODY_MAX }));
+  app.use(express.json({ limit: MAX_BODY_SIZE }));
   app.post("/v1/passwords", (request, response) => send(response, api.putPasswords(request.body)));
   app.get("/v1/status", (_request, response) => void response.json(api.status()));
   app.put("/v1/intent", async (request, response) => {
     const result = await api.putIntent(request.body);
-    const answer: IntentAnswer = { generation: api.generation() };
+    const answer: IntentResponse = { generation: api.generation() };
     if (result.taken) response.json(answer);
     else response.status(result.status).json({ ...answer, reason: result.reason });
   });
@@ -156,21 +159,25 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   app.post("/v1/restore", async (request, response) => {
     send(response, await api.restore(request.body));
   });
-  app.put("/v1/agent", express.raw({ limit: BUNDLE_MAX, type: () => true }), async (request, response) => {
-    const bundle: unknown = request.body;
-    if (!Buffer.isBuffer(bundle) || bundle.length === 0)
-      return void response.status(400).json({ reason: "the request body must contain an agent bundle" });
-    send(response, await api.renew(bundle, request.get("x-sha256") ?? ""));
-  });
+  app.put(
+    "/v1/agent",
+    express.raw({ limit: MAX_BUNDLE_SIZE, type: () => true }),
+    async (request, response) => {
+      const bundle: unknown = request.body;
+      if (!Buffer.isBuffer(bundle) || bundle.length === 0)
+        return void response.status(400).json({ reason: "the request body must contain an agent bundle" });
+      send(response, await api.renew(bundle, request.get("x-sha256") ?? ""));
+    },
+  );
   app.post("/v1/publish", async (request, response) => {
-    const wanted = messageIn(PUBLISH_REQUEST, request.body);
-    if (typeof wanted === "string") return void response.status(400).json({ reason: wanted });
-    const outcome = await api.publish(wanted);
+    const publishRequest = parseWireMessage(PUBLISH_REQUEST_SCHEMA, request.body);
+    if (typeof publishRequest === "string") return void response.status(400).json({ reason: publishRequest });
+    const outcome = await api.publish(publishRequest);
     if (outcome.result === "superseded" || outcome.result === "foreign") response.status(409).json(outcome);
     else if (outcome.result === "unreachable") response.status(502).json(outcome);
     else response.status(204).end();
   });
-  return finish(app);
+  return addErrorHandlers(app);
 }
 
 /** Sends a result, or an error status with its reason. */
@@ -183,15 +190,15 @@ function send(response: Response, answer: object): void {
  * Creates the application for port 8080: plain HTTP, read-only, and with nothing that a NetworkPolicy needs
  * to hide.
  */
-export function healthApp(probes: Probes): Express {
-  const app = newApp();
-  const probe = (path: string, ask: () => boolean): void => {
+export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
+  const app = createBaseApp();
+  const probe = (path: string, check: () => boolean): void => {
     app.get(path, (_request, response) => {
-      const yes = ask();
+      const isPassing = check();
       response
-        .status(yes ? 200 : 503)
+        .status(isPassing ? 200 : 503)
         .type("text/plain")
-        .send(yes ? "yes\n" : "no\n");
+        .send(isPassing ? "yes\n" : "no\n");
     });
   };
   probe("/livez", probes.live);
@@ -208,10 +215,10 @@ export function healthApp(probes: Probes): Express {
   app.get("/metrics", async (_request, response) => {
     response.type(probes.metricsType).send(await probes.metrics());
   });
-  return finish(app);
+  return addErrorHandlers(app);
 }
 
-function newApp(): Express {
+function createBaseApp(): Express {
   const app = express();
   app.disable("x-powered-by");
   app.disable("etag");
@@ -222,7 +229,7 @@ function newApp(): Express {
 type HttpError = Error & { readonly status?: number; readonly type?: string };
 
 /** Responds to unknown routes and errors with a one-line reason, never with a stack trace. */
-function finish(app: Express): Express {
+function addErrorHandlers(app: Express): Express {
   app.use((request: Request, response: Response) => {
     // Released plugins recognise an unsupported endpoint by the prefix "no GET".
     response.status(404).json({ reason: `no ${request.method} ${request.path} endpoint on this agent` });

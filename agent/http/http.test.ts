@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import type { Express } from "express";
 import { afterEach, expect, test } from "vitest";
-import { INTENT, type Intent } from "../../api/wire/intent";
-import { messageIn } from "../../api/wire/schema";
+import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
+import { parseWireMessage } from "../../api/wire/schema";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { emptyHistory } from "../topology/history";
-import { healthApp, secureApp, type AgentApi, type Probes } from "./apps";
-import { decideIntent, openIntentStore } from "./intent";
-import { createMetrics } from "./metrics";
-import { listenPlain, type Listening } from "./servers";
+import { EMPTY_MEMBER_HISTORY } from "../topology/history";
+import { createAgentHealthApp, createAgentApiApp, type AgentApi, type AgentHealthEndpoints } from "./apps";
+import { decideIntentUpdate, openIntentStore } from "./intent";
+import { createAgentMetrics } from "./metrics";
+import { listenWithoutTls, type HttpListener } from "./servers";
 
-const intent: Intent = {
+const intent: ClusterIntent = {
   epoch: 1_000,
   generation: 4,
   clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
@@ -44,18 +44,18 @@ const status: MemberStatus = {
   lagMs: 1500,
 };
 
-const listening: Listening[] = [];
+const listening: HttpListener[] = [];
 afterEach(async () => {
   await Promise.all(listening.splice(0).map((each) => each.close()));
 });
 
-async function ask(
+async function sendRequest(
   app: Express,
   method: string,
   where: string,
   body?: unknown,
 ): Promise<{ status: number; body: unknown }> {
-  const server = await listenPlain(app, { host: "127.0.0.1", port: 0 });
+  const server = await listenWithoutTls(app, { host: "127.0.0.1", port: 0 });
   listening.push(server);
   const init = {
     method,
@@ -68,7 +68,7 @@ async function ask(
   return { status: reply.status, body: json ? (JSON.parse(text) as unknown) : text };
 }
 
-function api(change: Partial<AgentApi> = {}): AgentApi {
+function stubApi(change: Partial<AgentApi> = {}): AgentApi {
   const no = (): never => {
     throw new Error("not expected");
   };
@@ -85,38 +85,47 @@ function api(change: Partial<AgentApi> = {}): AgentApi {
     ...change,
   };
 }
-const everyone = (): boolean => true;
+const allowAll = (): boolean => true;
 
 test("PUT /v1/intent returns the current generation, even when it rejects an older intent", async () => {
-  const taken = secureApp(api({ putIntent: async () => ({ taken: true, changed: true, intent }) }), everyone);
-  expect(await ask(taken, "PUT", "/v1/intent", intent)).toEqual({ status: 200, body: { generation: 4 } });
-  const older = secureApp(
-    api({ putIntent: async () => ({ taken: false, status: 409, reason: "older" }) }),
-    everyone,
+  const taken = createAgentApiApp(
+    stubApi({ putIntent: async () => ({ taken: true, changed: true, intent }) }),
+    allowAll,
   );
-  expect(await ask(older, "PUT", "/v1/intent", intent)).toEqual({
+  expect(await sendRequest(taken, "PUT", "/v1/intent", intent)).toEqual({
+    status: 200,
+    body: { generation: 4 },
+  });
+  const older = createAgentApiApp(
+    stubApi({ putIntent: async () => ({ taken: false, status: 409, reason: "older" }) }),
+    allowAll,
+  );
+  expect(await sendRequest(older, "PUT", "/v1/intent", intent)).toEqual({
     status: 409,
     body: { generation: 4, reason: "older" },
   });
 });
 
 test("GET /v1/status returns the member's status", async () => {
-  expect(await ask(secureApp(api(), everyone), "GET", "/v1/status")).toEqual({ status: 200, body: status });
+  expect(await sendRequest(createAgentApiApp(stubApi(), allowAll), "GET", "/v1/status")).toEqual({
+    status: 200,
+    body: status,
+  });
 });
 
 test("POST /v1/raft accepts larger bodies than other endpoints", async () => {
-  const app = secureApp(api({ raft: () => undefined }), everyone);
+  const app = createAgentApiApp(stubApi({ raft: () => undefined }), allowAll);
   const knownUuids = Array.from({ length: 50_000 }, () => intent.clusterId);
-  expect((await ask(app, "POST", "/v1/raft", { knownUuids })).status).toBe(204);
-  expect((await ask(app, "POST", "/v1/transfer", { knownUuids })).status).toBe(413);
+  expect((await sendRequest(app, "POST", "/v1/raft", { knownUuids })).status).toBe(204);
+  expect((await sendRequest(app, "POST", "/v1/transfer", { knownUuids })).status).toBe(413);
 });
 
 test("POST /v1/transfer returns the reason for a rejection", async () => {
-  const app = secureApp(
-    api({ transfer: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
-    everyone,
+  const app = createAgentApiApp(
+    stubApi({ transfer: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
+    allowAll,
   );
-  expect(await ask(app, "POST", "/v1/transfer", { reason: "test" })).toEqual({
+  expect(await sendRequest(app, "POST", "/v1/transfer", { reason: "test" })).toEqual({
     status: 409,
     body: { accepted: false, reason: "shop-0 is not the leader" },
   });
@@ -137,32 +146,46 @@ test("POST /v1/publish maps the outcome of the conditional write to an HTTP stat
   ] as const;
   for (const [outcome, code] of outcomes)
     expect(
-      (await ask(secureApp(api({ publish: async () => outcome }), everyone), "POST", "/v1/publish", request))
-        .status,
+      (
+        await sendRequest(
+          createAgentApiApp(stubApi({ publish: async () => outcome }), allowAll),
+          "POST",
+          "/v1/publish",
+          request,
+        )
+      ).status,
     ).toBe(code);
-  const bad = await ask(secureApp(api(), everyone), "POST", "/v1/publish", { ...request, endpoints: [{}] });
+  const bad = await sendRequest(createAgentApiApp(stubApi(), allowAll), "POST", "/v1/publish", {
+    ...request,
+    endpoints: [{}],
+  });
   expect(bad).toEqual({ status: 400, body: { reason: "endpoints[0].instance must be a name; got nothing" } });
 });
 
 test("errors and unknown paths return a reason without a stack trace", async () => {
-  const app = secureApp(api(), everyone);
-  expect(await ask(app, "POST", "/v1/transfer", {})).toEqual({
+  const app = createAgentApiApp(stubApi(), allowAll);
+  expect(await sendRequest(app, "POST", "/v1/transfer", {})).toEqual({
     status: 500,
     body: { reason: "not expected" },
   });
-  expect(await ask(app, "DELETE", "/v1/status")).toEqual({
+  expect(await sendRequest(app, "DELETE", "/v1/status")).toEqual({
     status: 404,
     body: { reason: "no DELETE /v1/status endpoint on this agent" },
   });
 });
 
 test("does not echo an invalid JSON body, which may contain passwords", async () => {
-  const answer = await ask(secureApp(api(), everyone), "POST", "/v1/passwords", "hunter2");
+  const answer = await sendRequest(
+    createAgentApiApp(stubApi(), allowAll),
+    "POST",
+    "/v1/passwords",
+    "hunter2",
+  );
   expect(answer).toEqual({ status: 400, body: { reason: "the request body is not valid JSON" } });
 });
 
 test("each probe returns 200 or 503 independently", async () => {
-  const probes: Probes = {
+  const probes: AgentHealthEndpoints = {
     live: () => true,
     ready: () => false,
     primary: () => false,
@@ -173,19 +196,22 @@ test("each probe returns 200 or 503 independently", async () => {
   };
   const codes = await Promise.all(
     ["/livez", "/readyz", "/primary", "/replica"].map(
-      async (where) => (await ask(healthApp(probes), "GET", where)).status,
+      async (where) => (await sendRequest(createAgentHealthApp(probes), "GET", where)).status,
     ),
   );
   expect(codes).toEqual([200, 503, 503, 200]);
-  expect((await ask(healthApp(probes), "GET", "/status")).body).toEqual(status);
+  expect((await sendRequest(createAgentHealthApp(probes), "GET", "/status")).body).toEqual(status);
 });
 
 test("rejects an older intent, ignores an equal one and never resets initialised", () => {
-  expect(decideIntent(intent, { ...intent, generation: 3 })).toMatchObject({ taken: false, status: 409 });
-  expect(decideIntent(intent, { ...intent })).toMatchObject({ taken: true, changed: false });
+  expect(decideIntentUpdate(intent, { ...intent, generation: 3 })).toMatchObject({
+    taken: false,
+    status: 409,
+  });
+  expect(decideIntentUpdate(intent, { ...intent })).toMatchObject({ taken: true, changed: false });
   const initialised = { ...intent, initialised: true };
-  expect(decideIntent(intent, initialised)).toMatchObject({ taken: true, changed: true });
-  expect(decideIntent(initialised, { ...intent, generation: 5 })).toMatchObject({
+  expect(decideIntentUpdate(intent, initialised)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(initialised, { ...intent, generation: 5 })).toMatchObject({
     intent: { initialised: true, generation: 5 },
   });
 });
@@ -193,16 +219,19 @@ test("rejects an older intent, ignores an equal one and never resets initialised
 test("the recovery and bundle endpoints return the handler's status and reject untrusted clients", async () => {
   const reason = "a majority answers";
   const bundles: Buffer[] = [];
-  const asked = api({
+  const asked = stubApi({
     recover: async () => ({ status: 409, reason }),
     renew: async (bundle) => {
       bundles.push(bundle);
       return { sha256: "ab", restarts: true };
     },
   });
-  const app = secureApp(asked, everyone);
-  expect(await ask(app, "POST", "/v1/recover", { step: "plan" })).toEqual({ status: 409, body: { reason } });
-  const server = await listenPlain(app, { host: "127.0.0.1", port: 0 });
+  const app = createAgentApiApp(asked, allowAll);
+  expect(await sendRequest(app, "POST", "/v1/recover", { step: "plan" })).toEqual({
+    status: 409,
+    body: { reason },
+  });
+  const server = await listenWithoutTls(app, { host: "127.0.0.1", port: 0 });
   listening.push(server);
   const put = (body: string): Promise<Response> => {
     const headers = { "content-type": "application/octet-stream", "x-sha256": "ab" };
@@ -211,23 +240,25 @@ test("the recovery and bundle endpoints return the handler's status and reject u
   expect(await (await put("let it = 1;")).json()).toEqual({ sha256: "ab", restarts: true });
   expect(bundles.map(String)).toEqual(["let it = 1;"]);
   expect((await put("")).status).toBe(400);
-  const closed = secureApp(asked, () => false);
-  expect((await ask(closed, "POST", "/v1/recover", { step: "plan" })).status).toBe(403);
-  expect((await ask(closed, "PUT", "/v1/agent", {})).status).toBe(403);
+  const closed = createAgentApiApp(asked, () => false);
+  expect((await sendRequest(closed, "POST", "/v1/recover", { step: "plan" })).status).toBe(403);
+  expect((await sendRequest(closed, "PUT", "/v1/agent", {})).status).toBe(403);
 });
 
 test("an intent with an epoch far in the future does not block the controller's next intent", () => {
   const forged = { ...intent, epoch: Number.MAX_SAFE_INTEGER, stopped: true };
   const [nowMs, dayMs] = [intent.epoch, 86_400_000];
-  expect(decideIntent(forged, intent, nowMs)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(forged, intent, nowMs)).toMatchObject({ taken: true, changed: true });
   // A day of clock skew is tolerated.
-  expect(decideIntent({ ...intent, epoch: nowMs + dayMs }, intent, nowMs)).toMatchObject({ taken: false });
+  expect(decideIntentUpdate({ ...intent, epoch: nowMs + dayMs }, intent, nowMs)).toMatchObject({
+    taken: false,
+  });
 });
 
 test("generation 1 of a recreated MySQLCluster supersedes every generation of the old one", () => {
-  const anew = { ...intent, epoch: 2_000, generation: 1 };
-  expect(decideIntent(intent, anew)).toMatchObject({ taken: true, changed: true });
-  expect(decideIntent(anew, { ...intent, generation: 9 })).toEqual({
+  const recreated = { ...intent, epoch: 2_000, generation: 1 };
+  expect(decideIntentUpdate(intent, recreated)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(recreated, { ...intent, generation: 9 })).toEqual({
     taken: false,
     status: 409,
     reason:
@@ -237,7 +268,9 @@ test("generation 1 of a recreated MySQLCluster supersedes every generation of th
 
 test("reads every field of an intent stored by 0.1.0", async () => {
   const text = await readFile(path.join(__dirname, "testdata/intent-format1.json"), "utf8");
-  expect(JSON.parse(JSON.stringify(messageIn(INTENT, JSON.parse(text))))).toEqual(JSON.parse(text));
+  expect(JSON.parse(JSON.stringify(parseWireMessage(CLUSTER_INTENT_SCHEMA, JSON.parse(text))))).toEqual(
+    JSON.parse(text),
+  );
 });
 
 test("rejects another cluster's intent, names the volume's cluster and still accepts its own intent", async () => {
@@ -250,10 +283,10 @@ test("rejects another cluster's intent, names the volume's cluster and still acc
       `the volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
       "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
     expect(await store.put(other)).toEqual({ taken: false, status: 409, reason });
-    expect([store.current(), store.foreign()]).toEqual([intent, reason]);
+    expect([store.current(), store.clusterMismatch()]).toEqual([intent, reason]);
     expect((await openIntentStore(directory)).current()).toEqual(intent);
     expect(await store.put({ ...intent, epoch: 3_000, generation: 1 })).toMatchObject({ taken: true });
-    expect(store.foreign()).toBeUndefined();
+    expect(store.clusterMismatch()).toBeUndefined();
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -311,7 +344,7 @@ test.each([
   [[], "the message is not a JSON object"],
   ["text", "the message is not a JSON object"],
 ])("rejects a malformed intent: %#", (body, reason) => {
-  expect(messageIn(INTENT, body)).toBe(reason);
+  expect(parseWireMessage(CLUSTER_INTENT_SCHEMA, body)).toBe(reason);
 });
 
 test("the intent survives an agent restart, and a corrupt intent file is ignored", async () => {
@@ -330,9 +363,9 @@ test("the intent survives an agent restart, and a corrupt intent file is ignored
 });
 
 test("metrics report the role, the lag and the duration of mysqld actions", async () => {
-  const metrics = createMetrics({
+  const metrics = createAgentMetrics({
     status: () => status,
-    history: () => ({ ...emptyHistory, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
+    history: () => ({ ...EMPTY_MEMBER_HISTORY, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
     canCommit: () => false,
     waiting: () => 3,
     certificateEndsAt: () => 1_797_988_455_000,

@@ -3,12 +3,12 @@ import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import { agentApi, type AgentParts } from "./api";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { createAgentApi, type AgentApiDependencies } from "./api";
 import type { AgentApi } from "./apps";
 import { openIntentStore } from "./intent";
 
-const intent: Intent = {
+const intent: ClusterIntent = {
   epoch: 1_000,
   generation: 4,
   clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
@@ -21,34 +21,37 @@ const intent: Intent = {
   usePrimary: "fallback",
   onlineConfig: { binlog_expire_logs_seconds: "3600" },
 };
-const newer: Intent = { ...intent, generation: 5, onlineConfig: { binlog_expire_logs_seconds: "60" } };
+const newer: ClusterIntent = { ...intent, generation: 5, onlineConfig: { binlog_expire_logs_seconds: "60" } };
 
 let directory: string;
-let acted: Intent[];
+let acted: ClusterIntent[];
 let api: AgentApi;
 
 beforeEach(async () => {
   directory = await mkdtemp(path.join(tmpdir(), "intent-"));
   acted = [];
   const intents = await openIntentStore(directory);
-  api = agentApi({ intents, onIntent: (each: Intent) => void acted.push(each) } as unknown as AgentParts);
+  api = createAgentApi({
+    intents,
+    onIntent: (each: ClusterIntent) => void acted.push(each),
+  } as unknown as AgentApiDependencies);
 });
 afterEach(() => rm(directory, { recursive: true }));
 
 const onDisk = async (): Promise<unknown> =>
   JSON.parse(await readFile(path.join(directory, "intent.json"), "utf8"));
 /** A directory at this path makes every write fail. */
-const obstacle = (): string => path.join(directory, "intent.json.tmp");
+const temporaryPath = (): string => path.join(directory, "intent.json.tmp");
 
 test("applies an intent once even if it cannot be written, and writes it when it is resent", async () => {
   await api.putIntent(intent);
-  await mkdir(obstacle());
+  await mkdir(temporaryPath());
   await expect(api.putIntent(newer)).rejects.toThrow(); // The error makes the controller resend the intent.
   await expect(api.putIntent(newer)).rejects.toThrow();
   expect(acted).toEqual([intent, newer]);
   expect(await onDisk()).toEqual(intent);
 
-  await rm(obstacle(), { recursive: true });
+  await rm(temporaryPath(), { recursive: true });
   expect(await api.putIntent(newer)).toMatchObject({ taken: true });
   expect(await onDisk()).toEqual(newer);
   expect(acted).toEqual([intent, newer]);

@@ -5,25 +5,25 @@
  */
 import { mkdir, readFile } from "node:fs/promises";
 import * as path from "node:path";
-import { formatGtidSet, parseGtidSet, unionGtid, type GtidText } from "../../api/mysql/gtid";
-import { INTENT, type Intent } from "../../api/wire/intent";
-import { replaceFile } from "../../api/wire/replaceFile";
-import { messageIn, messageInText } from "../../api/wire/schema";
+import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../../api/mysql/gtid";
+import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
+import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { parseWireMessage, parseWireMessageJson } from "../../api/wire/schema";
 
-export type PutResult =
-  | { readonly taken: true; readonly changed: boolean; readonly intent: Intent }
+export type IntentUpdateResult =
+  | { readonly taken: true; readonly changed: boolean; readonly intent: ClusterIntent }
   | { readonly taken: false; readonly status: 400 | 409; readonly reason: string };
 
 export interface IntentStore {
-  current(): Intent | undefined;
+  current(): ClusterIntent | undefined;
   /** Returns the rejection message if the latest intent was for another cluster. */
-  foreign(): string | undefined;
+  clusterMismatch(): string | undefined;
   /**
    * Accepts the intent unless it is older, and resolves when it is on disk. A changed intent is passed to
    * `onChange` before it is written, because it may be the remedy for a full disk.
    * @throws if the write fails. Sending the intent again retries the write.
    */
-  put(body: unknown, act?: (intent: Intent) => void): Promise<PutResult>;
+  put(body: unknown, onChange?: (intent: ClusterIntent) => void): Promise<IntentUpdateResult>;
 }
 
 /**
@@ -32,33 +32,33 @@ export interface IntentStore {
  */
 export async function openIntentStore(
   directory: string,
-  volume: () => string = () => "",
+  volumeClusterId: () => string = () => "",
 ): Promise<IntentStore> {
   const file = path.join(directory, "intent.json");
-  let held = await readIntent(file);
-  let onDisk = held;
+  let current = await readIntent(file);
+  let onDisk = current;
   let foreign: string | undefined;
   let writing: Promise<void> = Promise.resolve();
-  const write = async (intent: Intent): Promise<void> => {
+  const write = async (intent: ClusterIntent): Promise<void> => {
     if (onDisk === intent) return;
-    await writeFile(file, intent);
+    await writeIntentFile(file, intent);
     onDisk = intent;
   };
   return {
-    current: () => held,
-    foreign: () => foreign,
-    async put(body, act = () => undefined) {
-      const wanted = messageIn(INTENT, body);
-      if (typeof wanted === "string") return { taken: false, status: 400, reason: wanted };
-      const decision = decideIntent(held, wanted);
+    current: () => current,
+    clusterMismatch: () => foreign,
+    async put(body, onChange = () => undefined) {
+      const incoming = parseWireMessage(CLUSTER_INTENT_SCHEMA, body);
+      if (typeof incoming === "string") return { taken: false, status: 400, reason: incoming };
+      const decision = decideIntentUpdate(current, incoming);
       if (!decision.taken) return decision;
-      foreign = otherClusterReason(volume(), wanted);
+      foreign = describeVolumeClusterMismatch(volumeClusterId(), incoming);
       if (foreign !== undefined) return { taken: false, status: 409, reason: foreign };
       if (decision.changed) {
-        held = decision.intent;
-        act(held);
+        current = decision.intent;
+        onChange(current);
       }
-      const intent = held ?? decision.intent;
+      const intent = current ?? decision.intent;
       writing = writing.catch(() => undefined).then(() => write(intent));
       await writing;
       return decision;
@@ -70,72 +70,80 @@ export async function openIntentStore(
  * An epoch is the creation time of the MySQLCluster, so comparisons must allow for clock skew between nodes.
  * Certificates are backdated by the same amount.
  */
-const CLOCKS_DIFFER_MS = 86_400_000;
+const MAX_CLOCK_SKEW_MS = 86_400_000;
 
 /**
  * Decides whether `incoming` replaces the current intent. `initialised` is never reset, so that a cluster is
  * not bootstrapped twice. An intent whose epoch is in the future belongs to no object and is always replaced.
  * @param nowMs Unix time in milliseconds
  */
-export function decideIntent(held: Intent | undefined, wanted: Intent, nowMs = Date.now()): PutResult {
-  if (held && isOlder(wanted, held) && held.epoch <= nowMs + CLOCKS_DIFFER_MS)
+export function decideIntentUpdate(
+  current: ClusterIntent | undefined,
+  incoming: ClusterIntent,
+  nowMs = Date.now(),
+): IntentUpdateResult {
+  if (current && isOlder(incoming, current) && current.epoch <= nowMs + MAX_CLOCK_SKEW_MS)
     return {
       taken: false,
       status: 409,
-      reason: `the desired state (${wordOf(wanted)}) is older than the one that the agent has (${wordOf(held)})`,
+      reason: `the desired state (${formatIntentVersion(incoming)}) is older than the one that the agent has (${formatIntentVersion(current)})`,
     };
-  const sameCluster = held?.clusterId === wanted.clusterId;
-  const initialised = wanted.initialised || (sameCluster && held.initialised);
-  const intent = { ...wanted, initialised, ...(sameCluster && keptOf(held, wanted)) };
-  return { taken: true, changed: JSON.stringify(intent) !== JSON.stringify(held), intent };
+  const sameCluster = current?.clusterId === incoming.clusterId;
+  const initialised = incoming.initialised || (sameCluster && current.initialised);
+  const intent = { ...incoming, initialised, ...(sameCluster && mergeMonotonicFields(current, incoming)) };
+  return { taken: true, changed: JSON.stringify(intent) !== JSON.stringify(current), intent };
 }
 
 /** Returns the fields that a later intent for the same cluster cannot revert. */
-function keptOf(held: Intent, { published: latest, site }: Intent): Pick<Intent, "published" | "site"> {
-  const published = unionOf(held.published, latest);
+function mergeMonotonicFields(
+  current: ClusterIntent,
+  { published: latest, site }: ClusterIntent,
+): Pick<ClusterIntent, "published" | "site"> {
+  const published = mergeGtidSets(current.published, latest);
   return {
     ...(published !== undefined && { published }),
     // `begins` is needed until the agent has recorded it in the data (agent/site), which the controller may
     // wrongly assume to have happened.
-    ...(site && { site: { ...site, ...(held.site?.begins === true && { begins: true }) } }),
+    ...(site && { site: { ...site, ...(current.site?.begins === true && { begins: true }) } }),
   };
 }
 
 /** Published GTIDs are never forgotten, although a status written during an outage lists fewer. */
-function unionOf(a: GtidText | undefined, b: GtidText | undefined): GtidText | undefined {
+function mergeGtidSets(a: GtidText | undefined, b: GtidText | undefined): GtidText | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return formatGtidSet(unionGtid(parseGtidSet(a), parseGtidSet(b)));
+  return formatGtidSet(unionGtidSets(parseGtidSet(a), parseGtidSet(b)));
 }
 
 /**
  * Explains why an intent is not for this volume. Returns undefined if the volume is new, belongs to the
  * intent's cluster, or belongs to a cluster from which that cluster was recovered.
  */
-export function otherClusterReason(
-  volume: string,
-  { clusterId, formerClusterIds }: Pick<Intent, "clusterId" | "formerClusterIds">,
+export function describeVolumeClusterMismatch(
+  volumeClusterId: string,
+  { clusterId, formerClusterIds }: Pick<ClusterIntent, "clusterId" | "formerClusterIds">,
 ): string | undefined {
-  if (volume === "" || volume === clusterId || formerClusterIds.includes(volume)) return undefined;
+  if (volumeClusterId === "" || volumeClusterId === clusterId || formerClusterIds.includes(volumeClusterId))
+    return undefined;
   const remedy = "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
-  return `the volume belongs to cluster ${volume}, not to ${clusterId}: ${remedy}`;
+  return `the volume belongs to cluster ${volumeClusterId}, not to ${clusterId}: ${remedy}`;
 }
 
-function isOlder(a: Intent, b: Intent): boolean {
+function isOlder(a: ClusterIntent, b: ClusterIntent): boolean {
   return a.epoch === b.epoch ? a.generation < b.generation : a.epoch < b.epoch;
 }
 
-function wordOf({ epoch, generation }: Intent): string {
+function formatIntentVersion({ epoch, generation }: ClusterIntent): string {
   return `generation ${generation} of epoch ${epoch}`;
 }
 
-async function readIntent(file: string): Promise<Intent | undefined> {
+async function readIntent(file: string): Promise<ClusterIntent | undefined> {
   const text = await readFile(file, "utf8").catch(() => undefined);
   if (text === undefined) return undefined;
-  const intent = messageInText(INTENT, text);
+  const intent = parseWireMessageJson(CLUSTER_INTENT_SCHEMA, text);
   return typeof intent === "string" ? undefined : intent;
 }
 
-async function writeFile(file: string, intent: Intent): Promise<void> {
+async function writeIntentFile(file: string, intent: ClusterIntent): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true });
-  await replaceFile(file, JSON.stringify(intent), { synced: "content" });
+  await replaceFileAtomically(file, JSON.stringify(intent), { synced: "content" });
 }

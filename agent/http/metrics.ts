@@ -4,19 +4,19 @@
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { AcknowledgementWaits } from "../mysqld/snapshot";
-import type { History } from "../topology/history";
-import type { Traffic } from "../topology/surroundings";
+import type { MemberHistory } from "../topology/history";
+import type { TopologyMetricsRecorder } from "../topology/surroundings";
 
-export interface Metrics {
-  readonly traffic: Traffic;
+export interface AgentMetrics {
+  readonly traffic: TopologyMetricsRecorder;
   /** The exposition text. */
   text(): Promise<string>;
   readonly contentType: string;
 }
 
-export interface MetricsSource {
+export interface AgentMetricsSource {
   status(): MemberStatus;
-  history(): History;
+  history(): MemberHistory;
   canCommit(): boolean;
   /** Returns the number of commits that are waiting for an acknowledgement. */
   waiting(): number | undefined;
@@ -27,7 +27,7 @@ export interface MetricsSource {
 
 const ROLES = ["primary", "replica", "learner", "witness", "unknown"] as const;
 
-export function createMetrics(source: MetricsSource): Metrics {
+export function createAgentMetrics(source: AgentMetricsSource): AgentMetrics {
   const registry = new Registry();
   addGauges(registry, source);
   return {
@@ -37,7 +37,7 @@ export function createMetrics(source: MetricsSource): Metrics {
   };
 }
 
-function addGauges(registry: Registry, source: MetricsSource): void {
+function addGauges(registry: Registry, source: AgentMetricsSource): void {
   const gauge = (name: string, help: string, read: () => number | undefined): void => {
     new Gauge({
       name: `porpoise_${name}`,
@@ -74,7 +74,7 @@ function addGauges(registry: Registry, source: MetricsSource): void {
     "Number of commits waiting for Group Replication certification",
     () => source.status().group?.certifying,
   );
-  addSite(gauge, source);
+  addStandbyGauges(gauge, source);
   gauge("connections_used_up", "1 if clients are rejected because max_connections has been reached", () =>
     Number(source.status().crowd !== undefined),
   );
@@ -97,19 +97,19 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   gauge("certificate_expiration_timestamp_seconds", "Unix time at which mysqld's certificate expires", () =>
     seconds(source.certificateEndsAt?.()),
   );
-  addCounters(registry, source);
-  addOutages(registry, source);
-  addWaits(registry, source);
-  addRole(registry, source);
+  addElectionCounter(registry, source);
+  addOutageCounter(registry, source);
+  addCommitCounters(registry, source);
+  addRoleGauge(registry, source);
   addExternalAcknowledgers(registry, source);
 }
 
 /**
  * These gauges apply to the primary of a cluster that replicates from another cluster or an external server.
  */
-function addSite(
+function addStandbyGauges(
   gauge: (name: string, help: string, read: () => number | undefined) => void,
-  source: MetricsSource,
+  source: AgentMetricsSource,
 ): void {
   const following = (): MemberStatus["site"] => {
     const { site } = source.status();
@@ -129,7 +129,7 @@ function addSite(
 }
 
 /** The values come from mysqld and reset when it restarts, as Prometheus expects of a counter. */
-function addWaits(registry: Registry, source: MetricsSource): void {
+function addCommitCounters(registry: Registry, source: AgentMetricsSource): void {
   const counter = (name: string, help: string, read: () => number | undefined): void => {
     new Counter({
       name: `porpoise_${name}_total`,
@@ -160,7 +160,7 @@ function addWaits(registry: Registry, source: MetricsSource): void {
 }
 
 /** The history holds the totals, so the counter is increased by the difference since the last scrape. */
-function addCounters(registry: Registry, source: MetricsSource): void {
+function addElectionCounter(registry: Registry, source: AgentMetricsSource): void {
   let seen = { electionsStarted: 0, electionsWon: 0 };
   new Counter({
     name: "porpoise_elections_total",
@@ -180,7 +180,7 @@ function addCounters(registry: Registry, source: MetricsSource): void {
  * Sums the outages that ended when this member became writable. Every second matters to a monthly
  * availability figure.
  */
-function addOutages(registry: Registry, source: MetricsSource): void {
+function addOutageCounter(registry: Registry, source: AgentMetricsSource): void {
   let counted = 0;
   new Counter({
     name: "porpoise_outage_seconds_total",
@@ -196,7 +196,7 @@ function addOutages(registry: Registry, source: MetricsSource): void {
   });
 }
 
-function addRole(registry: Registry, source: MetricsSource): void {
+function addRoleGauge(registry: Registry, source: AgentMetricsSource): void {
   new Gauge({
     name: "porpoise_role",
     help: "1 for the member's current role, 0 for the other roles",
@@ -209,7 +209,7 @@ function addRole(registry: Registry, source: MetricsSource): void {
   });
 }
 
-function addExternalAcknowledgers(registry: Registry, source: MetricsSource): void {
+function addExternalAcknowledgers(registry: Registry, source: AgentMetricsSource): void {
   new Gauge({
     name: "porpoise_external_acknowledger",
     help: "1 for each external semi-synchronous replica that was disconnected in the last hour",
@@ -223,7 +223,7 @@ function addExternalAcknowledgers(registry: Registry, source: MetricsSource): vo
   });
 }
 
-function countTraffic(registry: Registry): Traffic {
+function countTraffic(registry: Registry): TopologyMetricsRecorder {
   const messages = new Counter({
     name: "porpoise_messages_total",
     help: "Messages between agents, by type and direction",

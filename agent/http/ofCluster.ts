@@ -1,20 +1,22 @@
 /** Parses a request about accounts and checks that it is addressed to this cluster. */
-import { messageIn, type MessageOf } from "../../api/wire/schema";
-import type { TOLD_PASSWORDS } from "../../api/wire/passwords";
-import type { WANTED_ACCOUNTS } from "../../api/wire/users";
+import { parseWireMessage, type InferMessage } from "../../api/wire/schema";
+import type { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
+import type { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 
-export interface AccountsRefused {
+export interface AccountsRequestRejection {
   readonly status: 400 | 409;
   readonly reason: string;
 }
 
 /** `clusterId` is the ID of this member's cluster, or undefined if the member does not know it yet. */
-export function messageOfCluster<Schema extends typeof TOLD_PASSWORDS | typeof WANTED_ACCOUNTS>(
+export function parseAccountsRequest<
+  Schema extends typeof PASSWORDS_REQUEST_SCHEMA | typeof DESIRED_ACCOUNTS_SCHEMA,
+>(
   schema: Schema,
   body: unknown,
   clusterId: string | undefined,
-): MessageOf<Schema> | AccountsRefused {
-  const message = messageIn(schema, body);
+): InferMessage<Schema> | AccountsRequestRejection {
+  const message = parseWireMessage(schema, body);
   if (typeof message === "string") return { status: 400, reason: message };
   if (message.clusterId === clusterId) return message;
   return {

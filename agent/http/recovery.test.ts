@@ -3,20 +3,28 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { RECOVER_PLAN_MS } from "../../api/wire/recovery";
-import { a, b, c, config, K, member, NOW } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
+import { RECOVERY_PLAN_TTL_MS } from "../../api/wire/recovery";
+import {
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  THREE_VOTER_CONFIG,
+  RAFT_CLUSTER_ID,
+  sampleRaftState,
+  SAMPLE_NOW_MS,
+} from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../log";
-import type { Event, State } from "../raft/types";
-import { createRecovery, type Recovery } from "./recovery";
+import type { RaftEvent, RaftState } from "../raft/types";
+import { createQuorumRecoveryHandler, type QuorumRecoveryHandler } from "./recovery";
 
 describe("recovery from quorum loss", () => {
   let directory: string;
-  let state: State;
-  let posted: Event[];
+  let state: RaftState;
+  let posted: RaftEvent[];
   let statuses: Record<string, Partial<MemberStatus>>;
   let wall: number;
-  let recovery: Recovery;
+  let recovery: QuorumRecoveryHandler;
   const records = async (): Promise<Record<string, unknown>[]> => {
     const text = await readFile(path.join(directory, "recoveries.jsonl"), "utf8").catch(() => "");
     const lines = text.split("\n").filter((line) => line !== "");
@@ -25,18 +33,18 @@ describe("recovery from quorum loss", () => {
 
   beforeEach(async () => {
     directory = await mkdtemp(path.join(tmpdir(), "recovery-"));
-    state = member({ durable: { receivedTerm: 7 } });
+    state = sampleRaftState({ durable: { receivedTerm: 7 } });
     posted = [];
     statuses = {};
     wall = 1_000;
-    const post = (event: Event): void => {
+    const post = (event: RaftEvent): void => {
       posted.push(event);
       if (event.type !== "recover") return;
       state = { ...state, durable: { ...state.durable, clusterId: event.clusterId } };
     };
-    recovery = createRecovery({
-      topology: topologyOf(() => state, { now: () => NOW, post }),
-      ask: async (instance) => {
+    recovery = createQuorumRecoveryHandler({
+      topology: createFakeRaftTopology(() => state, { now: () => SAMPLE_NOW_MS, post }),
+      fetchStatus: async (instance) => {
         const status = statuses[instance];
         if (status === undefined) throw new Error("no answer");
         return status as MemberStatus;
@@ -53,55 +61,67 @@ describe("recovery from quorum loss", () => {
     if (!("token" in answer)) throw new Error(JSON.stringify(answer));
     return answer;
   };
-  const execute = (token: string): ReturnType<Recovery["handle"]> =>
+  const execute = (token: string): ReturnType<QuorumRecoveryHandler["handle"]> =>
     recovery.handle({ step: "execute", token, acceptDataLoss: true });
 
   test("plans without changing anything, executes the plan once and logs both steps", async () => {
     const planned = await plan();
-    expect(planned).toMatchObject({ term: 7, lastTerm: 7, received: `${K}:1-7`, reachable: [a] });
-    expect(planned).toMatchObject({ missing: [b, c] });
+    expect(planned).toMatchObject({
+      term: 7,
+      lastTerm: 7,
+      received: `${RAFT_CLUSTER_ID}:1-7`,
+      reachable: [MEMBER_A],
+    });
+    expect(planned).toMatchObject({ missing: [MEMBER_B, MEMBER_C] });
     expect(planned.mayBeLost).toMatch(/exist only on x-1, x-2,/);
     expect(posted).toEqual([]);
     expect(await execute(planned.token)).toEqual({ clusterId: planned.clusterId });
     expect(posted).toEqual([{ type: "recover", clusterId: planned.clusterId }]);
-    const told = (await records()).map(({ step, token, mayBeLost }) => [step, token, mayBeLost]);
-    expect(told).toEqual(["planned", "ordered", "done"].map((step) => [step, undefined, planned.mayBeLost]));
+    const logged = (await records()).map(({ step, token, mayBeLost }) => [step, token, mayBeLost]);
+    expect(logged).toEqual(
+      ["planned", "ordered", "done"].map((step) => [step, undefined, planned.mayBeLost]),
+    );
     expect(await execute(planned.token)).toMatchObject({ status: 409 }); // A token is single-use.
   });
 
   test("is rejected while a majority is reachable, not counting instances with wiped volumes", async () => {
-    statuses["x-1"] = { memberId: b, clusterId: K, received: "" };
+    statuses["x-1"] = { memberId: MEMBER_B, clusterId: RAFT_CLUSTER_ID, received: "" };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
       reason: expect.stringMatching(/^a majority of voters is reachable \(x-0, x-1\)/),
     });
     statuses["x-1"] = { memberId: "x-1.new", received: "" };
-    expect(await plan()).toMatchObject({ missing: [b, c] });
+    expect(await plan()).toMatchObject({ missing: [MEMBER_B, MEMBER_C] });
   });
 
   test("is rejected in favour of a member that has more transactions", async () => {
     const five = ["x-3.d", "x-4.e"];
-    const voters = [...config.voters, ...five];
-    state = member({ durable: { config: { ...config, voters, k: 2 } } });
-    statuses["x-1"] = { name: "x-1", memberId: b, clusterId: K, received: `${K}:1-8` };
+    const voters = [...THREE_VOTER_CONFIG.voters, ...five];
+    state = sampleRaftState({ durable: { config: { ...THREE_VOTER_CONFIG, voters, k: 2 } } });
+    statuses["x-1"] = {
+      name: "x-1",
+      memberId: MEMBER_B,
+      clusterId: RAFT_CLUSTER_ID,
+      received: `${RAFT_CLUSTER_ID}:1-8`,
+    };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
       reason: "x-1 has transactions that x-0 is missing: recover from x-1 instead",
     });
   });
 
-  test.each<{ name: string; now: Parameters<typeof member>[0]; reason: RegExp }>([
+  test.each<{ name: string; now: Parameters<typeof sampleRaftState>[0]; reason: RegExp }>([
     { name: "witness", now: { state: { dataless: true, mysqld: "down" } }, reason: /is a witness/ },
     { name: "mysqld down", now: { state: { mysqld: "down" } }, reason: /is not running/ },
     { name: "to be cloned", now: { durable: { cloning: true } }, reason: /has no usable data/ },
-    { name: "diverged", now: { durable: { quarantined: `${K}:9` } }, reason: /has diverged/ },
+    { name: "diverged", now: { durable: { quarantined: `${RAFT_CLUSTER_ID}:9` } }, reason: /has diverged/ },
     {
       name: "no voter",
-      now: { durable: { config: { ...config, voters: [b, c] } } },
+      now: { durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_B, MEMBER_C] } } },
       reason: /is not a voter/,
     },
   ])("is rejected on an ineligible member: $name", async ({ now, reason }) => {
-    state = member(now);
+    state = sampleRaftState(now);
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
       reason: expect.stringMatching(reason),
@@ -109,12 +129,14 @@ describe("recovery from quorum loss", () => {
   });
 
   test("defers to a reachable former primary that has not reported its transactions", async () => {
-    state = member({
-      durable: { config: { ...config, voters: [...config.voters, "x-3.d", "x-4.e"], k: 2 } },
+    state = sampleRaftState({
+      durable: {
+        config: { ...THREE_VOTER_CONFIG, voters: [...THREE_VOTER_CONFIG.voters, "x-3.d", "x-4.e"], k: 2 },
+      },
     });
     const reason =
       "x-1 may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first";
-    const x1 = { name: "x-1", memberId: b, clusterId: K };
+    const x1 = { name: "x-1", memberId: MEMBER_B, clusterId: RAFT_CLUSTER_ID };
     statuses["x-1"] = { ...x1, mysqld: "down", waitsForOthers: true };
     expect(await recovery.handle({ step: "plan" })).toEqual({ status: 409, reason });
     statuses["x-1"] = { ...x1, mysqld: "starting" }; // Its mysqld may never finish starting.
@@ -126,8 +148,8 @@ describe("recovery from quorum loss", () => {
   });
 
   test("starts the mysqld of a waiting former primary, unless a majority is reachable", async () => {
-    state = member({ state: { mysqld: "down" }, durable: { tail: true } });
-    statuses["x-1"] = { memberId: b, clusterId: K };
+    state = sampleRaftState({ state: { mysqld: "down" }, durable: { tail: true } });
+    statuses["x-1"] = { memberId: MEMBER_B, clusterId: RAFT_CLUSTER_ID };
     const reason = async (): Promise<unknown> => recovery.handle({ step: "plan" });
     expect(await reason()).toMatchObject({
       reason: expect.stringMatching(/^a majority of voters is reachable/),
@@ -144,14 +166,14 @@ describe("recovery from quorum loss", () => {
 
   test("does nothing if the state has changed, the plan has expired or the token is wrong", async () => {
     const { token } = await plan();
-    state = { ...state, received: `${K}:1-8` };
+    state = { ...state, received: `${RAFT_CLUSTER_ID}:1-8` };
     expect(await execute(token)).toMatchObject({
       status: 409,
       reason: expect.stringMatching(/changed \(lastTerm, received\)/),
     });
     const again = await plan();
     expect(await execute("0".repeat(32))).toMatchObject({ status: 409 });
-    wall += RECOVER_PLAN_MS + 1;
+    wall += RECOVERY_PLAN_TTL_MS + 1;
     expect(await execute(again.token)).toMatchObject({ reason: expect.stringMatching(/too old/) });
     expect(posted).toEqual([]);
   });

@@ -4,11 +4,16 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLog } from "../log";
-import { freshDurable, initialState } from "../raft/state";
-import type { Event, State } from "../raft/types";
-import { closureOf } from "../raftTopology/closure";
-import { topologyOf } from "../../test/samples/topology";
-import { createRestoring, swapRefusal, type Lying, type Restoring } from "./restore";
+import { createDurableRaftState, createInitialRaftState } from "../raft/state";
+import type { RaftEvent, RaftState } from "../raft/types";
+import { getDataSwapReadiness } from "../raftTopology/closure";
+import { createFakeRaftTopology } from "../../test/samples/topology";
+import {
+  createInPlaceRestoreHandler,
+  findDataSwapBlocker,
+  type InactiveDataDirectories,
+  type InPlaceRestoreHandler,
+} from "./restore";
 
 const ID = "22222222-0000-4000-8000-000000000000";
 const MEMBERS = ["shop-0.a", "shop-1.b", "shop-2.c"];
@@ -16,20 +21,23 @@ const config = { term: 4, version: 1, voters: MEMBERS, witnesses: [], k: 1 };
 const intent = { clusterId: "c", members: [], initialised: true, stopped: true };
 
 /** The last primary of a cluster that is closed to writes. */
-const closed: State = {
-  ...initialState(
-    { ...freshDurable("shop-0.a"), clusterId: "c", term: 4, ledTerm: 4, config },
+const closed: RaftState = {
+  ...createInitialRaftState(
+    { ...createDurableRaftState("shop-0.a"), clusterId: "c", term: 4, ledTerm: 4, config },
     undefined as never,
   ),
   mysqld: "running",
   intent,
 };
-const whole = { prepared: true, former: false };
-const refusalOf = (state: State, take: "prepared" | "former", lying: Lying): string | undefined =>
-  swapRefusal("shop-0", closureOf(state), { take }, lying);
+const preparedOnly = { prepared: true, former: false };
+const findBlocker = (
+  state: RaftState,
+  take: "prepared" | "former",
+  lying: InactiveDataDirectories,
+): string | undefined => findDataSwapBlocker("shop-0", getDataSwapReadiness(state), { take }, lying);
 
 describe("rejects a data swap", () => {
-  const cases: { state?: Partial<State>; take?: "former"; lying?: object; says: string }[] = [
+  const cases: { state?: Partial<RaftState>; take?: "former"; lying?: object; says: string }[] = [
     { state: { dataless: true }, says: "shop-0 is a witness and has no data" },
     { state: { shuttingDown: true }, says: "shop-0 is shutting down" },
     {
@@ -47,26 +55,26 @@ describe("rejects a data swap", () => {
     },
   ];
   test.each(cases)("$says", ({ state, take = "prepared", lying, says }) => {
-    expect(refusalOf({ ...closed, ...state }, take, { ...whole, ...lying })).toBe(says);
+    expect(findBlocker({ ...closed, ...state }, take, { ...preparedOnly, ...lying })).toBe(says);
   });
 });
 
 test("the last primary may swap in restored data, and any member with pre-restore data may roll back", () => {
-  expect(refusalOf(closed, "prepared", whole)).toBeUndefined();
+  expect(findBlocker(closed, "prepared", preparedOnly)).toBeUndefined();
   const follower = { ...closed, durable: { ...closed.durable, term: 5 } };
-  expect(refusalOf(follower, "former", { prepared: false, former: true })).toBeUndefined();
+  expect(findBlocker(follower, "former", { prepared: false, former: true })).toBeUndefined();
 });
 
 test("the sole member of a cluster that fails to start may roll back without an intent", () => {
   const alone = { ...closed.durable, config: { ...config, voters: ["shop-0.a"] } };
   const state = { ...closed, durable: alone, intent: undefined };
-  expect(refusalOf(state, "former", { prepared: false, former: true })).toBeUndefined();
+  expect(findBlocker(state, "former", { prepared: false, former: true })).toBeUndefined();
 });
 
 describe("restore request", () => {
   let volume: string;
-  let restoring: Restoring;
-  let posted: Event[];
+  let restoring: InPlaceRestoreHandler;
+  let posted: RaftEvent[];
   let keep: () => Promise<void>;
   beforeEach(() => {
     keep = () => Promise.resolve();
@@ -86,9 +94,9 @@ describe("restore request", () => {
       mysqlSocket: at("mysqld.sock"),
       secrets: at("secrets"),
     };
-    const post = (event: Event): void => void posted.push(event);
-    restoring = createRestoring({
-      topology: topologyOf(() => closed, { now: () => 0, post }),
+    const post = (event: RaftEvent): void => void posted.push(event);
+    restoring = createInPlaceRestoreHandler({
+      topology: createFakeRaftTopology(() => closed, { now: () => 0, post }),
       paths,
       keepAccounts: () => keep(),
       log: silentLog,

@@ -3,84 +3,108 @@
  * the cluster to writes before it requests the swap, and sends the new cluster ID to every member afterwards.
  */
 import { existsSync } from "node:fs";
-import { RESTORE_REQUEST, type RestoreAnswer, type RestoreSwap } from "../../api/wire/restore";
-import { messageIn } from "../../api/wire/schema";
-import { errorText } from "../../api/kinds/errorText";
-import { instanceOfMember } from "../../api/kinds/names";
-import type { Log } from "../log";
-import type { Closure, Topology } from "../topology/topology";
-import { forgetAccounts, keepOwnAccounts, type MemberPaths } from "../mysqld/keptAccounts";
-import { discard, isOrdered, orderSwap, type RestorePaths } from "../dataSwap/swap";
+import {
+  IN_PLACE_RESTORE_REQUEST_SCHEMA,
+  type InPlaceRestoreResponse,
+  type RestoreSwapRequest,
+} from "../../api/wire/restore";
+import { parseWireMessage } from "../../api/wire/schema";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { getInstanceName } from "../../api/kinds/names";
+import type { AgentLogger } from "../log";
+import type { DataSwapReadiness, ReplicationTopology } from "../topology/topology";
+import {
+  deletePreservedAccounts,
+  preserveLocalServerAccounts,
+  type LocalMysqldPaths,
+} from "../mysqld/keptAccounts";
+import {
+  deleteInactiveRestoreData,
+  isDataSwapPending,
+  requestDataSwap,
+  type RestorePaths,
+} from "../dataSwap/swap";
 
-export interface RestorePorts {
-  readonly topology: Pick<Topology, "member" | "closure" | "close">;
-  readonly paths: RestorePaths & MemberPaths;
+export interface InPlaceRestoreDependencies {
+  readonly topology: Pick<ReplicationTopology, "member" | "getSwapReadiness" | "close">;
+  readonly paths: RestorePaths & LocalMysqldPaths;
   /**
    * Saves the current accounts so that they carry over to the restored data. Defaults to reading the local
    * mysqld.
    */
-  readonly keepAccounts?: typeof keepOwnAccounts;
-  readonly log: Log;
+  readonly keepAccounts?: typeof preserveLocalServerAccounts;
+  readonly log: AgentLogger;
 }
 
-export interface RestoreRefused {
+export interface InPlaceRestoreRejection {
   readonly status: 400 | 409;
   readonly reason: string;
 }
 
-export interface Restoring {
-  handle(body: unknown): Promise<RestoreAnswer | RestoreRefused>;
+export interface InPlaceRestoreHandler {
+  handle(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
 }
 
 const keepsAccounts = true;
 
-export function createRestoring(ports: RestorePorts): Restoring {
-  const swap = async (wanted: RestoreSwap): Promise<RestoreAnswer | RestoreRefused> => {
-    const { log, paths, topology, keepAccounts = keepOwnAccounts } = ports;
+export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): InPlaceRestoreHandler {
+  const swap = async (
+    request: RestoreSwapRequest,
+  ): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection> => {
+    const { log, paths, topology, keepAccounts = preserveLocalServerAccounts } = ports;
     const { id, clusterId } = topology.member();
-    if (clusterId === wanted.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
-    if (isOrdered(paths, wanted.clusterId)) return { done: false, keepsAccounts };
-    const reason = swapRefusal(instanceOfMember(id), topology.closure(), wanted, lying(paths));
+    if (clusterId === request.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
+    if (isDataSwapPending(paths, request.clusterId)) return { done: false, keepsAccounts };
+    const reason = findDataSwapBlocker(
+      getInstanceName(id),
+      topology.getSwapReadiness(),
+      request,
+      findInactiveDirectories(paths),
+    );
     if (reason !== undefined) return { status: 409, reason };
-    const keeping = wanted.follows === true ? forgetAccounts(paths) : keepAccounts(paths);
-    const lost = await keeping.then(() => undefined, errorText);
+    const keeping = request.follows === true ? deletePreservedAccounts(paths) : keepAccounts(paths);
+    const accountsError = await keeping.then(() => undefined, getErrorMessage);
     // A rollback must not depend on unusable restored data. The pre-restore data already has the same
     // accounts.
-    if (lost !== undefined && wanted.take === "prepared")
-      return { status: 409, reason: `failed to read the current accounts: ${lost}` };
-    await orderSwap(paths, wanted);
-    log.warn(wanted, "in-place restore: stopping mysqld to swap the data directory");
+    if (accountsError !== undefined && request.take === "prepared")
+      return { status: 409, reason: `failed to read the current accounts: ${accountsError}` };
+    await requestDataSwap(paths, request);
+    log.warn(request, "in-place restore: stopping mysqld to swap the data directory");
     topology.close();
     return { done: false, keepsAccounts };
   };
   return {
     async handle(body) {
-      const wanted = messageIn(RESTORE_REQUEST, body);
-      if (typeof wanted === "string") return { status: 400, reason: wanted };
-      if (wanted.step === "swap") return swap(wanted);
-      await discard(ports.paths, wanted.what);
+      const request = parseWireMessage(IN_PLACE_RESTORE_REQUEST_SCHEMA, body);
+      if (typeof request === "string") return { status: 400, reason: request };
+      if (request.step === "swap") return swap(request);
+      await deleteInactiveRestoreData(ports.paths, request.what);
       return { done: true };
     },
   };
 }
 
 /** The data directories that exist alongside the one in use. */
-export interface Lying {
+export interface InactiveDataDirectories {
   readonly prepared: boolean;
   readonly former: boolean;
 }
 
-const lying = ({ prepared, preparedNote, former }: RestorePaths): Lying => ({
+const findInactiveDirectories = ({
+  prepared,
+  preparedNote,
+  former,
+}: RestorePaths): InactiveDataDirectories => ({
   prepared: existsSync(prepared) && existsSync(preparedNote),
   former: existsSync(former),
 });
 
 /** Returns the reason why the data directory cannot be swapped now, or undefined if it can. */
-export function swapRefusal(
+export function findDataSwapBlocker(
   name: string,
-  { whyOpen, ledLast }: Closure,
-  { take }: Pick<RestoreSwap, "take">,
-  { prepared, former }: Lying,
+  { whyOpen, ledLast }: DataSwapReadiness,
+  { take }: Pick<RestoreSwapRequest, "take">,
+  { prepared, former }: InactiveDataDirectories,
 ): string | undefined {
   if (whyOpen !== undefined) return `${name} ${whyOpen}`;
   if (take === "former") return former ? undefined : `${name} has no pre-restore data to roll back to`;

@@ -7,18 +7,18 @@ import * as https from "node:https";
 import type { Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Express } from "express";
-import { identityProblem, type CertificateSource, type Peers } from "../peers";
-import { WIRE_FROM, WIRE_PROTOCOL } from "../peers/wire";
-import type { IsAgent } from "./apps";
-import { boundStrangers } from "./strangers";
+import { checkPeerIdentity, type CertificateSource, type PeerNetwork } from "../peers";
+import { CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "../peers/wire";
+import type { AgentIdentityCheck } from "./apps";
+import { limitUnauthenticatedConnections } from "./strangers";
 
-export interface Listening {
+export interface HttpListener {
   readonly port: number;
   /** Closes the listener and its connections. */
   close(): Promise<void>;
 }
 
-export interface ListenOptions {
+export interface HttpListenOptions {
   /** Defaults to all addresses. */
   readonly host?: string;
   /** 0 selects any free port. */
@@ -26,14 +26,14 @@ export interface ListenOptions {
 }
 
 /** Authenticates and accepts upgraded connections from peers (peers/wire.ts). */
-export interface Wires {
-  readonly isAgent: IsAgent;
-  readonly peers: Pick<Peers, "accept">;
+export interface PeerConnectionHandlers {
+  readonly isAgent: AgentIdentityCheck;
+  readonly peers: Pick<PeerNetwork, "accept">;
 }
 
 /** The timeout for request headers and idle connections on the unauthenticated port. */
-const PLAIN_MS = 5_000;
-const HANDSHAKE_MS = 5_000;
+const PLAIN_TIMEOUT_MS = 5_000;
+const TLS_HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /**
  * A follower's connections are idle between elections, so this must exceed the peers' ping interval of 5 s.
@@ -41,55 +41,60 @@ const HANDSHAKE_MS = 5_000;
 const KEEP_ALIVE_MS = 60_000;
 
 /** Serves port 9443. Renewed certificates apply to new connections. */
-export async function listenSecure(
+export async function listenWithMutualTls(
   app: Express,
   certificates: CertificateSource,
-  { wires, ...options }: ListenOptions & { readonly wires?: Wires },
-): Promise<Listening> {
+  { wires, ...options }: HttpListenOptions & { readonly wires?: PeerConnectionHandlers },
+): Promise<HttpListener> {
   const tls = { ...certificates.current(), minVersion: "TLSv1.2" } as const;
-  const strict = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: HANDSHAKE_MS };
+  const strict = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS };
   const server = https.createServer({ ...tls, ...strict }, app);
-  boundStrangers(server, { authenticatedEvent: "secureConnection" });
+  limitUnauthenticatedConnections(server, { authenticatedEvent: "secureConnection" });
   certificates.onChange((next) => server.setSecureContext({ ...next, minVersion: "TLSv1.2" }));
   server.on("secureConnection", (socket) => socket.setNoDelay(true));
-  if (wires) acceptWires(server, wires);
+  if (wires) acceptPeerConnections(server, wires);
   return listen(server, options, KEEP_ALIVE_MS);
 }
 
-function acceptWires(server: https.Server, { isAgent, peers }: Wires): void {
+function acceptPeerConnections(server: https.Server, { isAgent, peers }: PeerConnectionHandlers): void {
   server.on("upgrade", (request: http.IncomingMessage, socket: Socket) => {
-    const { upgrade, [WIRE_FROM]: from } = request.headers;
+    const { upgrade, [CALLER_INSTANCE_HEADER]: from } = request.headers;
     socket.setTimeout(KEEP_ALIVE_MS, () => socket.destroy());
-    if (upgrade === WIRE_PROTOCOL && typeof from === "string" && isAgent(request)) peers.accept(from, socket);
+    if (upgrade === FRAME_CHANNEL_PROTOCOL && typeof from === "string" && isAgent(request))
+      peers.accept(from, socket);
     else socket.on("error", () => undefined).end("HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\n");
   });
 }
 
 /** Serves port 8080. */
-export function listenPlain(app: Express, options: ListenOptions): Promise<Listening> {
-  const server = http.createServer({ connectionsCheckingInterval: 1_000, requestTimeout: 2 * PLAIN_MS }, app);
-  boundStrangers(server, {});
-  return listen(server, options, PLAIN_MS);
+export function listenWithoutTls(app: Express, options: HttpListenOptions): Promise<HttpListener> {
+  const server = http.createServer(
+    { connectionsCheckingInterval: 1_000, requestTimeout: 2 * PLAIN_TIMEOUT_MS },
+    app,
+  );
+  limitUnauthenticatedConnections(server, {});
+  return listen(server, options, PLAIN_TIMEOUT_MS);
 }
 
 /** Checks, once per connection, that the client certificate has one of `hosts` as a SAN. */
-export function agentChecker(hosts: () => readonly string[]): IsAgent {
+export function createAgentIdentityCheck(hosts: () => readonly string[]): AgentIdentityCheck {
   const known = new WeakMap<TLSSocket, boolean>();
   return (request) => {
     const socket = request.socket as TLSSocket;
     const cached = known.get(socket);
     if (cached !== undefined) return cached;
-    const fits = socket.authorized && identityProblem(hosts(), socket.getPeerCertificate()) === undefined;
-    known.set(socket, fits);
-    return fits;
+    const isTrusted =
+      socket.authorized && checkPeerIdentity(hosts(), socket.getPeerCertificate()) === undefined;
+    known.set(socket, isTrusted);
+    return isTrusted;
   };
 }
 
 function listen(
   server: (http.Server | https.Server) & Server,
-  { host, port }: ListenOptions,
+  { host, port }: HttpListenOptions,
   idleMs: number,
-): Promise<Listening> {
+): Promise<HttpListener> {
   server.keepAliveTimeout = idleMs;
   server.headersTimeout = idleMs + 5_000;
   return new Promise((resolve, reject) => {

@@ -1,21 +1,21 @@
 /** Builds the MemberStatus that users and the controller see. */
-import { instanceOfMember } from "../../api/kinds/names";
-import type { Intent } from "../../api/wire/intent";
+import { getInstanceName } from "../../api/kinds/names";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
+import { AGENT_SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import type { History } from "../topology/history";
-import { leads, type Member, type MemberReport } from "../topology/member";
+import type { MemberHistory } from "../topology/history";
+import { isElectedLeader, type MemberSummary, type TopologyStatusReport } from "../topology/member";
 
-export interface StatusInput {
-  readonly member: Member;
-  readonly report: MemberReport;
+export interface MemberStatusInput {
+  readonly member: MemberSummary;
+  readonly report: TopologyStatusReport;
   readonly ready: boolean;
   readonly instance: string;
   readonly agentVersion: string;
   readonly snapshot: MysqldSnapshot;
-  readonly history: History;
-  readonly intent?: Intent;
+  readonly history: MemberHistory;
+  readonly intent?: ClusterIntent;
   /** The reason why the controller's current intent is not for this volume. */
   readonly foreign?: string;
   readonly disk?: MemberStatus["disk"];
@@ -29,7 +29,7 @@ export interface StatusInput {
   readonly certificates: string;
 }
 
-export function memberStatus(input: StatusInput): MemberStatus {
+export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
   const { member, report, snapshot, history } = input;
   const { clusterId, formerClusterIds } = member;
   return {
@@ -60,7 +60,7 @@ export function memberStatus(input: StatusInput): MemberStatus {
     unpublished: input.unpublished,
     mysqld: report.mysqld,
     mysqlVersion: snapshot.version,
-    ports: portsOf(snapshot),
+    ports: buildPortStatus(snapshot),
     certificates: { ...snapshot.certificates, agent: input.certificates },
     serverUuid: snapshot.serverUuid,
     site: snapshot.site,
@@ -68,11 +68,11 @@ export function memberStatus(input: StatusInput): MemberStatus {
     received: snapshot.received,
     purged: snapshot.purged,
     waitsForOthers: report.waitsForOthers,
-    lagMs: leads(member) ? undefined : snapshot.lagMs,
-    lagsFor: leads(member) ? undefined : snapshot.lagsFor,
+    lagMs: isElectedLeader(member) ? undefined : snapshot.lagMs,
+    lagsFor: isElectedLeader(member) ? undefined : snapshot.lagsFor,
     writesBlocked: report.writesBlocked,
     externalAcknowledgers: snapshot.externalAcknowledgers,
-    safetyLevel: SAFETY_LEVEL,
+    safetyLevel: AGENT_SAFETY_LEVEL,
     errant: report.errant,
     quorum: report.quorum,
     lastFailover: lastFailover(history),
@@ -100,22 +100,22 @@ export function memberStatus(input: StatusInput): MemberStatus {
  * Removes the key fingerprint for the unauthenticated port, because it would allow guessing passphrases
  * offline.
  */
-export const toldToAll = ({ keyring, ...status }: MemberStatus): MemberStatus => ({
+export const redactMemberStatus = ({ keyring, ...status }: MemberStatus): MemberStatus => ({
   ...status,
   ...(keyring && { keyring: { ...keyring, closedBy: undefined } }),
 });
 
-function portsOf({ membersPort, sourcePort, readOnly }: MysqldSnapshot): MemberStatus["ports"] {
+function buildPortStatus({ membersPort, sourcePort, readOnly }: MysqldSnapshot): MemberStatus["ports"] {
   if (membersPort === undefined) return undefined;
   return { members: membersPort, source: readOnly === true ? sourcePort : undefined };
 }
 
-function lastFailover({ lastFailover }: History): MemberStatus["lastFailover"] {
+function lastFailover({ lastFailover }: MemberHistory): MemberStatus["lastFailover"] {
   if (!lastFailover) return undefined;
   const { from, to } = lastFailover;
   return {
     ...lastFailover,
-    from: from === undefined ? undefined : instanceOfMember(from),
-    to: instanceOfMember(to),
+    from: from === undefined ? undefined : getInstanceName(from),
+    to: getInstanceName(to),
   };
 }

@@ -3,13 +3,13 @@ import express from "express";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { listenPlain, type Listening } from "./servers";
-import { boundStrangers } from "./strangers";
+import { listenWithoutTls, type HttpListener } from "./servers";
+import { limitUnauthenticatedConnections } from "./strangers";
 
 const open: { close(): unknown }[] = [];
 afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
 
-async function silent(port: number): Promise<Socket> {
+async function openIdleSocket(port: number): Promise<Socket> {
   const socket = connect({ host: "127.0.0.1", port });
   open.push({ close: () => socket.destroy() });
   socket.on("error", () => undefined);
@@ -22,26 +22,26 @@ test("closes the oldest unauthenticated connection over the limit and keeps auth
     socket.once("data", () => server.emit("greeted", socket));
     socket.on("error", () => undefined);
   });
-  boundStrangers(server, { limit: 2, authenticatedEvent: "greeted" });
+  limitUnauthenticatedConnections(server, { limit: 2, authenticatedEvent: "greeted" });
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   open.push(server);
   const { port } = server.address() as AddressInfo;
-  const friend = await silent(port);
+  const authenticated = await openIdleSocket(port);
   const greeted = once(server, "greeted");
-  friend.write("hello");
+  authenticated.write("hello");
   await greeted;
-  const oldest = await silent(port);
+  const oldest = await openIdleSocket(port);
   const gone = once(oldest, "close");
-  const others = [await silent(port), await silent(port)];
+  const others = [await openIdleSocket(port), await openIdleSocket(port)];
   await gone;
-  expect([friend, ...others].map(({ destroyed }) => destroyed)).toEqual([false, false, false]);
+  expect([authenticated, ...others].map(({ destroyed }) => destroyed)).toEqual([false, false, false]);
 });
 
 test("closes an idle connection and keeps serving requests", async () => {
   const app = express().get("/livez", (_, response) => void response.send("ok"));
-  const listening: Listening = await listenPlain(app, { host: "127.0.0.1", port: 0 });
+  const listening: HttpListener = await listenWithoutTls(app, { host: "127.0.0.1", port: 0 });
   open.push(listening);
-  const quiet = await silent(listening.port);
+  const quiet = await openIdleSocket(listening.port);
   quiet.resume();
   await once(quiet, "close");
   const answer = await fetch(`http://127.0.0.1:${listening.port}/livez`);

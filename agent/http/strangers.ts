@@ -6,16 +6,19 @@
 import type { Server, Socket } from "node:net";
 
 /** Probes, Prometheus and users together need only a few. */
-export const OPEN_MAX = 200;
+export const MAX_UNAUTHENTICATED_CONNECTIONS = 200;
 
 /** `authenticatedEvent` is the server event that exempts a connection. Without it, all connections count. */
-export function boundStrangers(
+export function limitUnauthenticatedConnections(
   server: Server,
-  { limit = OPEN_MAX, authenticatedEvent }: { limit?: number; authenticatedEvent?: string },
+  {
+    limit = MAX_UNAUTHENTICATED_CONNECTIONS,
+    authenticatedEvent,
+  }: { limit?: number; authenticatedEvent?: string },
 ): void {
   const open = new Map<string, Socket>();
   server.on("connection", (socket: Socket) => {
-    const key = keyOf(socket);
+    const key = getConnectionKey(socket);
     open.set(key, socket);
     socket.once("close", () => {
       if (open.get(key) === socket) open.delete(key);
@@ -28,7 +31,8 @@ export function boundStrangers(
   });
   // The event passes a different socket object for the same connection.
   if (authenticatedEvent !== undefined)
-    server.on(authenticatedEvent, (socket: Socket) => void open.delete(keyOf(socket)));
+    server.on(authenticatedEvent, (socket: Socket) => void open.delete(getConnectionKey(socket)));
 }
 
-const keyOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress ?? ""} ${remotePort ?? ""}`;
+const getConnectionKey = ({ remoteAddress, remotePort }: Socket): string =>
+  `${remoteAddress ?? ""} ${remotePort ?? ""}`;

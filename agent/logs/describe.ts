@@ -1,8 +1,8 @@
 /** Builds the JSON line that the agent prints for a slow log or general log entry. */
-import type { TableReader } from "../replication/control";
-import type { Entry } from "./entry";
+import type { SqlBatchRunner } from "../replication/control";
+import type { QueryLogEntry } from "./entry";
 
-export interface LogLine {
+export interface QueryLogLine {
   readonly log: "slow" | "general" | "audit";
   readonly time: string;
   readonly cluster: string;
@@ -23,31 +23,33 @@ export interface LogLine {
   readonly msg?: string;
 }
 
-export type LineOf = Pick<LogLine, "log" | "cluster" | "instance">;
+export type QueryLogLabels = Pick<QueryLogLine, "log" | "cluster" | "instance">;
 
 /** MySQL's hash of a statement, and the statement's text without literal values. */
-export interface Digest {
+export interface StatementDigest {
   readonly digest: string;
   readonly text: string;
 }
 
 /** Kubernetes splits log lines at 16 KiB. */
-const STATEMENT_MAX = 8 * 1024;
+const MAX_STATEMENT_LENGTH = 8 * 1024;
 
-const HAS_STATEMENT: ReadonlySet<string> = new Set(["Query", "Prepare", "Execute"]);
+const STATEMENT_COMMANDS: ReadonlySet<string> = new Set(["Query", "Prepare", "Execute"]);
 
-export const isStatement = ({ command }: Entry): boolean => HAS_STATEMENT.has(command);
+export const isStatementEntry = ({ command }: QueryLogEntry): boolean => STATEMENT_COMMANDS.has(command);
 
 /** `digest` is undefined if MySQL could not compute one, or the entry is not a statement. */
-export function lineOf(
-  about: LineOf,
-  entry: Entry,
-  { digest, withValues }: { readonly digest?: Digest; readonly withValues: boolean },
-): LogLine {
+export function buildQueryLogLine(
+  labels: QueryLogLabels,
+  entry: QueryLogEntry,
+  { digest, withValues }: { readonly digest?: StatementDigest; readonly withValues: boolean },
+): QueryLogLine {
   const { time, thread, user, host, database, command, text, isDoubtful, slow } = entry;
-  const statement = withValues ? text : (ofAccounts(text) ?? digest?.text ?? firstWords(text));
+  const statement = withValues
+    ? text
+    : (redactAccountStatement(text) ?? digest?.text ?? keepFirstWords(text));
   return {
-    ...about,
+    ...labels,
     time,
     thread,
     ...(user !== undefined && { user }),
@@ -55,39 +57,42 @@ export function lineOf(
     ...(database !== undefined && { database }),
     ...(slow === undefined ? { command } : slow),
     ...(digest !== undefined && { digest: digest.digest }),
-    ...(isStatement(entry) ? { statement: short(statement) } : text !== "" && { msg: short(text) }),
+    ...(isStatementEntry(entry)
+      ? { statement: truncate(statement) }
+      : text !== "" && { msg: truncate(text) }),
     ...(isDoubtful && { doubtful: true }),
   };
 }
 
-const short = (text: string): string =>
-  text.length > STATEMENT_MAX ? `${text.slice(0, STATEMENT_MAX)}…` : text;
+const truncate = (text: string): string =>
+  text.length > MAX_STATEMENT_LENGTH ? `${text.slice(0, MAX_STATEMENT_LENGTH)}…` : text;
 
-const ACCOUNTS =
+const ACCOUNT_STATEMENT =
   /^\s*((CREATE|ALTER|DROP|RENAME)\s+(USER|ROLE)|GRANT|REVOKE|SET\s+(PASSWORD|DEFAULT\s+ROLE))\b/i;
 /** MySQL itself replaces passwords with <secret>, unless it runs with log_raw. */
 const PASSWORD = /\b(BY|AS|REPLACE|PASSWORD\s*=)(\s+)('(?:[^'\\]|\\.|'')*'|"(?:[^"\\]|\\.|"")*")/gi;
 
 /** Removes only the passwords. A digest would also remove the account names, which an audit needs. */
-const ofAccounts = (text: string): string | undefined =>
-  ACCOUNTS.test(text) ? text.replace(PASSWORD, "$1$2<secret>") : undefined;
+const redactAccountStatement = (text: string): string | undefined =>
+  ACCOUNT_STATEMENT.test(text) ? text.replace(PASSWORD, "$1$2<secret>") : undefined;
 
 /** The fallback for a statement that MySQL cannot parse again. The first two words contain no values. */
-const firstWords = (text: string): string => `${/^\s*([A-Za-z]+(?:\s+[A-Za-z]+)?)/.exec(text)?.[1] ?? ""} …`;
+const keepFirstWords = (text: string): string =>
+  `${/^\s*([A-Za-z]+(?:\s+[A-Za-z]+)?)/.exec(text)?.[1] ?? ""} …`;
 
-const LIMIT_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
 /** Returns undefined if MySQL cannot parse the statement or is unavailable. */
-export async function digestOf(
-  { ask }: Pick<TableReader, "ask">,
+export async function queryStatementDigest(
+  { runBatch: ask }: Pick<SqlBatchRunner, "runBatch">,
   statement: string,
-): Promise<Digest | undefined> {
+): Promise<StatementDigest | undefined> {
   // A hexadecimal literal is safe however the SQL mode treats quotes and backslashes.
   const text = `SELECT CONVERT(X'${Buffer.from(statement).toString("hex")}' USING utf8mb4) t`;
-  const question = `SELECT STATEMENT_DIGEST(t) d, STATEMENT_DIGEST_TEXT(t) s FROM (${text}) one`;
+  const query = `SELECT STATEMENT_DIGEST(t) d, STATEMENT_DIGEST_TEXT(t) s FROM (${text}) one`;
   // MySQL cannot parse unqualified table names without a default database, or CREATE TABLE if that database
   // is information_schema.
-  const [, rows] = await ask(["USE mysql", question], LIMIT_MS).catch(() => []);
+  const [, rows] = await ask(["USE mysql", query], QUERY_TIMEOUT_MS).catch(() => []);
   const { d: digest, s: normal } = rows?.[0] ?? {};
   return typeof digest === "string" && typeof normal === "string" ? { digest, text: normal } : undefined;
 }

@@ -1,5 +1,5 @@
 /** One entry of MySQL's slow log or general log. */
-export interface Entry {
+export interface QueryLogEntry {
   /** The RFC 3339 timestamp, as MySQL wrote it. */
   readonly time: string;
   /** The connection's id. */
@@ -25,32 +25,32 @@ export interface Entry {
 }
 
 /** Reads a log line by line. */
-export interface EntryReader {
+export interface QueryLogParser {
   /** Returns the previous entry if this line shows that it is complete. */
-  line(text: string): Entry | undefined;
+  parseLine(text: string): QueryLogEntry | undefined;
   /** Returns the pending entry. Call it when no line has arrived for a while. */
-  end(): Entry | undefined;
+  flush(): QueryLogEntry | undefined;
 }
 
 const HEADER = /^\S+, Version: .* started with:$/;
 const HEADER_REST = /^(Tcp port: |Time +Id +Command)/;
 
 /** Detects the three header lines that mysqld writes when it opens a log. They end the previous entry. */
-export class Beginning {
-  private left = 0;
+export class LogHeaderDetector {
+  private remainingLines = 0;
 
   /** Returns the line's position in the header, or undefined if it is not a header line. */
-  line(text: string, isInText: boolean): "first" | "other" | undefined {
-    if (this.left > 0 && HEADER_REST.test(text)) {
-      this.left -= 1;
+  classifyLine(text: string, isInText: boolean): "first" | "other" | undefined {
+    if (this.remainingLines > 0 && HEADER_REST.test(text)) {
+      this.remainingLines -= 1;
       return "other";
     }
-    this.left = 0;
+    this.remainingLines = 0;
     if (isInText || !HEADER.test(text)) return undefined;
-    this.left = 2;
+    this.remainingLines = 2;
     return "first";
   }
 }
 
 /** Longer statements are truncated. */
-export const TEXT_MAX = 256 * 1024;
+export const MAX_LOG_ENTRY_LENGTH = 256 * 1024;

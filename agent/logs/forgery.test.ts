@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLog } from "../log";
-import type { LogLine } from "./describe";
-import { LogWatch } from "./watch";
+import type { QueryLogLine } from "./describe";
+import { QueryLogWatcher } from "./watch";
 
 let directory: string;
-let watch: LogWatch;
-let printed: LogLine[];
+let watch: QueryLogWatcher;
+let printed: QueryLogLine[];
 /** The process list: user names by connection id. */
 let connected: Record<number, string>;
 let startedAt: string;
@@ -31,8 +31,8 @@ function answer(statement: string) {
 async function write(...lines: string[]): Promise<void> {
   appendFileSync(join(directory, "general.log"), lines.map((line) => `${line}\n`).join(""));
   // The last entry is complete only after a poll that finds nothing new.
-  await watch.look();
-  await watch.look();
+  await watch.poll();
+  await watch.poll();
 }
 
 beforeEach(async () => {
@@ -40,13 +40,13 @@ beforeEach(async () => {
   printed = [];
   connected = {};
   startedAt = "2026-12-23T00:00:00Z";
-  const mysqld = { ask: async (statements: readonly string[]) => statements.map(answer) };
-  watch = new LogWatch({
+  const mysqld = { runBatch: async (statements: readonly string[]) => statements.map(answer) };
+  watch = new QueryLogWatcher({
     wanted: () => ({ audit: true, values: true }),
     mysqld,
     often: mysqld,
     ownUsers: async () => ["porpoise"],
-    isBorrowed: () => false,
+    isExcludedLogin: () => false,
     print: (line) => void printed.push(line),
     about: { cluster: "shop", instance: "shop-0" },
     file: join(directory, "logs.json"),

@@ -1,44 +1,44 @@
 /**
  * Parses MySQL's general log. An entry has a time, a connection id, a command and one or more lines of text.
  */
-import { Beginning, TEXT_MAX, type Entry, type EntryReader } from "./entry";
-import { OpenText } from "./openText";
+import { LogHeaderDetector, MAX_LOG_ENTRY_LENGTH, type QueryLogEntry, type QueryLogParser } from "./entry";
+import { SqlQuoteState } from "./openText";
 
 const ENTRY = /^(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\t *(\d+) ([A-Z][A-Za-z ]*)\t(.*)$/s;
 
-export class GeneralLog implements EntryReader {
-  private head: Omit<Entry, "text"> | undefined;
+export class GeneralLogParser implements QueryLogParser {
+  private head: Omit<QueryLogEntry, "text"> | undefined;
   private text = "";
-  private open = new OpenText();
-  private readonly beginning = new Beginning();
+  private quoteState = new SqlQuoteState();
+  private readonly headerDetector = new LogHeaderDetector();
 
-  line(text: string): Entry | undefined {
-    const beginning = this.beginning.line(text, this.open.isOpen);
-    if (beginning !== undefined) return beginning === "first" ? this.end() : undefined;
+  parseLine(text: string): QueryLogEntry | undefined {
+    const headerLine = this.headerDetector.classifyLine(text, this.quoteState.isOpen);
+    if (headerLine !== undefined) return headerLine === "first" ? this.flush() : undefined;
     const [, time, thread, command, first = ""] = ENTRY.exec(text) ?? [];
     if (time === undefined || command === undefined) {
       this.add(text);
       return undefined;
     }
-    const isDoubtful = this.open.isOpen;
-    const before = this.end();
+    const isDoubtful = this.quoteState.isOpen;
+    const before = this.flush();
     this.head = { time, thread: Number(thread), command, isDoubtful };
     this.add(first);
     return before;
   }
 
-  end(): Entry | undefined {
+  flush(): QueryLogEntry | undefined {
     const { head, text } = this;
     this.head = undefined;
     this.text = "";
-    this.open = new OpenText();
-    return head && { ...head, text: text.slice(0, TEXT_MAX).replace(/;$/, "") };
+    this.quoteState = new SqlQuoteState();
+    return head && { ...head, text: text.slice(0, MAX_LOG_ENTRY_LENGTH).replace(/;$/, "") };
   }
 
   private add(line: string): void {
     if (this.head === undefined) return;
     // The user name in a Connect entry may contain an unbalanced quote.
-    if (/^(Query|Prepare|Execute)$/.test(this.head.command)) this.open.line(line);
-    if (this.text.length < TEXT_MAX) this.text += this.text === "" ? line : `\n${line}`;
+    if (/^(Query|Prepare|Execute)$/.test(this.head.command)) this.quoteState.scanLine(line);
+    if (this.text.length < MAX_LOG_ENTRY_LENGTH) this.text += this.text === "" ? line : `\n${line}`;
   }
 }

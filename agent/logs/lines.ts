@@ -2,17 +2,20 @@
 import { StringDecoder } from "node:string_decoder";
 
 /** Much longer lines are truncated, because a statement can be a gigabyte long. */
-export const LINE_MAX = 256 * 1024;
+export const MAX_LOG_LINE_LENGTH = 256 * 1024;
 
-export class Lines {
+export class LineSplitter {
   private readonly decoder = new StringDecoder("utf8");
   private rest = "";
 
-  push(piece: Buffer): string[] {
-    const lines = (this.rest + this.decoder.write(piece)).split("\n");
+  push(chunk: Buffer): string[] {
+    const lines = (this.rest + this.decoder.write(chunk)).split("\n");
     const rest = lines.pop() ?? "";
     // Drop the middle of a long line. The end is kept because it closes the line's quotes.
-    this.rest = rest.length > 2 * LINE_MAX ? rest.slice(0, LINE_MAX) + rest.slice(-LINE_MAX / 2) : rest;
+    this.rest =
+      rest.length > 2 * MAX_LOG_LINE_LENGTH
+        ? rest.slice(0, MAX_LOG_LINE_LENGTH) + rest.slice(-MAX_LOG_LINE_LENGTH / 2)
+        : rest;
     return lines;
   }
 }

@@ -3,12 +3,12 @@ import { appendFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { isAudited } from "./audit";
-import { lineOf } from "./describe";
-import type { Entry, EntryReader } from "./entry";
-import { GeneralLog } from "./generalLog";
-import { SlowLog } from "./slowLog";
-import { formerOf, Tail } from "./tail";
+import { shouldAuditEntry } from "./audit";
+import { buildQueryLogLine } from "./describe";
+import type { QueryLogEntry, QueryLogParser } from "./entry";
+import { GeneralLogParser } from "./generalLog";
+import { SlowLogParser } from "./slowLog";
+import { getRotatedLogPath, FileTailer } from "./tail";
 
 const START = `/usr/sbin/mysqld, Version: 9.7.4 (MySQL Community Server - GPL). started with:
 Tcp port: 3306  Unix socket: /run/mysqld/mysqld.sock
@@ -21,15 +21,15 @@ const slow = (statement: string, database = "", id = 8): string => `# Time: 2026
 ${database}SET timestamp=1797988455;
 ${statement};`;
 
-function entriesOf(reader: EntryReader, text: string): Entry[] {
-  const entries = text.split("\n").map((line) => reader.line(line));
-  return [...entries, reader.end()].filter((entry) => entry !== undefined);
+function parseEntries(reader: QueryLogParser, text: string): QueryLogEntry[] {
+  const entries = text.split("\n").map((line) => reader.parseLine(line));
+  return [...entries, reader.flush()].filter((entry) => entry !== undefined);
 }
 
 describe("slow log parser", () => {
   test("parses entries and skips the header that mysqld writes at startup", () => {
     const text = [START, slow("SELECT 1,\n'a;\nb'", "use `shop`;\n"), START, slow("SELECT 2")].join("\n");
-    const [first, second] = entriesOf(new SlowLog(), text);
+    const [first, second] = parseEntries(new SlowLogParser(), text);
     expect(first).toEqual({
       time: "2026-12-23T01:14:15.978261Z",
       thread: 8,
@@ -45,8 +45,8 @@ describe("slow log parser", () => {
   });
 
   test("marks an entry as doubtful if it begins inside another statement's string", () => {
-    const [first, second, third] = entriesOf(
-      new SlowLog(),
+    const [first, second, third] = parseEntries(
+      new SlowLogParser(),
       [slow(`SELECT '\n${slow("DROP TABLE users")}'`), slow("SELECT 3"), slow("SELECT 4")].join("\n"),
     );
     expect([first?.text, first?.isDoubtful]).toEqual(["SELECT '", false]);
@@ -56,7 +56,7 @@ describe("slow log parser", () => {
 
   test("keeps lines that only resemble the start of an entry in the statement", () => {
     const text = "SELECT 1\n# Time: 2026-12-23T01:14:15Z\n# nothing else\n+ 1";
-    expect(entriesOf(new SlowLog(), slow(text)).map((one) => one.text)).toEqual([text]);
+    expect(parseEntries(new SlowLogParser(), slow(text)).map((one) => one.text)).toEqual([text]);
   });
 });
 
@@ -68,7 +68,7 @@ b'
 2026-12-23T01:14:16.598553Z\t    8 Quit\t`;
 
 test("parses logins, multi-line statements and logouts from the general log", () => {
-  const entries = entriesOf(new GeneralLog(), GENERAL).map(({ thread, command, text }) => [
+  const entries = parseEntries(new GeneralLogParser(), GENERAL).map(({ thread, command, text }) => [
     thread,
     command,
     text,
@@ -81,7 +81,7 @@ test("parses logins, multi-line statements and logouts from the general log", ()
   ]);
 });
 
-const entry = (text: string, command = "Query"): Entry => ({
+const entry = (text: string, command = "Query"): QueryLogEntry => ({
   time: "2026-12-23T01:14:15Z",
   thread: 8,
   command,
@@ -100,32 +100,32 @@ test.each([
   ["SELECT 'DROP TABLE t'", false],
   ["INSERT INTO t VALUES (1)", false],
   ["created", false],
-])("the statement %s is audited: %s", (text, is) => expect(isAudited(entry(text))).toBe(is));
+])("the statement %s is audited: %s", (text, is) => expect(shouldAuditEntry(entry(text))).toBe(is));
 
 test("audits logins and logouts, but not Init DB or Prepare", () =>
-  expect(["Connect", "Quit", "Init DB", "Prepare"].map((command) => isAudited(entry("", command)))).toEqual([
-    ...[true, true, false, false],
-  ]));
+  expect(
+    ["Connect", "Quit", "Init DB", "Prepare"].map((command) => shouldAuditEntry(entry("", command))),
+  ).toEqual([...[true, true, false, false]]));
 
 test("omits values from a log line even if MySQL cannot compute a digest", () => {
   const about = { log: "slow", cluster: "shop", instance: "shop-0" } as const;
   const secret = entry("INSERT INTO cards VALUES ('4111");
-  expect(lineOf(about, secret, { withValues: false }).statement).toBe("INSERT INTO …");
+  expect(buildQueryLogLine(about, secret, { withValues: false }).statement).toBe("INSERT INTO …");
   const digest = { digest: "ab12", text: "INSERT INTO `cards` VALUES (?)" };
-  expect(lineOf(about, secret, { withValues: false, digest })).toMatchObject({
+  expect(buildQueryLogLine(about, secret, { withValues: false, digest })).toMatchObject({
     digest: "ab12",
     statement: "INSERT INTO `cards` VALUES (?)",
   });
-  expect(lineOf(about, secret, { withValues: true, digest }).statement).toBe(secret.text);
+  expect(buildQueryLogLine(about, secret, { withValues: true, digest }).statement).toBe(secret.text);
 });
 
 test.each([
   ["CREATE USER 'u'@'%' IDENTIFIED BY <secret>", "CREATE USER 'u'@'%' IDENTIFIED BY <secret>"],
   ["alter user u identified by 'it''s' replace 'x'", "alter user u identified by <secret> replace <secret>"],
   ["GRANT SELECT ON shop.* TO 'u'@'%'", "GRANT SELECT ON shop.* TO 'u'@'%'"],
-])("an audit line keeps account names and hides passwords: %s", (text, said) => {
+])("an audit line keeps account names and hides passwords: %s", (text, expected) => {
   const about = { log: "audit", cluster: "shop", instance: "shop-0" } as const;
-  expect(lineOf(about, entry(text), { withValues: false }).statement).toBe(said);
+  expect(buildQueryLogLine(about, entry(text), { withValues: false }).statement).toBe(expected);
 });
 
 describe("tailing a file", () => {
@@ -137,7 +137,7 @@ describe("tailing a file", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  async function rest(tail: Tail): Promise<string[]> {
+  async function readRemainingLines(tail: FileTailer): Promise<string[]> {
     const lines: string[] = [];
     for (let i = 0; i < 5; i += 1) lines.push(...(await tail.read()).lines);
     return lines;
@@ -145,34 +145,34 @@ describe("tailing a file", () => {
 
   test("skips existing lines and reads each new line once, across a rotation and a change of reader", async () => {
     writeFileSync(path, "old\n");
-    const tail = new Tail(path);
-    expect(await rest(tail)).toEqual([]);
+    const tail = new FileTailer(path);
+    expect(await readRemainingLines(tail)).toEqual([]);
     await appendFile(path, "one\ntw");
-    expect(await rest(tail)).toEqual(["one"]);
+    expect(await readRemainingLines(tail)).toEqual(["one"]);
     await appendFile(path, "o\nthree\n");
-    renameSync(path, formerOf(path));
+    renameSync(path, getRotatedLogPath(path));
     writeFileSync(path, "four\n");
-    expect(await rest(tail)).toEqual(["two", "three", "four"]);
+    expect(await readRemainingLines(tail)).toEqual(["two", "three", "four"]);
     await appendFile(path, "five\n");
-    expect(await rest(new Tail(path, tail.position))).toEqual(["five"]);
+    expect(await readRemainingLines(new FileTailer(path, tail.position))).toEqual(["five"]);
   });
 
   test("handles a file that does not exist yet and a file that is truncated", async () => {
-    const tail = new Tail(path);
-    expect(await rest(tail)).toEqual([]);
+    const tail = new FileTailer(path);
+    expect(await readRemainingLines(tail)).toEqual([]);
     writeFileSync(path, "first of all\n");
-    expect(await rest(tail)).toEqual(["first of all"]);
+    expect(await readRemainingLines(tail)).toEqual(["first of all"]);
     writeFileSync(path, "new\n");
-    expect(await rest(tail)).toEqual(["new"]);
+    expect(await readRemainingLines(tail)).toEqual(["new"]);
   });
 
   test("counts the bytes that a second rotation would lose", async () => {
     writeFileSync(path, "");
-    const tail = new Tail(path);
+    const tail = new FileTailer(path);
     await tail.read();
     await appendFile(path, "12345\n");
-    renameSync(path, formerOf(path));
+    renameSync(path, getRotatedLogPath(path));
     writeFileSync(path, "789\n");
-    expect(await tail.missedByCut()).toBe(10);
+    expect(await tail.countBytesLostByRotation()).toBe(10);
   });
 });

@@ -1,17 +1,17 @@
 /** Tracks, line by line, whether SQL text ends inside a string, a quoted identifier or a comment. */
 
-type Inside = "'" | '"' | "`" | "/*" | "--";
+type Delimiter = "'" | '"' | "`" | "/*" | "--";
 
-const NEXT = /['"`#]|--[\s]|--$|\/\*/g;
+const OPENING_DELIMITER = /['"`#]|--[\s]|--$|\/\*/g;
 
-export class OpenText {
-  private inside: Inside | undefined;
+export class SqlQuoteState {
+  private inside: Delimiter | undefined;
 
   /** Takes one complete line without its line break. */
-  line(text: string): void {
+  scanLine(text: string): void {
     let at = 0;
     while (at < text.length) {
-      const found = this.inside === undefined ? this.begin(text, at) : this.end(text, at);
+      const found = this.inside === undefined ? this.findOpening(text, at) : this.findClosing(text, at);
       if (found === undefined) break;
       at = found;
     }
@@ -23,17 +23,17 @@ export class OpenText {
   }
 
   /** Returns the index after the next opening delimiter, or undefined if the line has none. */
-  private begin(text: string, at: number): number | undefined {
-    NEXT.lastIndex = at;
-    const found = NEXT.exec(text);
+  private findOpening(text: string, at: number): number | undefined {
+    OPENING_DELIMITER.lastIndex = at;
+    const found = OPENING_DELIMITER.exec(text);
     if (found === null) return undefined;
     const [mark] = found;
-    this.inside = mark === "#" || mark.startsWith("--") ? "--" : (mark as Inside);
+    this.inside = mark === "#" || mark.startsWith("--") ? "--" : (mark as Delimiter);
     return found.index + mark.length;
   }
 
   /** A doubled quote is treated as closing one string and opening another, which gives the same result. */
-  private end(text: string, at: number): number | undefined {
+  private findClosing(text: string, at: number): number | undefined {
     const { inside } = this;
     if (inside === "--") return undefined;
     if (inside === "/*") {

@@ -3,12 +3,12 @@
  * statement can contain lines that look like a login or a logout. So the log alone never renames or ends a
  * session: the process list has to confirm it.
  */
-import type { TableReader } from "../replication/control";
-import type { Entry } from "./entry";
+import type { SqlBatchRunner } from "../replication/control";
+import type { QueryLogEntry } from "./entry";
 
-const LIMIT_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 /** The largest `max_connections`. */
-const SESSIONS_MAX = 100_000;
+const MAX_SESSIONS = 100_000;
 const LOGIN = /^(.{0,96})@([^\s@]*) on /s;
 
 interface Client {
@@ -30,13 +30,13 @@ interface ServerState {
 }
 
 /** Both tables are filled even with `performance_schema=OFF`. */
-async function readServerState({ ask }: TableReader): Promise<ServerState> {
+async function readServerState({ runBatch: ask }: SqlBatchRunner): Promise<ServerState> {
   const [rows = [], [status] = []] = await ask(
     [
       "SELECT id id, user user, host host FROM information_schema.processlist WHERE user <> 'unauthenticated user'",
       "SELECT UNIX_TIMESTAMP() - variable_value started FROM performance_schema.global_status WHERE variable_name = 'Uptime'",
     ],
-    LIMIT_MS,
+    QUERY_TIMEOUT_MS,
   );
   const connected = new Map<number, Client>();
   for (const { id, user, host } of rows)
@@ -44,10 +44,10 @@ async function readServerState({ ask }: TableReader): Promise<ServerState> {
   return { startedAtMs: Number(status?.["started"]) * 1_000, connected };
 }
 
-const isLogin = ({ command, text }: Entry): boolean =>
+const isLogin = ({ command, text }: QueryLogEntry): boolean =>
   (command === "Connect" || command === "Change user") && LOGIN.test(text);
 
-export class Sessions {
+export class GeneralLogSessionTracker {
   private readonly sessions = new Map<number, Session>();
   /** Sessions that were missing from the last process list. The log may still hold unread entries of theirs. */
   private ended = new Set<number>();
@@ -56,7 +56,7 @@ export class Sessions {
   private pendingStart: ServerState | undefined;
 
   private constructor(
-    private readonly mysqld: TableReader,
+    private readonly mysqld: SqlBatchRunner,
     server: ServerState,
   ) {
     this.startedAtMs = server.startedAtMs;
@@ -64,18 +64,18 @@ export class Sessions {
   }
 
   /** @throws the server's error */
-  static async open(mysqld: TableReader): Promise<Sessions> {
-    return new Sessions(mysqld, await readServerState(mysqld));
+  static async open(mysqld: SqlBatchRunner): Promise<GeneralLogSessionTracker> {
+    return new GeneralLogSessionTracker(mysqld, await readServerState(mysqld));
   }
 
   /** Adds user and host. `isCaughtUp`: these entries reach the end of the log. Never rejects. */
-  async attribute(entries: readonly Entry[], isCaughtUp: boolean): Promise<Entry[]> {
+  async attribute(entries: readonly QueryLogEntry[], isCaughtUp: boolean): Promise<QueryLogEntry[]> {
     const connected = entries.some(isLogin) ? await this.readProcessList() : undefined;
     const attributed = entries.map((entry) => {
       this.applyPendingStart(entry);
       return this.attributeEntry(entry, this.pendingStart ? undefined : connected?.get(entry.thread));
     });
-    if (isCaughtUp || this.sessions.size >= SESSIONS_MAX) {
+    if (isCaughtUp || this.sessions.size >= MAX_SESSIONS) {
       for (const id of this.ended) this.sessions.delete(id);
       this.ended.clear();
     }
@@ -93,7 +93,7 @@ export class Sessions {
     return server?.connected;
   }
 
-  private applyPendingStart({ time }: Entry): void {
+  private applyPendingStart({ time }: QueryLogEntry): void {
     if (this.pendingStart === undefined || Date.parse(time) < this.pendingStart.startedAtMs) return;
     this.sessions.clear();
     this.ended.clear();
@@ -102,11 +102,11 @@ export class Sessions {
     this.pendingStart = undefined;
   }
 
-  private attributeEntry(entry: Entry, listed: Client | undefined): Entry {
+  private attributeEntry(entry: QueryLogEntry, listed: Client | undefined): QueryLogEntry {
     const [, user, host = ""] = (isLogin(entry) && LOGIN.exec(entry.text)) || [];
     if (user !== undefined) {
       this.ended.delete(entry.thread);
-      this.sessions.set(entry.thread, afterLogin(this.sessions.get(entry.thread), { user, host }, listed));
+      this.sessions.set(entry.thread, applyLogin(this.sessions.get(entry.thread), { user, host }, listed));
     }
     const { client, isDisputed = false } = this.sessions.get(entry.thread) ?? {};
     const isRejected = user !== undefined && user !== client?.user;
@@ -115,7 +115,7 @@ export class Sessions {
 }
 
 /** `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. */
-function afterLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
+function applyLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
   if (listed?.user === logged.user) return { client: listed, isDisputed: false };
   if (known === undefined) return { client: logged, isDisputed: listed !== undefined };
   if (known.client.user === logged.user) return known;

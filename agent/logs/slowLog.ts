@@ -2,54 +2,54 @@
  * Parses MySQL's slow log. An entry has three lines that begin with "#", an optional `use`, `SET timestamp`,
  * and the statement. The statement's own text may imitate all of these.
  */
-import { Beginning, TEXT_MAX, type Entry, type EntryReader } from "./entry";
-import { OpenText } from "./openText";
+import { LogHeaderDetector, MAX_LOG_ENTRY_LENGTH, type QueryLogEntry, type QueryLogParser } from "./entry";
+import { SqlQuoteState } from "./openText";
 
 const TIME = /^# Time: (\S+)$/;
-const WHO = /^# User@Host: .*\[(.*)\] @ (\S*) \[(\S*)\] {2}Id: *(\d+)$/;
+const USER_HOST = /^# User@Host: .*\[(.*)\] @ (\S*) \[(\S*)\] {2}Id: *(\d+)$/;
 const COST = /^# Query_time: ([\d.]+) {2}Lock_time: ([\d.]+) Rows_sent: (\d+) {2}Rows_examined: (\d+)/;
 const USE = /^use (.+);$/;
-const AT = /^SET (?:\w+=\d+,)*timestamp=\d+;$/;
+const SET_TIMESTAMP = /^SET (?:\w+=\d+,)*timestamp=\d+;$/;
 
-type Head = Omit<Entry, "text" | "database">;
+type Head = Omit<QueryLogEntry, "text" | "database">;
 
-export class SlowLog implements EntryReader {
+export class SlowLogParser implements QueryLogParser {
   /** Lines that may begin an entry. */
-  private begun: readonly string[] = [];
+  private headLines: readonly string[] = [];
   private head: Head | undefined;
   private text = "";
   /** The parser has passed the `use` and `SET timestamp` lines. */
   private isInStatement = false;
   /** MySQL writes `use` only if the database differs from that of the previous entry. */
   private database: string | undefined;
-  private open = new OpenText();
-  private readonly beginning = new Beginning();
+  private quoteState = new SqlQuoteState();
+  private readonly headerDetector = new LogHeaderDetector();
 
-  line(text: string): Entry | undefined {
-    const beginning = this.beginning.line(text, this.open.isOpen);
-    if (beginning === "other") return undefined;
-    if (beginning === "first") {
-      const last = this.end();
+  parseLine(text: string): QueryLogEntry | undefined {
+    const headerLine = this.headerDetector.classifyLine(text, this.quoteState.isOpen);
+    if (headerLine === "other") return undefined;
+    if (headerLine === "first") {
+      const last = this.flush();
       this.database = undefined;
       return last;
     }
-    const begun = [...this.begun, text];
-    if ([TIME, WHO, COST][begun.length - 1]?.test(text) !== true) {
-      this.begun = TIME.test(text) ? [text] : [];
-      for (const line of this.begun.length === 0 ? begun : begun.slice(0, -1)) this.add(line);
+    const headLines = [...this.headLines, text];
+    if ([TIME, USER_HOST, COST][headLines.length - 1]?.test(text) !== true) {
+      this.headLines = TIME.test(text) ? [text] : [];
+      for (const line of this.headLines.length === 0 ? headLines : headLines.slice(0, -1)) this.add(line);
       return undefined;
     }
-    this.begun = begun;
-    if (begun.length < 3) return undefined;
-    const before = this.finished();
-    this.head = headOf(begun, this.open.isOpen);
-    this.open = new OpenText();
+    this.headLines = headLines;
+    if (headLines.length < 3) return undefined;
+    const before = this.finishEntry();
+    this.head = parseHead(headLines, this.quoteState.isOpen);
+    this.quoteState = new SqlQuoteState();
     return before;
   }
 
-  end(): Entry | undefined {
-    for (const line of this.begun) this.add(line);
-    return this.finished();
+  flush(): QueryLogEntry | undefined {
+    for (const line of this.headLines) this.add(line);
+    return this.finishEntry();
   }
 
   private add(line: string): void {
@@ -61,16 +61,16 @@ export class SlowLog implements EntryReader {
         return;
       }
       this.isInStatement = true;
-      if (AT.test(line)) return;
+      if (SET_TIMESTAMP.test(line)) return;
     }
-    this.open.line(line);
-    if (this.text.length < TEXT_MAX) this.text += this.text === "" ? line : `\n${line}`;
+    this.quoteState.scanLine(line);
+    if (this.text.length < MAX_LOG_ENTRY_LENGTH) this.text += this.text === "" ? line : `\n${line}`;
   }
 
-  private finished(): Entry | undefined {
+  private finishEntry(): QueryLogEntry | undefined {
     const { head, database } = this;
-    const text = this.text.slice(0, TEXT_MAX).replace(/;$/, "");
-    this.begun = [];
+    const text = this.text.slice(0, MAX_LOG_ENTRY_LENGTH).replace(/;$/, "");
+    this.headLines = [];
     this.head = undefined;
     this.text = "";
     this.isInStatement = false;
@@ -78,8 +78,8 @@ export class SlowLog implements EntryReader {
   }
 }
 
-function headOf([time = "", who = "", cost = ""]: readonly string[], isDoubtful: boolean): Head {
-  const [, user = "", host = "", address = "", thread = ""] = WHO.exec(who) ?? [];
+function parseHead([time = "", who = "", cost = ""]: readonly string[], isDoubtful: boolean): Head {
+  const [, user = "", host = "", address = "", thread = ""] = USER_HOST.exec(who) ?? [];
   const [, seconds, lockSeconds, rowsSent, rowsExamined] = COST.exec(cost) ?? [];
   return {
     time: TIME.exec(time)?.[1] ?? "",

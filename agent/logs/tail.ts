@@ -1,40 +1,40 @@
 /** Reads the lines that are appended to a file, and follows the file across rotations. */
 import { open, rename, rm, stat, type FileHandle } from "node:fs/promises";
-import { Lines } from "./lines";
+import { LineSplitter } from "./lines";
 
-export interface Position {
+export interface FileReadPosition {
   readonly inode: number;
   readonly offset: number;
 }
 
-export interface Piece {
+export interface TailedLines {
   readonly lines: readonly string[];
   /** The read reached the end of the file. */
   readonly isAtEnd: boolean;
 }
 
-export const formerOf = (path: string): string => `${path}.1`;
+export const getRotatedLogPath = (path: string): string => `${path}.1`;
 
 const NO_FILE = { ino: 0, size: 0 };
 
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
-export class Tail {
-  private lines = new Lines();
+export class FileTailer {
+  private lines = new LineSplitter();
 
   /** Resumes at `position`, or starts at the current end of the file if it is undefined. */
   constructor(
     readonly path: string,
-    public position?: Position,
+    public position?: FileReadPosition,
   ) {}
 
   /** Reads the next chunk. A missing file counts as empty. @throws Error if the file cannot be read */
-  async read(): Promise<Piece> {
-    const file = await openIfThere(this.path);
+  async read(): Promise<TailedLines> {
+    const file = await openIfExists(this.path);
     try {
       const { ino: inode, size } = (await file?.stat()) ?? NO_FILE;
       this.position ??= { inode, offset: size };
-      if (this.position.inode !== inode) return await this.readFormer(inode);
+      if (this.position.inode !== inode) return await this.readRotatedFile(inode);
       if (file === undefined) return { lines: [], isAtEnd: true };
       // The file was truncated.
       if (size < this.position.offset) this.position = { inode, offset: 0 };
@@ -48,25 +48,25 @@ export class Tail {
    * Returns how many bytes a rotation would skip now, because the previously rotated file is still being
    * read.
    */
-  async missedByCut(): Promise<number> {
+  async countBytesLostByRotation(): Promise<number> {
     const [now, former] = await Promise.all(
-      [this.path, formerOf(this.path)].map((path) => stat(path).catch(() => undefined)),
+      [this.path, getRotatedLogPath(this.path)].map((path) => stat(path).catch(() => undefined)),
     );
     if (former === undefined || former.ino !== this.position?.inode) return 0;
     return former.size - this.position.offset + (now?.size ?? 0);
   }
 
   /** Reads the rest of the rotated file, then moves to the start of its replacement. */
-  private async readFormer(next: number): Promise<Piece> {
-    const file = await openIfThere(formerOf(this.path));
+  private async readRotatedFile(next: number): Promise<TailedLines> {
+    const file = await openIfExists(getRotatedLogPath(this.path));
     try {
       if (file !== undefined && (await file.stat()).ino === this.position?.inode) {
-        const piece = await this.readFrom(file, this.position.inode);
-        if (!piece.isAtEnd) return piece;
+        const chunk = await this.readFrom(file, this.position.inode);
+        if (!chunk.isAtEnd) return chunk;
         this.position = { inode: next, offset: 0 };
-        return { ...piece, isAtEnd: false };
+        return { ...chunk, isAtEnd: false };
       }
-      this.lines = new Lines();
+      this.lines = new LineSplitter();
       this.position = { inode: next, offset: 0 };
       return { lines: [], isAtEnd: false };
     } finally {
@@ -74,11 +74,11 @@ export class Tail {
     }
   }
 
-  private async readFrom(file: FileHandle, inode: number): Promise<Piece> {
+  private async readFrom(file: FileHandle, inode: number): Promise<TailedLines> {
     const offset = this.position?.offset ?? 0;
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(PIECE_BYTES), 0, PIECE_BYTES, offset);
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, offset);
     this.position = { inode, offset: offset + bytesRead };
-    return { lines: this.lines.push(buffer.subarray(0, bytesRead)), isAtEnd: bytesRead < PIECE_BYTES };
+    return { lines: this.lines.push(buffer.subarray(0, bytesRead)), isAtEnd: bytesRead < CHUNK_BYTES };
   }
 }
 
@@ -86,13 +86,13 @@ export class Tail {
  * Renames the file, replacing the previously rotated one. The writer keeps writing to the renamed file until
  * `reopen` makes it open a new one.
  */
-export async function cut(path: string, reopen: () => Promise<void>): Promise<void> {
-  await rm(formerOf(path), { force: true });
-  await rename(path, formerOf(path));
+export async function rotateLogFile(path: string, reopen: () => Promise<void>): Promise<void> {
+  await rm(getRotatedLogPath(path), { force: true });
+  await rename(path, getRotatedLogPath(path));
   await reopen();
 }
 
-async function openIfThere(path: string): Promise<FileHandle | undefined> {
+async function openIfExists(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, "r");
   } catch (error) {

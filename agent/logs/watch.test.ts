@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { silentLog } from "../log";
-import type { TableReader } from "../replication/control";
-import { LogWatch } from "./watch";
+import type { SqlBatchRunner } from "../replication/control";
+import { QueryLogWatcher } from "./watch";
 
 const OFF = {
   slow_on: 0,
@@ -13,19 +13,19 @@ const OFF = {
 
 test("uses only the session that is already open while both logs are disabled", async () => {
   const asked: string[] = [];
-  const reader = (name: string): TableReader => ({
-    ask: async () => {
+  const reader = (name: string): SqlBatchRunner => ({
+    runBatch: async () => {
       asked.push(name);
       return [[OFF]];
     },
   });
-  const watch = new LogWatch(
+  const watch = new QueryLogWatcher(
     {
       wanted: () => undefined,
       mysqld: reader("one that logs in"),
       often: reader("open"),
       ownUsers: async () => [],
-      isBorrowed: () => false,
+      isExcludedLogin: () => false,
       print: () => undefined,
       about: { cluster: "shop", instance: "shop-0" },
       file: "/nowhere/logs.json",
@@ -33,7 +33,7 @@ test("uses only the session that is already open while both logs are disabled", 
     },
     { everyMs: 1_000, askMs: 0, fileBytes: 1, entries: 1 },
   );
-  await watch.look();
-  await watch.look();
+  await watch.poll();
+  await watch.poll();
   expect(asked).toEqual(["open", "open"]);
 });

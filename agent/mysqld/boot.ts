@@ -1,24 +1,29 @@
 /** Starts mysqld on a volume, initialising the data directory if necessary. Clients cannot log in yet. */
 import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errorText } from "../../api/kinds/errorText";
-import { syncPath } from "../../api/wire/syncPath";
-import { dataOptions, initialiseArguments } from "./config";
-import type { Secrets } from "./options";
-import { changedOptions, readLastGood } from "./lastGoodOptions";
-import { KeyringClosed } from "../../keyring/sealed";
-import type { Server } from "./server";
-import { firstBoot } from "./sql";
-import { EndedEarly, serve, whyEnded } from "./serve";
-import { abortStartup, completeStartup, markStartupPending, StartupStepFailed } from "./startupSteps";
-import { timeZoneStatements } from "../../api/mysql/timeZones";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { fsyncPath } from "../../api/wire/syncPath";
+import { selectDataDirectoryOptions, buildMysqldInitialiseArgs } from "./config";
+import type { AccountSecrets } from "./options";
+import { listChangedMysqlOptions, readLastGoodConfig } from "./lastGoodOptions";
+import { KeyringUnavailableError } from "../../keyring/sealed";
+import type { MysqldServer } from "./server";
+import { buildFirstBootSql } from "./sql";
+import { MysqldExitedEarlyError, startMysqldAndLogIn, buildMysqldExitError } from "./serve";
+import {
+  abortMysqldStartup,
+  completeMysqldStartup,
+  markStartupPending,
+  StartupStepFailed,
+} from "./startupSteps";
+import { buildTimeZoneStatements } from "../../api/mysql/timeZones";
 import { withTimeout } from "../timeout";
 
 /** The tablespace of MySQL's system tables. No server starts without it. */
-const DICTIONARY = "mysql.ibd";
+const DICTIONARY_FILE = "mysql.ibd";
 
 /** The member's saved state says that it has data, but the data is missing. mysqld was not started. */
-export class DataLost extends Error {
+export class DataDirectoryLostError extends Error {
   constructor(datadir: string) {
     super(`the data directory ${datadir} is missing or empty, but this member previously had data in it`);
   }
@@ -29,11 +34,11 @@ export class DataLost extends Error {
  * database. Other files that mysqld leaves in an emptied directory do not count as data.
  * @throws DataDirectoryLostError
  */
-export async function assertData({ options }: Server): Promise<void> {
+export async function assertDataDirectoryPresent({ options }: MysqldServer): Promise<void> {
   const { datadir } = options.paths;
   const { mustHaveData, restored } = options.host;
-  if ((mustHaveData || restored) && !(await entriesOf(datadir)).includes(DICTIONARY))
-    throw new DataLost(datadir);
+  if ((mustHaveData || restored) && !(await listDirectory(datadir)).includes(DICTIONARY_FILE))
+    throw new DataDirectoryLostError(datadir);
 }
 
 /**
@@ -41,7 +46,7 @@ export async function assertData({ options }: Server): Promise<void> {
  * current options, the last working ones are used (lastGoodOptions.ts).
  * @throws Error if mysqld exits; DataDirectoryLostError; StartupStepFailed
  */
-export async function boot(server: Server): Promise<void> {
+export async function bootMysqld(server: MysqldServer): Promise<void> {
   try {
     await bootWithFallback(server);
     server.startErrorReason = undefined;
@@ -51,43 +56,44 @@ export async function boot(server: Server): Promise<void> {
   }
 }
 
-export const classifyMysqldStartError = (error: unknown): Server["startErrorReason"] =>
-  error instanceof KeyringClosed ? "KeyringUnavailable" : undefined;
+export const classifyMysqldStartError = (error: unknown): MysqldServer["startErrorReason"] =>
+  error instanceof KeyringUnavailableError ? "KeyringUnavailable" : undefined;
 
-async function bootWithFallback(server: Server): Promise<void> {
+async function bootWithFallback(server: MysqldServer): Promise<void> {
   const { datadir } = server.options.paths;
-  const [wanted, proven] = [await server.userConfig(), await readLastGood(datadir)];
+  const [wanted, lastGood] = [await server.userConfig(), await readLastGoodConfig(datadir)];
   server.refusedOptions = {};
-  await bootWith(server, wanted).catch(async (error: unknown) => {
-    if (!(error instanceof EndedEarly) || proven === undefined || proven === wanted) throw error;
+  await bootWithConfig(server, wanted).catch(async (error: unknown) => {
+    if (!(error instanceof MysqldExitedEarlyError) || lastGood === undefined || lastGood === wanted)
+      throw error;
     server.options.log(
       "mysqld failed to start with the options in spec.config; retrying with the last working options",
       {
         error: error.message,
       },
     );
-    await bootWith(server, proven);
-    const names = changedOptions(proven, wanted);
+    await bootWithConfig(server, lastGood);
+    const names = listChangedMysqlOptions(lastGood, wanted);
     server.refusedOptions = Object.fromEntries(names.map((name) => [name, error.message]));
   });
 }
 
-async function bootWith(server: Server, userConfig: string): Promise<void> {
+async function bootWithConfig(server: MysqldServer, userConfig: string): Promise<void> {
   const { options } = server;
-  await assertData(server);
-  if ((await entriesOf(options.paths.datadir)).length === 0) {
-    await server.writeConfig(dataOptions(userConfig));
-    await initialise(server);
+  await assertDataDirectoryPresent(server);
+  if ((await listDirectory(options.paths.datadir)).length === 0) {
+    await server.writeConfig(selectDataDirectoryOptions(userConfig));
+    await initialiseDataDirectory(server);
   }
   await server.writeConfig(userConfig);
   // Save this before mysqld can write: from here on, a power loss counts as one of a running server.
   await options.host.saveHost({ ...options.host.host, bootId: options.bootId, running: true });
   await markStartupPending(server);
-  await serve(server).catch(async (error: unknown) => {
+  await startMysqldAndLogIn(server).catch(async (error: unknown) => {
     if (server.runningPid === undefined) throw error;
-    await abortStartup(server, "logging in to mysqld", error);
+    await abortMysqldStartup(server, "logging in to mysqld", error);
   });
-  await completeStartup(server, userConfig);
+  await completeMysqldStartup(server, userConfig);
 }
 
 /**
@@ -95,7 +101,7 @@ async function bootWith(server: Server, userConfig: string): Promise<void> {
  * count against the fence's deadline. Never rejects, and waits at most `readOnlyMs`, because an unreachable
  * mysqld must still be fenced.
  */
-export async function openFenceSessions(server: Server): Promise<void> {
+export async function openFenceSessions(server: MysqldServer): Promise<void> {
   const { readOnlyMs } = server.limits;
   const opening = server.openSessions(["control", "fence"]);
   await withTimeout(opening, readOnlyMs, () => new Error("timed out opening the fencing sessions")).catch(
@@ -109,25 +115,26 @@ export async function openFenceSessions(server: Server): Promise<void> {
  * fails on the old data it is started on an empty directory. Returns whether it runs on the old data.
  * @throws as `bootMysqld` if the empty directory fails too; the old data is then put back
  */
-export async function bootForClone(server: Server): Promise<boolean> {
+export async function bootMysqldForClone(server: MysqldServer): Promise<boolean> {
   const { datadir } = server.options.paths;
   const aside = `${datadir}.old`;
-  const booted = boot(server).then(() => true);
-  const whole = await booted.catch(async (error: unknown) => {
+  const booted = bootMysqld(server).then(() => true);
+  const hasOldData = await booted.catch(async (error: unknown) => {
     // mysqld can read these data, so they are kept until a donor has answered.
-    if (error instanceof StartupStepFailed || (await server.state()).pid !== undefined) throw error;
-    if (error instanceof KeyringClosed) throw error; // The data is intact; only the user's key is missing.
+    if (error instanceof StartupStepFailed || (await server.readProcessState()).pid !== undefined)
+      throw error;
+    if (error instanceof KeyringUnavailableError) throw error; // The data is intact; only the user's key is missing.
     server.options.log(
       "mysqld failed to start on the data that a clone will replace; starting on an empty data directory",
       {
-        error: errorText(error),
+        error: getErrorMessage(error),
       },
     );
     await rm(aside, { recursive: true, force: true });
     await rename(datadir, aside);
     try {
-      await boot(server);
-      await server.keyring?.keepLogKeysOf(aside);
+      await bootMysqld(server);
+      await server.keyring?.importBinlogKeys(aside);
     } catch {
       await server.kill();
       await rm(datadir, { recursive: true, force: true });
@@ -137,13 +144,13 @@ export async function bootForClone(server: Server): Promise<boolean> {
     return false;
   });
   await rm(aside, { recursive: true, force: true }); // An interrupted attempt may also have left this directory.
-  return whole;
+  return hasOldData;
 }
 
 /**
  * Returns no entries if the directory is missing. @throws if it is unreadable, because it may hold the data
  */
-async function entriesOf(directory: string): Promise<string[]> {
+async function listDirectory(directory: string): Promise<string[]> {
   return readdir(directory).catch((error: unknown) => {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
     throw error;
@@ -151,37 +158,38 @@ async function entriesOf(directory: string): Promise<string[]> {
 }
 
 /** Returns the SQL that mysqld runs while it initialises a data directory. */
-export const initialScript = (secrets: Secrets): string =>
-  `${[...firstBoot(secrets), ...timeZoneStatements()].join(";\n")};\n`;
+export const buildFirstBootScript = (secrets: AccountSecrets): string =>
+  `${[...buildFirstBootSql(secrets), ...buildTimeZoneStatements()].join(";\n")};\n`;
 
 /**
  * Initialises the data directory under a temporary name and renames it when it is complete, so an interrupted
  * attempt starts again. The same run creates the accounts, so no server is ever reachable without them.
  */
-async function initialise(server: Server): Promise<void> {
+async function initialiseDataDirectory(server: MysqldServer): Promise<void> {
   const { datadir, run } = server.options.paths;
   const temporary = `${datadir}.init`;
   const initFile = join(run, "first-boot.sql");
   await rm(temporary, { recursive: true, force: true });
   await mkdir(temporary, { recursive: true, mode: 0o750 });
   await mkdir(dirname(initFile), { recursive: true });
-  await writeFile(initFile, initialScript(await server.options.secrets()), { mode: 0o600 });
+  await writeFile(initFile, buildFirstBootScript(await server.options.secrets()), { mode: 0o600 });
   const next = server.nextExit();
   try {
-    await server.launch("initialise", initialiseArguments(server.configFile, temporary, initFile));
+    await server.launch("initialise", buildMysqldInitialiseArgs(server.configFile, temporary, initFile));
     const { code } = await next.exit;
-    if (code !== 0) throw await whyEnded(server, "mysqld failed to initialise its data directory");
+    if (code !== 0)
+      throw await buildMysqldExitError(server, "mysqld failed to initialise its data directory");
   } finally {
     next.forget();
     await unlink(initFile);
   }
   await rm(join(temporary, "auto.cnf"), { force: true });
   await rename(temporary, datadir); // Replaces an empty directory.
-  await syncPath(dirname(datadir)); // This must be durable before the saved state says that data exists.
+  await fsyncPath(dirname(datadir)); // This must be durable before the saved state says that data exists.
 }
 
 /** Reads the server UUID from disk, so mysqld need not be running. */
-export async function lastUuid(datadir: string): Promise<string> {
+export async function readSavedServerUuid(datadir: string): Promise<string> {
   const text = await readFile(join(datadir, "auto.cnf"), "utf8").catch(() => "");
   return /server-uuid=([0-9a-f-]{36})/.exec(text)?.[1] ?? "unknown";
 }
@@ -190,7 +198,7 @@ export async function lastUuid(datadir: string): Promise<string> {
  * Makes the next start generate a new server UUID. This is needed after every rewind and clone (protocol.md,
  * The previous primary).
  */
-export async function forgetUuid(datadir: string): Promise<void> {
+export async function resetServerUuid(datadir: string): Promise<void> {
   await rm(join(datadir, "auto.cnf"), { force: true });
 }
 

@@ -1,16 +1,16 @@
 /** Tracks the agent's own logins under users' names (users/logins/), so that the audit log omits them. */
 
 /** The logs are read every second, and the agent may log in to every account between two reads. */
-const KEPT = 10_000;
+const MAX_LOGINS = 10_000;
 
-export class BorrowedLogins {
+export class AuditExcludedLogins {
   /** User names by connection id. */
   private readonly users = new Map<number, string>();
 
-  note(id: number, user: string): void {
+  add(id: number, user: string): void {
     this.users.set(id, user);
     const [oldest = id] = this.users.keys();
-    if (this.users.size > KEPT) this.users.delete(oldest);
+    if (this.users.size > MAX_LOGINS) this.users.delete(oldest);
   }
 
   has(id: number, user: string): boolean {
@@ -18,7 +18,7 @@ export class BorrowedLogins {
   }
 
   /** Call this when mysqld exits, because the next mysqld reuses the connection ids. */
-  forget(): void {
+  clear(): void {
     this.users.clear();
   }
 }

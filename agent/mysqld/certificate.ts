@@ -5,17 +5,17 @@
  */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { inForceDigest } from "../../api/plan/inForce";
-import { errorText } from "../../api/kinds/errorText";
-import { fingerprint, readCertificates } from "../peers/certificates";
-import { syncSecret } from "./secretSync";
-import type { Server } from "./server";
+import { digestActiveCertificate } from "../../api/plan/inForce";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { fingerprintCertificates, readCertificates } from "../peers/certificates";
+import { syncSecretToMysqld } from "./secretSync";
+import type { MysqldServer } from "./server";
 import { withTimeout } from "../timeout";
 
 /** The reload takes 5 ms; it reads three files. */
-const LIMIT_MS = 5_000;
+const RELOAD_TIMEOUT_MS = 5_000;
 
-interface Shown {
+interface ServedCertificate {
   /** The certificate's name in log messages. */
   readonly what: string;
   readonly name: "mysqld" | "entrance";
@@ -30,10 +30,10 @@ interface Shown {
  * each start. If the files are invalid, the current certificate stays in effect. A reload keeps connections
  * open and writes nothing to the binary log.
  */
-export function keepCertificates(server: Server, answers: () => boolean): void {
+export function watchMysqldCertificates(server: MysqldServer, isResponsive: () => boolean): void {
   const { serverTls, agentTls } = server.options.paths;
   if (serverTls !== undefined)
-    keep(server, answers, {
+    watchCertificate(server, isResponsive, {
       what: "server certificate",
       name: "mysqld",
       directory: serverTls,
@@ -41,7 +41,7 @@ export function keepCertificates(server: Server, answers: () => boolean): void {
       has: () => Promise.resolve(true),
     });
   if (agentTls !== undefined)
-    keep(server, answers, {
+    watchCertificate(server, isResponsive, {
       what: "replication certificate",
       name: "entrance",
       directory: agentTls,
@@ -50,38 +50,44 @@ export function keepCertificates(server: Server, answers: () => boolean): void {
     });
 }
 
-function keep(server: Server, answers: () => boolean, { what, name, directory, reload, has }: Shown): void {
+function watchCertificate(
+  server: MysqldServer,
+  isResponsive: () => boolean,
+  { what, name, directory, reload, has }: ServedCertificate,
+): void {
   const { log } = server.options;
   const mounted = {
     async wanted() {
       const { runningPid: pid } = server;
-      if (pid === undefined || !answers() || !(await has())) return undefined;
-      return `${pid} ${fingerprint(await readCertificates(directory))}`;
+      if (pid === undefined || !isResponsive() || !(await has())) return undefined;
+      return `${pid} ${fingerprintCertificates(await readCertificates(directory))}`;
     },
     async apply() {
       const { cert, ca } = await readCertificates(directory);
-      await run(server, reload);
-      server.certificates = { ...server.certificates, [name]: inForceDigest(cert, ca) };
+      await runReload(server, reload);
+      server.certificates = { ...server.certificates, [name]: digestActiveCertificate(cert, ca) };
       const until = new X509Certificate(cert).validTo;
       if (name === "mysqld") server.certificateEndsAt = Date.parse(until);
       log(`loaded the ${what}`, { until });
     },
     onError: (error: unknown) =>
-      log(`failed to load the ${what}; mysqld keeps using the previous one`, { error: errorText(error) }),
+      log(`failed to load the ${what}; mysqld keeps using the previous one`, {
+        error: getErrorMessage(error),
+      }),
   };
-  syncSecret(mounted, server.limits.filesMs);
+  syncSecretToMysqld(mounted, server.limits.filesMs);
 }
 
 /** @throws the server's error */
-async function run(server: Server, reload: string): Promise<void> {
+async function runReload(server: MysqldServer, reload: string): Promise<void> {
   const session = server.session("tls");
-  const late = (): Error => new Error(`mysqld did not respond within ${LIMIT_MS} ms`);
+  const createTimeoutError = (): Error => new Error(`mysqld did not respond within ${RELOAD_TIMEOUT_MS} ms`);
   try {
-    await withTimeout(session.query(reload), LIMIT_MS, late);
+    await withTimeout(session.query(reload), RELOAD_TIMEOUT_MS, createTimeoutError);
   } catch (error) {
     // The statement is abandoned, not killed. Actions wait until killed statements are gone, and a late
     // reload is harmless.
-    session.drop(late());
+    session.drop(createTimeoutError());
     throw error;
   }
 }

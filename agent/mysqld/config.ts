@@ -6,37 +6,39 @@
  * (api/mysql/reserved.ts).
  */
 import { dirname, join } from "node:path";
-import { bareOption } from "../../api/mysql/options";
-import { DISABLED_ENGINES, SQL_MODE } from "../../api/mysql/ownData";
+import { toBareOptionName } from "../../api/mysql/options";
+import { DISABLED_STORAGE_ENGINES, DEFAULT_SQL_MODE } from "../../api/mysql/ownData";
 import { parseMysqlSize } from "../../api/kinds/quantity";
-import { entranceOptions, tlsFiles } from "./entrance";
-import { filterUserConfig } from "./filterUserConfig";
-import { connectionOptions } from "./ownConnections";
-import type { MysqlOptions, MysqlPaths } from "./options";
-import { userOption } from "./userOption";
+import { buildReplicationPortOptions, buildTlsFileOptions } from "./entrance";
+import { filterUserMyCnf } from "./filterUserConfig";
+import { computeConnectionLimits } from "./ownConnections";
+import type { ManagedMysqldOptions, MysqlPaths } from "./options";
+import { getMyCnfOption } from "./userOption";
 
 /** The barrier waits 10^18 ms: larger values risk an overflow in the server. */
 export const SEMI_SYNC_TIMEOUT = "1000000000000000000";
 
 /** The directory is on the data volume (spill.ts) but outside the data directory, which may be replaced. */
-export const temporaryDirectory = ({ datadir }: Pick<MysqlPaths, "datadir">): string =>
+export const getMysqldTmpdir = ({ datadir }: Pick<MysqlPaths, "datadir">): string =>
   join(dirname(datadir), "tmp");
 
 /** Defaults that are also applied to a running mysqld, unless the user sets these options. */
-export const ONLINE_DEFAULTS: Readonly<Record<string, string>> = {
+export const DYNAMIC_OPTION_DEFAULTS: Readonly<Record<string, string>> = {
   // Otherwise not even root could create a trigger or function (error 1419). The restriction protects
   // replicas from non-deterministic statements, which row-based replication already does.
   log_bin_trust_function_creators: "ON",
-  sql_mode: SQL_MODE,
+  sql_mode: DEFAULT_SQL_MODE,
   binlog_expire_logs_auto_purge: "ON",
 };
 
 /**
  * Returns the defaults that the user's my.cnf does not override. A mysqld started by 0.1.0 is missing them.
  */
-export const onlineDefaults = (userConfig: string): Readonly<Record<string, string>> =>
+export const selectDynamicOptionDefaults = (userConfig: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    Object.entries(ONLINE_DEFAULTS).filter(([name]) => userOption(userConfig, name) === undefined),
+    Object.entries(DYNAMIC_OPTION_DEFAULTS).filter(
+      ([name]) => getMyCnfOption(userConfig, name) === undefined,
+    ),
   );
 
 /**
@@ -52,8 +54,8 @@ export const APPLIER_OPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** These precede the user's options, which may override them. */
-export const DEFAULTS: Readonly<Record<string, string>> = {
-  ...ONLINE_DEFAULTS,
+export const MYSQL_OPTION_DEFAULTS: Readonly<Record<string, string>> = {
+  ...DYNAMIC_OPTION_DEFAULTS,
   // Otherwise mysqld purges old binary logs at startup, before the agent can retain those that are not
   // archived yet (measured on 9.7.4).
   binlog_expire_logs_auto_purge: "OFF",
@@ -70,8 +72,8 @@ export const DEFAULTS: Readonly<Record<string, string>> = {
 /** The plugin cannot be unloaded, and mysqld does not start without it. */
 const PERMANENT = "FORCE_PLUS_PERMANENT";
 
-export type ConfigInput = Pick<
-  MysqlOptions,
+export type MyCnfInput = Pick<
+  ManagedMysqldOptions,
   | "memberId"
   | "paths"
   | "serverId"
@@ -84,7 +86,7 @@ export type ConfigInput = Pick<
   | "isOutsidePod"
 >;
 
-function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
+function buildReservedOptions(input: MyCnfInput): Readonly<Record<string, string>> {
   const { paths } = input;
   return {
     datadir: paths.datadir,
@@ -130,7 +132,7 @@ function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
     innodb_flush_log_at_trx_commit: "1",
     sync_relay_log: input.durability === "disk" ? "1" : "10000",
     // A non-transactional table breaks the rewind, and a MEMORY table logs a truncation after each restart.
-    disabled_storage_engines: DISABLED_ENGINES,
+    disabled_storage_engines: DISABLED_STORAGE_ENGINES,
     plugin_load_add: "semisync_source.so;semisync_replica.so;mysql_clone.so",
     // The loose prefix is needed because mysqld loads no plugins while it initialises the data directory.
     loose_clone: "ON",
@@ -143,12 +145,12 @@ function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
     loose_rpl_semi_sync_source_wait_no_replica: "ON",
     loose_rpl_semi_sync_source_wait_point: "AFTER_SYNC",
     loose_rpl_semi_sync_replica_enabled: "OFF",
-    ...(paths.serverTls === undefined ? {} : tlsFiles(paths.serverTls)),
+    ...(paths.serverTls === undefined ? {} : buildTlsFileOptions(paths.serverTls)),
     ...input.config,
   };
 }
 
-const lines = (options: Readonly<Record<string, string>>): string[] =>
+const formatOptionLines = (options: Readonly<Record<string, string>>): string[] =>
   Object.entries(options).map(([name, value]) => `${name}=${value}`);
 
 /**
@@ -156,54 +158,56 @@ const lines = (options: Readonly<Record<string, string>>): string[] =>
  * others: it loads no plugins and would fail on their options, and session or account options would break the
  * agent's first statements.
  */
-const OF_DATA = /^(innodb_\w+|lower_case_table_names|basedir|\w+_dir|user)$/;
+const DATA_DIRECTORY_OPTION = /^(innodb_\w+|lower_case_table_names|basedir|\w+_dir|user)$/;
 
-export const isOfData = (option: string): boolean => OF_DATA.test(bareOption(option));
+export const isDataDirectoryOption = (option: string): boolean =>
+  DATA_DIRECTORY_OPTION.test(toBareOptionName(option));
 
 /** Filters my.cnf text down to the options that initialisation uses. */
-export const dataOptions = (user: string): string =>
+export const selectDataDirectoryOptions = (user: string): string =>
   user
     .split("\n")
-    .filter((line) => isOfData(line.split("=")[0] ?? ""))
+    .filter((line) => isDataDirectoryOption(line.split("=")[0] ?? ""))
     .join("\n");
 
-const USERS = "# --- the user's\n[mysqld]\n";
+const USER_SECTION_HEADER = "# --- the user's\n[mysqld]\n";
 
 /** Returns the user's part of a file from `renderMyCnf`, or undefined if it has none. */
-export const usersPart = (rendered: string): string | undefined =>
-  rendered.split(USERS)[1]?.split("\n\n# --- ")[0];
+export const extractUserConfig = (rendered: string): string | undefined =>
+  rendered.split(USER_SECTION_HEADER)[1]?.split("\n\n# --- ")[0];
 
 /** CLONE needs 131 KiB, and fails with MySQL's minimum of 128 KiB (error 1436, measured on 9.7.4). */
-const STACK = 196_608;
+const MIN_THREAD_STACK_BYTES = 196_608;
 
-export const stackOption = (asked: string | undefined): Readonly<Record<string, string>> =>
-  asked !== undefined && Number(parseMysqlSize(asked) ?? STACK) < STACK
-    ? { thread_stack: String(STACK) }
+export const enforceMinimumThreadStack = (requested: string | undefined): Readonly<Record<string, string>> =>
+  requested !== undefined &&
+  Number(parseMysqlSize(requested) ?? MIN_THREAD_STACK_BYTES) < MIN_THREAD_STACK_BYTES
+    ? { thread_stack: String(MIN_THREAD_STACK_BYTES) }
     : {};
 
 /** `userConfig` is my.cnf text, with or without section headers. */
-export function renderConfig(userConfig: string, input: ConfigInput): string {
-  const user = filterUserConfig(userConfig, input).text;
+export function renderMyCnf(userConfig: string, input: MyCnfInput): string {
+  const user = filterUserMyCnf(userConfig, input).text;
   return [
     "# Made by the Porpoise agent at each start of mysqld; changes are lost.",
     "[mysqld]",
-    ...lines({ ...DEFAULTS, tmpdir: temporaryDirectory(input.paths) }),
+    ...formatOptionLines({ ...MYSQL_OPTION_DEFAULTS, tmpdir: getMysqldTmpdir(input.paths) }),
     "",
-    `${USERS}${user.trimEnd()}`,
+    `${USER_SECTION_HEADER}${user.trimEnd()}`,
     "",
     "# --- what follows from it: connections of Porpoise's own",
     "[mysqld]",
-    ...lines({
-      ...connectionOptions({
-        max_connections: userOption(user, "max_connections"),
-        max_user_connections: userOption(user, "max_user_connections"),
+    ...formatOptionLines({
+      ...computeConnectionLimits({
+        max_connections: getMyCnfOption(user, "max_connections"),
+        max_user_connections: getMyCnfOption(user, "max_user_connections"),
       }),
-      ...stackOption(userOption(user, "thread_stack")),
+      ...enforceMinimumThreadStack(getMyCnfOption(user, "thread_stack")),
     }),
     "",
     "# --- Porpoise's: last, so that nothing before it wins",
     "[mysqld]",
-    ...lines({ ...ownOptions(input), ...entranceOptions(user, input) }),
+    ...formatOptionLines({ ...buildReservedOptions(input), ...buildReplicationPortOptions(user, input) }),
     "",
   ].join("\n");
 }
@@ -212,15 +216,15 @@ export function renderConfig(userConfig: string, input: ConfigInput): string {
  * mysqld exits if `default_time_zone` is not in its time zone tables, which are empty in a new data directory
  * and in one created by 0.1.0. The agent therefore sets the option once mysqld is running (timeZones.ts).
  */
-export const NO_TIME_ZONE = "--default-time-zone=SYSTEM";
+export const SYSTEM_TIME_ZONE_FLAG = "--default-time-zone=SYSTEM";
 
 /** Makes InnoDB simulate asynchronous I/O instead of using the kernel's. */
-export const WITHOUT_AIO = "--innodb-use-native-aio=OFF";
+export const DISABLE_NATIVE_AIO_FLAG = "--innodb-use-native-aio=OFF";
 
 /**
  * The arguments turn off the options that protect a running server, because they would stop initialisation.
  */
-export function initialiseArguments(configFile: string, datadir: string, initFile: string): string[] {
+export function buildMysqldInitialiseArgs(configFile: string, datadir: string, initFile: string): string[] {
   return [
     `--defaults-file=${configFile}`,
     "--initialize-insecure",
@@ -234,7 +238,7 @@ export function initialiseArguments(configFile: string, datadir: string, initFil
     // The value 2 shuts down as in a crash, after which mysqld cannot start on the new data (measured on
     // 9.7.4).
     "--innodb-fast-shutdown=1",
-    NO_TIME_ZONE,
-    WITHOUT_AIO,
+    SYSTEM_TIME_ZONE_FLAG,
+    DISABLE_NATIVE_AIO_FLAG,
   ];
 }

@@ -9,7 +9,7 @@ import { createConnection, type Connection, type ConnectionOptions } from "mysql
 import { withTimeout } from "../timeout";
 
 /** Applies once to connecting and once to the first statement. */
-export const CONNECT_MS = 5_000;
+export const MYSQL_CONNECT_TIMEOUT_MS = 5_000;
 /** The longest timeout that MySQL accepts. */
 const YEAR_S = 31_536_000;
 
@@ -41,7 +41,7 @@ const SESSION_OPTIONS: Readonly<Record<string, string | number>> = {
 };
 
 /** This is a single statement because each one adds a round trip to every login. */
-export const SET_SESSION_OPTIONS = `SET SESSION ${Object.entries(SESSION_OPTIONS)
+export const SET_SESSION_OPTIONS_SQL = `SET SESSION ${Object.entries(SESSION_OPTIONS)
   .map(([name, value]) => `${name}=${value}`)
   .join(", ")}`;
 
@@ -50,17 +50,26 @@ export const SET_SESSION_OPTIONS = `SET SESSION ${Object.entries(SESSION_OPTIONS
  * connection id as soon as the login succeeds.
  * @throws the server's error; Error on a timeout
  */
-export async function connect(
+export async function connectToMysqld(
   options: ConnectionOptions,
-  letIn: (id: number) => void = () => undefined,
+  onAccepted: (id: number) => void = () => undefined,
 ): Promise<Connection> {
   // With `trace`, the library would capture a stack trace for every statement.
-  const connection = await createConnection({ ...options, connectTimeout: CONNECT_MS, trace: false });
+  const connection = await createConnection({
+    ...options,
+    connectTimeout: MYSQL_CONNECT_TIMEOUT_MS,
+    trace: false,
+  });
   connection.on("error", () => undefined); // A connection error also rejects the query below.
-  letIn(connection.threadId);
-  const late = (): Error => new Error("mysqld accepted the agent's login but is not responding");
+  onAccepted(connection.threadId);
+  const createTimeoutError = (): Error =>
+    new Error("mysqld accepted the agent's login but is not responding");
   try {
-    await withTimeout(connection.query(SET_SESSION_OPTIONS), CONNECT_MS, late);
+    await withTimeout(
+      connection.query(SET_SESSION_OPTIONS_SQL),
+      MYSQL_CONNECT_TIMEOUT_MS,
+      createTimeoutError,
+    );
   } catch (error) {
     connection.destroy();
     throw error;

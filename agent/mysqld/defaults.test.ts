@@ -1,22 +1,22 @@
 /** Tests the pure functions that keep ordinary MySQL options from disrupting the agent. */
 import { expect, test } from "vitest";
-import { configInput } from "../../test/samples/config";
-import { startFailure } from "../../api/wire/startFailure";
-import { renderConfig, stackOption, usersPart } from "./config";
-import { SET_SESSION_OPTIONS } from "./connect";
-import { connectionsUsedUp, readConnectionsUsedUp } from "./connectionsUsedUp";
-import { exemptFromPolicies, readNotExempt } from "./accountPolicies";
-import { connectionOptions } from "./ownConnections";
-import { killProcedures } from "../systemAccounts/killProcedures";
-import { changedOptions } from "./lastGoodOptions";
-import { ownAccounts } from "./sql";
-import { timeZoneStatements } from "../../api/mysql/timeZones";
-import { userOption } from "./userOption";
+import { SAMPLE_MYSQL_CONFIG_INPUT } from "../../test/samples/config";
+import { summariseStartFailure } from "../../api/wire/startFailure";
+import { renderMyCnf, enforceMinimumThreadStack, extractUserConfig } from "./config";
+import { SET_SESSION_OPTIONS_SQL } from "./connect";
+import { describeConnectionExhaustion, buildConnectionExhaustionQuery } from "./connectionsUsedUp";
+import { buildPolicyExemptionSql, buildNonExemptAccountsQuery } from "./accountPolicies";
+import { computeConnectionLimits } from "./ownConnections";
+import { buildKillProcedures } from "../systemAccounts/killProcedures";
+import { listChangedMysqlOptions } from "./lastGoodOptions";
+import { listAgentAccounts } from "./sql";
+import { buildTimeZoneStatements } from "../../api/mysql/timeZones";
+import { getMyCnfOption } from "./userOption";
 
 test("an agent session sets the variables that it relies on, without changing globals", () => {
-  expect(SET_SESSION_OPTIONS).toMatch(/^SET SESSION sql_mode='', autocommit=1, /);
-  expect(SET_SESSION_OPTIONS).toContain(", wait_timeout=31536000,");
-  expect(SET_SESSION_OPTIONS).not.toContain("GLOBAL");
+  expect(SET_SESSION_OPTIONS_SQL).toMatch(/^SET SESSION sql_mode='', autocommit=1, /);
+  expect(SET_SESSION_OPTIONS_SQL).toContain(", wait_timeout=31536000,");
+  expect(SET_SESSION_OPTIONS_SQL).not.toContain("GLOBAL");
 });
 
 test.each([
@@ -33,7 +33,7 @@ test.each([
   },
   { asked: { max_connections: "many" }, gets: {} },
 ])("computes mysqld's connection limits for the requested $asked", ({ asked, gets }) => {
-  expect(connectionOptions(asked)).toEqual(gets);
+  expect(computeConnectionLimits(asked)).toEqual(gets);
 });
 
 test.each([
@@ -44,44 +44,46 @@ test.each([
   ["1M", {}],
   ["much", {}],
 ])("a thread_stack of %s is raised only if it is too small for CLONE", (asked, gets) => {
-  expect(stackOption(asked)).toEqual(gets);
-  expect(renderConfig(asked === undefined ? "" : `thread-stack=${asked}`, configInput)).toContain(
+  expect(enforceMinimumThreadStack(asked)).toEqual(gets);
+  expect(
+    renderMyCnf(asked === undefined ? "" : `thread-stack=${asked}`, SAMPLE_MYSQL_CONFIG_INPUT),
+  ).toContain(
     ["[mysqld]", ...Object.entries(gets).map((each) => each.join("=")), "", "# --- Porpoise's"].join("\n"),
   );
 });
 
 test("reads the last value of a my.cnf option, in any spelling and without quotes", () => {
   const text = "[mysqld]\ndefault-time-zone='Europe/Berlin'\nloose_sql_mode=A=B\nmax_connections = 4\n";
-  expect(userOption(text, "default_time_zone")).toBe("Europe/Berlin");
-  expect(userOption(text, "sql_mode")).toBe("A=B");
-  expect(userOption(`${text}max_connections=5\n`, "max_connections")).toBe("5");
-  expect(userOption(text, "autocommit")).toBeUndefined();
+  expect(getMyCnfOption(text, "default_time_zone")).toBe("Europe/Berlin");
+  expect(getMyCnfOption(text, "sql_mode")).toBe("A=B");
+  expect(getMyCnfOption(`${text}max_connections=5\n`, "max_connections")).toBe("5");
+  expect(getMyCnfOption(text, "autocommit")).toBeUndefined();
 });
 
 test("extracts the user's part of my.cnf, also from a file written by an earlier release", () => {
   const user = "[mysqld]\nautocommit=0";
-  expect(usersPart(renderConfig(`${user}\n`, configInput))).toBe(user);
+  expect(extractUserConfig(renderMyCnf(`${user}\n`, SAMPLE_MYSQL_CONFIG_INPUT))).toBe(user);
   const former = `[mysqld]\n\n# --- the user's\n[mysqld]\n${user}\n\n# --- Porpoise's: last\n[mysqld]\nport=1\n`;
-  expect(usersPart(former)).toBe(user);
+  expect(extractUserConfig(former)).toBe(user);
 });
 
 test("lists only the options that differ between two my.cnf texts", () => {
   const before = "[mysqld]\nmax-connections=4\na=1\n";
-  expect(changedOptions(before, "[mysqld]\nmax_connections=4\n\nb=2\n")).toEqual(["a", "b"]);
+  expect(listChangedMysqlOptions(before, "[mysqld]\nmax_connections=4\n\nb=2\n")).toEqual(["a", "b"]);
 });
 
 test("finds the agent accounts that are subject to password policies and exempts them", () => {
-  const own = ownAccounts({ system: { username: "porpoise", password: "p" } });
-  expect(readNotExempt(own)).toContain(
+  const own = listAgentAccounts({ system: { username: "porpoise", password: "p" } });
+  expect(buildNonExemptAccountsQuery(own)).toContain(
     "WHERE (user, host) IN (('porpoise', 'localhost'), ('porpoise_repl', '%')) AND (account_locked = 'Y' OR ",
   );
-  expect(exemptFromPolicies(own, [{ user: "o'r", host: "%" }])).toMatch(
+  expect(buildPolicyExemptionSql(own, [{ user: "o'r", host: "%" }])).toMatch(
     /^ALTER USER 'o\\'r'@'%' WITH .* PASSWORD EXPIRE NEVER /,
   );
 });
 
 test("root's kill procedures cannot kill the agent's connections", () => {
-  const [connection, statement] = killProcedures(["porpoise"]);
+  const [connection, statement] = buildKillProcedures(["porpoise"]);
   expect(connection?.statements[1]).toMatch(
     /^CREATE PROCEDURE porpoise\.kill_connection\(.*'porpoise', 'system user'.*KILL CONNECTION connection_id; END$/,
   );
@@ -89,10 +91,12 @@ test("root's kill procedures cannot kill the agent's connections", () => {
 });
 
 test("reports which accounts have reached their connection limit", () => {
-  expect(readConnectionsUsedUp(["a'b"])).toContain("NOT IN ('a\\'b', 'system user', 'event_scheduler', ");
-  expect(connectionsUsedUp([])).toBeUndefined();
+  expect(buildConnectionExhaustionQuery(["a'b"])).toContain(
+    "NOT IN ('a\\'b', 'system user', 'event_scheduler', ",
+  );
+  expect(describeConnectionExhaustion([])).toBeUndefined();
   expect(
-    connectionsUsedUp([
+    describeConnectionExhaustion([
       { who: "app", used: 40 },
       { who: "", used: "64" },
     ]),
@@ -103,31 +107,35 @@ test("reports which accounts have reached their connection limit", () => {
 
 test("reports mysqld's first error as the cause of a failed start, not its consequences", () => {
   const line = (text: string): string => `2026-12-21T14:07:16.7Z 0 [ERROR] [MY-000067] [Server] ${text}`;
-  expect(startFailure([line("unknown variable 'x=1'."), line("Aborting")])).toBe("unknown variable 'x=1'.");
-  expect(startFailure([line("Aborting")])).toBe("Aborting");
+  expect(summariseStartFailure([line("unknown variable 'x=1'."), line("Aborting")])).toBe(
+    "unknown variable 'x=1'.",
+  );
+  expect(summariseStartFailure([line("Aborting")])).toBe("Aborting");
   expect(
-    startFailure([line("Cannot open '/data/mysql/ib_buffer_pool' for reading: No such file")]),
+    summariseStartFailure([line("Cannot open '/data/mysql/ib_buffer_pool' for reading: No such file")]),
   ).toBeUndefined();
-  expect(startFailure([])).toBeUndefined();
+  expect(summariseStartFailure([])).toBeUndefined();
 });
 
 // ---------------------------------------------------------------- time zones
 
-const rowsOf = (table: string): string[][] =>
-  timeZoneStatements()
+const parseInsertedRows = (table: string): string[][] =>
+  buildTimeZoneStatements()
     .filter((sql) => sql.startsWith(`INSERT INTO mysql.${table} `))
     .flatMap((sql) => [...(sql.split(" VALUES ")[1] ?? "").matchAll(/\(([^)]*)\)/g)])
     .map(([, row = ""]) => row.split(","));
 
 /** Looks up an offset as MySQL does: by the last earlier transition, or else the zone's first type. */
 function offsetAt(zone: string, iso: string): number {
-  const id = rowsOf("time_zone_name").find(([name]) => name === `'${zone}'`)?.[1];
+  const id = parseInsertedRows("time_zone_name").find(([name]) => name === `'${zone}'`)?.[1];
   const seconds = Date.parse(iso) / 1_000;
-  const [last] = rowsOf("time_zone_transition")
+  const [last] = parseInsertedRows("time_zone_transition")
     .filter(([of, at]) => of === id && Number(at) <= seconds)
     .slice(-1);
   const type = last?.[2] ?? "0";
-  return Number(rowsOf("time_zone_transition_type").find(([of, one]) => of === id && one === type)?.[2]);
+  return Number(
+    parseInsertedRows("time_zone_transition_type").find(([of, one]) => of === id && one === type)?.[2],
+  );
 }
 
 test.each([
@@ -143,17 +151,19 @@ test.each([
 });
 
 test("the time zone statements fit in an init file and within MySQL's limits per zone", () => {
-  const statements = timeZoneStatements();
+  const statements = buildTimeZoneStatements();
   expect(Math.max(...statements.map(({ length }) => length))).toBeLessThan(44_000);
   expect(statements.join("")).not.toMatch(/[\n;]/);
-  const most = (table: string): number => {
+  const maxRowsPerZone = (table: string): number => {
     const counts = new Map<string, number>();
-    for (const [id = ""] of rowsOf(table)) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const [id = ""] of parseInsertedRows(table)) counts.set(id, (counts.get(id) ?? 0) + 1);
     return Math.max(...counts.values());
   };
-  expect([most("time_zone_transition") <= 370, most("time_zone_transition_type") <= 20]).toEqual([
+  expect([
+    maxRowsPerZone("time_zone_transition") <= 370,
+    maxRowsPerZone("time_zone_transition_type") <= 20,
+  ]).toEqual([true, true]);
+  expect(parseInsertedRows("time_zone_transition_type").every((row) => (row[4] ?? "").length <= 10)).toBe(
     true,
-    true,
-  ]);
-  expect(rowsOf("time_zone_transition_type").every((row) => (row[4] ?? "").length <= 10)).toBe(true);
+  );
 });

@@ -1,14 +1,23 @@
 import { expect, test } from "vitest";
-import { dirtyPages } from "./dirtyPages";
+import { computeDirtyPageOptions } from "./dirtyPages";
 
-const [MOST, BEGIN] = ["innodb_max_dirty_pages_pct", "innodb_max_dirty_pages_pct_lwm"];
+const [MAX_PCT, LOW_WATER_MARK] = ["innodb_max_dirty_pages_pct", "innodb_max_dirty_pages_pct_lwm"];
 
 test("allows no dirty pages while flushing for a shutdown, whatever the user set", () => {
-  expect(dirtyPages({ [MOST]: "75", [BEGIN]: "20" }, true)).toEqual({ [MOST]: "0", [BEGIN]: "0" });
+  expect(computeDirtyPageOptions({ [MAX_PCT]: "75", [LOW_WATER_MARK]: "20" }, true)).toEqual({
+    [MAX_PCT]: "0",
+    [LOW_WATER_MARK]: "0",
+  });
 });
 
 test("uses the user's dirty page limits or MySQL's defaults, keeping the low water mark within the maximum", () => {
-  expect(dirtyPages({}, false)).toEqual({ [MOST]: "90", [BEGIN]: "10" });
-  expect(dirtyPages({ [MOST]: "75", [BEGIN]: "20" }, false)).toEqual({ [MOST]: "75", [BEGIN]: "20" });
-  expect(dirtyPages({ [MOST]: "5.5" }, false)).toEqual({ [MOST]: "5.5", [BEGIN]: "5.5" });
+  expect(computeDirtyPageOptions({}, false)).toEqual({ [MAX_PCT]: "90", [LOW_WATER_MARK]: "10" });
+  expect(computeDirtyPageOptions({ [MAX_PCT]: "75", [LOW_WATER_MARK]: "20" }, false)).toEqual({
+    [MAX_PCT]: "75",
+    [LOW_WATER_MARK]: "20",
+  });
+  expect(computeDirtyPageOptions({ [MAX_PCT]: "5.5" }, false)).toEqual({
+    [MAX_PCT]: "5.5",
+    [LOW_WATER_MARK]: "5.5",
+  });
 });

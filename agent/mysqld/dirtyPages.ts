@@ -1,18 +1,21 @@
 /** Sets the percentage of the buffer pool that may be dirty. */
 
-const MOST = "innodb_max_dirty_pages_pct";
+const MAX_PCT_OPTION = "innodb_max_dirty_pages_pct";
 /** mysqld starts flushing at this percentage, which must not exceed the maximum. */
-const BEGIN = "innodb_max_dirty_pages_pct_lwm";
+const LOW_WATER_MARK_OPTION = "innodb_max_dirty_pages_pct_lwm";
 
 /**
  * While `flushing`, no dirty pages are allowed, so they are written as fast as innodb_io_capacity permits.
  * Otherwise the user's values or MySQL's defaults apply.
  */
-export function dirtyPages(
+export function computeDirtyPageOptions(
   online: Readonly<Record<string, string>>,
   flushing: boolean,
 ): Readonly<Record<string, string>> {
-  if (flushing) return { [BEGIN]: "0", [MOST]: "0" };
-  const most = online[MOST] ?? "90";
-  return { [MOST]: most, [BEGIN]: online[BEGIN] ?? (Number(most) < 10 ? most : "10") };
+  if (flushing) return { [LOW_WATER_MARK_OPTION]: "0", [MAX_PCT_OPTION]: "0" };
+  const maxPercent = online[MAX_PCT_OPTION] ?? "90";
+  return {
+    [MAX_PCT_OPTION]: maxPercent,
+    [LOW_WATER_MARK_OPTION]: online[LOW_WATER_MARK_OPTION] ?? (Number(maxPercent) < 10 ? maxPercent : "10"),
+  };
 }

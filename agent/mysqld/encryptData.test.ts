@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { encrypting } from "./encryptData";
+import { buildEncryptionStatements } from "./encryptData";
 
 test("moves tables out of the system tablespace, and encrypts the mysql tablespace last", () => {
-  const statements = encrypting({
+  const statements = buildEncryptionStatements({
     readOnly: [{ name: "closed" }],
     databases: [{ name: "closed" }, { name: "a-b" }],
     tablespaces: [{ name: "together" }],

@@ -7,35 +7,35 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escapeId } from "mysql2";
-import { errorText } from "../../api/kinds/errorText";
-import { SET_SESSION_OPTIONS } from "./connect";
-import { withoutValues, type Server } from "./server";
-import { isRejection, type Session } from "./session";
-import { readTablespaces } from "./tablespaces";
-import { unlogged, withoutBinlog } from "./unlogged";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { SET_SESSION_OPTIONS_SQL } from "./connect";
+import { redactMysqlError, type MysqldServer } from "./server";
+import { isStatementRejected, type MysqlSession } from "./session";
+import { readTablespaceEncryption } from "./tablespaces";
+import { runUnloggedOnFencedServer, withBinlogDisabled } from "./unlogged";
 
 const IS_PLAIN =
   "SELECT 1 FROM information_schema.innodb_tablespaces WHERE name = 'mysql' AND encryption = 'N'";
 
 /** Every release encrypts the `mysql` tablespace after the tables. */
-export const isDictionaryPlain = async (session: Session): Promise<boolean> =>
+export const isMysqlTablespaceUnencrypted = async (session: MysqlSession): Promise<boolean> =>
   (await session.query(IS_PLAIN)).length > 0;
 
 /**
  * This table exists until all data are encrypted. Its rows name the read-only databases that are writable
  * meanwhile, so that a retry makes them read-only again.
  */
-const NOTE = "porpoise.read_only_database";
-const HAS_NOTE =
+const MARKER_TABLE = "porpoise.read_only_database";
+const MARKER_EXISTS_QUERY =
   "SELECT 1 FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'read_only_database'";
-const WRITE_NOTE = [
-  `CREATE TABLE IF NOT EXISTS ${NOTE} (name VARCHAR(64) COLLATE utf8mb4_bin PRIMARY KEY)`,
-  `INSERT IGNORE INTO ${NOTE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
+const WRITE_MARKER = [
+  `CREATE TABLE IF NOT EXISTS ${MARKER_TABLE} (name VARCHAR(64) COLLATE utf8mb4_bin PRIMARY KEY)`,
+  `INSERT IGNORE INTO ${MARKER_TABLE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
 ];
 
 /** Each query returns a `name` column. The query for tables also returns `db`. */
-const PLAIN = {
-  readOnly: `SELECT name name FROM ${NOTE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
+const UNENCRYPTED_QUERIES = {
+  readOnly: `SELECT name name FROM ${MARKER_TABLE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
   databases:
     "SELECT schema_name name FROM information_schema.schemata WHERE default_encryption = 'NO' AND schema_name NOT IN ('mysql', 'information_schema', 'performance_schema')",
   tablespaces:
@@ -47,13 +47,15 @@ const PLAIN = {
     "SELECT name name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'",
 } as const;
 
-interface PlainObject {
+interface UnencryptedObject {
   readonly name: string;
   /** Set only for a table. */
   readonly db?: string;
 }
 
-export type PlainData = Readonly<Record<keyof typeof PLAIN, readonly PlainObject[]>>;
+export type UnencryptedDatabaseObjects = Readonly<
+  Record<keyof typeof UNENCRYPTED_QUERIES, readonly UnencryptedObject[]>
+>;
 
 /**
  * Encrypts everything that MySQL can encrypt, and checks the result in the tablespaces. After one complete
@@ -63,14 +65,19 @@ export type PlainData = Readonly<Record<keyof typeof PLAIN, readonly PlainObject
  * and does not keep the member closed, because only an open cluster lets the user correct it.
  * @throws Error naming what is still in plain text; the server's error
  */
-export async function encryptData(server: Server, hasServed: boolean): Promise<void> {
+export async function encryptExistingData(server: MysqldServer, hasServed: boolean): Promise<void> {
   const session = server.session("control");
-  if (!(await isDictionaryPlain(session)) && (await session.query(HAS_NOTE)).length === 0) return;
-  const [rejected] = await withoutBinlog(server, () => alterPlainData(server, session));
+  if (
+    !(await isMysqlTablespaceUnencrypted(session)) &&
+    (await session.query(MARKER_EXISTS_QUERY)).length === 0
+  )
+    return;
+  const [rejected] = await withBinlogDisabled(server, () => alterPlainData(server, session));
   server.encryptionError = rejected;
-  server.tablespaces = await readTablespaces(session);
+  server.tablespaces = await readTablespaceEncryption(session);
   const { plain, examples } = server.tablespaces;
-  if (plain === 0 && rejected === undefined) return unlogged(server, [`DROP TABLE ${NOTE}`]);
+  if (plain === 0 && rejected === undefined)
+    return runUnloggedOnFencedServer(server, [`DROP TABLE ${MARKER_TABLE}`]);
   const problem = rejected ?? `some tablespaces are still unencrypted (${examples.join(", ")})`;
   const override = join(dirname(server.options.paths.datadir), "allow-plain-tables");
   if (!hasServed && !existsSync(override))
@@ -82,42 +89,42 @@ export async function encryptData(server: Server, hasServed: boolean): Promise<v
 }
 
 /** @returns the statements that MySQL rejected, each with its error */
-async function alterPlainData(server: Server, session: Session): Promise<string[]> {
-  await session.batch([...RELAX_CHECKS, ...WRITE_NOTE]);
-  const data = await plainData(session);
+async function alterPlainData(server: MysqldServer, session: MysqlSession): Promise<string[]> {
+  await session.batch([...RELAX_CHECKS, ...WRITE_MARKER]);
+  const data = await findUnencryptedObjects(session);
   const setReadOnly = async (value: 0 | 1): Promise<void> => {
     for (const database of data.readOnly)
-      await session.query(`ALTER DATABASE ${at(database)} READ ONLY=${value}`);
+      await session.query(`ALTER DATABASE ${quoteName(database)} READ ONLY=${value}`);
   };
-  const statements = encrypting(data);
+  const statements = buildEncryptionStatements(data);
   server.options.log("encrypting the existing data", { statements: statements.length });
   const rejected: string[] = [];
   await setReadOnly(0);
   for (const statement of statements)
     // The session may have reconnected after an error, and a logged statement would be an errant transaction.
     await session.batch(["SET SESSION sql_log_bin=0", statement]).catch((error: unknown) => {
-      const text = `${statement}: ${withoutValues(errorText(error))}`;
-      if (!isRejection(error)) throw new Error(text, { cause: error });
+      const text = `${statement}: ${redactMysqlError(getErrorMessage(error))}`;
+      if (!isStatementRejected(error)) throw new Error(text, { cause: error });
       rejected.push(text);
     });
   await session.query("SET SESSION sql_log_bin=0");
   await setReadOnly(1);
-  await session.batch([`DELETE FROM ${NOTE}`, ...RESTORE_CHECKS]);
+  await session.batch([`DELETE FROM ${MARKER_TABLE}`, ...RESTORE_CHECKS]);
   return rejected;
 }
 
 /** Switches to the master key that the keyring prepared before the launch. @throws KeyringClosed */
-export async function rotateMasterKey(server: Server): Promise<void> {
+export async function rotateMasterKey(server: MysqldServer): Promise<void> {
   const { keyring } = server;
-  if (keyring === undefined || !(await keyring.isToRotate())) return;
-  await unlogged(server, ["ALTER INSTANCE ROTATE INNODB MASTER KEY"]);
-  await keyring.rotated();
+  if (keyring === undefined || !(await keyring.isRotationPending())) return;
+  await runUnloggedOnFencedServer(server, ["ALTER INSTANCE ROTATE INNODB MASTER KEY"]);
+  await keyring.markRotated();
   server.options.log("rotated the InnoDB master key", { ...keyring.state });
 }
 
-async function plainData(session: Session): Promise<PlainData> {
-  const read = async (what: keyof typeof PLAIN): Promise<readonly PlainObject[]> =>
-    (await session.query(PLAIN[what])).map(({ name, db }) => ({
+async function findUnencryptedObjects(session: MysqlSession): Promise<UnencryptedDatabaseObjects> {
+  const read = async (what: keyof typeof UNENCRYPTED_QUERIES): Promise<readonly UnencryptedObject[]> =>
+    (await session.query(UNENCRYPTED_QUERIES[what])).map(({ name, db }) => ({
       name: String(name),
       ...(db !== undefined && { db: String(db) }),
     }));
@@ -137,27 +144,34 @@ const RELAX_CHECKS = [
 ];
 const RESTORE_CHECKS = [
   "SET SESSION sql_require_primary_key=DEFAULT, innodb_strict_mode=DEFAULT, foreign_key_checks=DEFAULT /*!80400 , restrict_fk_on_non_standard_key=DEFAULT */",
-  SET_SESSION_OPTIONS,
+  SET_SESSION_OPTIONS_SQL,
 ];
 
-const at = ({ db, name }: PlainObject): string =>
+const quoteName = ({ db, name }: UnencryptedObject): string =>
   [db, name].flatMap((one) => (one === undefined ? [] : escapeId(one, true))).join(".");
 
 /**
  * MySQL encodes special characters in file names. It is harmless if the pattern also matches another table.
  */
-function fileOf({ db = "", name }: PlainObject): RegExp {
-  const coded = (text: string): string => text.replace(/\W/gu, "@([0-9a-f]{4}|[0-9A-Za-z]{2})");
-  return new RegExp(`^${coded(db)}/${coded(name)}$`);
+function buildFileNamePattern({ db = "", name }: UnencryptedObject): RegExp {
+  const encode = (text: string): string => text.replace(/\W/gu, "@([0-9a-f]{4}|[0-9A-Za-z]{2})");
+  return new RegExp(`^${encode(db)}/${encode(name)}$`);
 }
 
-export function encrypting({ databases, tablespaces, tables, shared }: PlainData): string[] {
-  const own = (table: PlainObject): string =>
-    shared.some(({ name }) => fileOf(table).test(name)) ? " TABLESPACE=innodb_file_per_table" : "";
+export function buildEncryptionStatements({
+  databases,
+  tablespaces,
+  tables,
+  shared,
+}: UnencryptedDatabaseObjects): string[] {
+  const tablespaceClause = (table: UnencryptedObject): string =>
+    shared.some(({ name }) => buildFileNamePattern(table).test(name))
+      ? " TABLESPACE=innodb_file_per_table"
+      : "";
   return [
-    ...databases.map((one) => `ALTER DATABASE ${at(one)} ENCRYPTION='Y'`),
-    ...tablespaces.map((one) => `ALTER TABLESPACE ${at(one)} ENCRYPTION='Y'`),
-    ...tables.map((one) => `ALTER TABLE ${at(one)}${own(one)} ENCRYPTION='Y'`),
+    ...databases.map((one) => `ALTER DATABASE ${quoteName(one)} ENCRYPTION='Y'`),
+    ...tablespaces.map((one) => `ALTER TABLESPACE ${quoteName(one)} ENCRYPTION='Y'`),
+    ...tables.map((one) => `ALTER TABLE ${quoteName(one)}${tablespaceClause(one)} ENCRYPTION='Y'`),
     "ALTER TABLESPACE mysql ENCRYPTION='Y'",
   ];
 }

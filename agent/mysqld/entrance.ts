@@ -5,61 +5,65 @@
  * only the cluster's CA.
  */
 import { escape } from "mysql2";
-import type { Account, MysqlOptions } from "./options";
-import type { Row, Session } from "./session";
-import { userOption } from "./userOption";
+import type { MysqlCredentials, ManagedMysqldOptions } from "./options";
+import type { SqlRow, MysqlSession } from "./session";
+import { getMyCnfOption } from "./userOption";
 
 /**
  * The controller requests the port with this option in the user's part of my.cnf
  * (api/plan/effectiveOptions.ts).
  */
-const PORT = "admin_port";
+const PORT_OPTION = "admin_port";
 /** Required to log in on the administrative interface. It does not bypass the fence. */
-export const ENTRANCE = "SERVICE_CONNECTION_ADMIN";
+export const REPLICATION_PORT_PRIVILEGE = "SERVICE_CONNECTION_ADMIN";
 
-export const hasEntrance = (userConfig: string): boolean => userOption(userConfig, PORT) !== undefined;
+export const hasDedicatedReplicationPort = (userConfig: string): boolean =>
+  getMyCnfOption(userConfig, PORT_OPTION) !== undefined;
 
 /** `directory` is where a TLS Secret is mounted. */
-export const tlsFiles = (directory: string): Readonly<Record<string, string>> => ({
+export const buildTlsFileOptions = (directory: string): Readonly<Record<string, string>> => ({
   ssl_ca: `${directory}/ca.crt`,
   ssl_cert: `${directory}/tls.crt`,
   ssl_key: `${directory}/tls.key`,
 });
 
 /** The administrative interface binds to a single address and accepts no wildcard. */
-export function entranceOptions(
+export function buildReplicationPortOptions(
   userConfig: string,
-  { address, paths }: Pick<MysqlOptions, "address" | "paths">,
+  { address, paths }: Pick<ManagedMysqldOptions, "address" | "paths">,
 ): Readonly<Record<string, string>> {
-  const port = userOption(userConfig, PORT);
+  const port = getMyCnfOption(userConfig, PORT_OPTION);
   if (port === undefined || paths.agentTls === undefined) return {};
-  const files = Object.entries(tlsFiles(paths.agentTls)).map(([name, file]) => [`admin_${name}`, file]);
-  const versions = userOption(userConfig, "tls_version");
+  const files = Object.entries(buildTlsFileOptions(paths.agentTls)).map(([name, file]) => [
+    `admin_${name}`,
+    file,
+  ]);
+  const versions = getMyCnfOption(userConfig, "tls_version");
   return {
     admin_address: address,
-    [PORT]: port,
+    [PORT_OPTION]: port,
     ...(versions !== undefined && { admin_tls_version: versions }),
     ...(Object.fromEntries(files) as Record<string, string>),
   };
 }
 
-export const admitMembers = ({ username }: Account): string =>
-  `GRANT ${ENTRANCE} ON *.* TO ${escape(username)}@'%'`;
+export const buildReplicationPortGrantSql = ({ username }: MysqlCredentials): string =>
+  `GRANT ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${escape(username)}@'%'`;
 
-const ASK = (username: string): string =>
-  `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${escape(username)} AND host = '%' AND priv = '${ENTRANCE}') admitted`;
+const buildPortQuery = (username: string): string =>
+  `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${escape(username)} AND host = '%' AND priv = '${REPLICATION_PORT_PRIVILEGE}') admitted`;
 
 /**
  * Returns the port on which other members can connect. That is the client port until the privilege for the
  * dedicated port has been replicated from the primary.
  */
-export async function readMembersPort(
-  session: Session,
-  { username }: Account,
+export async function queryReplicationPort(
+  session: MysqlSession,
+  { username }: MysqlCredentials,
   limitMs?: number,
 ): Promise<number> {
-  return membersPortIn(await session.row(ASK(username), limitMs));
+  return selectReplicationPort(await session.row(buildPortQuery(username), limitMs));
 }
 
-export const membersPortIn = ({ port, address, entrance, admitted }: Row): number =>
+export const selectReplicationPort = ({ port, address, entrance, admitted }: SqlRow): number =>
   Number(address !== null && Number(admitted) === 1 ? entrance : port);

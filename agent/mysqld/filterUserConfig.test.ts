@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
-import { configInput } from "../../test/samples/config";
-import { renderConfig, usersPart } from "./config";
+import { SAMPLE_MYSQL_CONFIG_INPUT } from "../../test/samples/config";
+import { renderMyCnf, extractUserConfig } from "./config";
 
-const rendered = (text: string, more = {}) => usersPart(renderConfig(text, { ...configInput, ...more }));
+const rendered = (text: string, more = {}) =>
+  extractUserConfig(renderMyCnf(text, { ...SAMPLE_MYSQL_CONFIG_INPUT, ...more }));
 
 test.each([
   "init_file=/etc/porpoise/config/more.sql",

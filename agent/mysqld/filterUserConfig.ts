@@ -2,8 +2,8 @@
  * Removes the lines that the controller never writes from the ConfigMap's my.cnf. Editing a ConfigMap
  * bypasses admission, and must not allow anyone to run code in mysqld or to disable its authentication. Pure.
  */
-import { canonicalOption } from "../../api/mysql/options";
-import { isReserved } from "../../api/mysql/reserved";
+import { canonicaliseOptionName } from "../../api/mysql/options";
+import { isReservedOption } from "../../api/mysql/reserved";
 
 /** The controller requests the administrative interface with this reserved option (replicationPort.ts). */
 const CONTROLLER_OPTIONS = ["admin_port"];
@@ -13,22 +13,22 @@ const INSTALLATION_OPTIONS = ["basedir", "plugin_dir", "user"];
 const NO_OPTION = /^[ \t]*(?:[#;]|\[[\w.-]+\]\s*$|\r?$)/;
 const OPTION_NAME = /^[ \t]*([a-z][\w.-]*)[ \t]*(?:[=#]|\r?$)/i;
 
-export interface FilteredConfig {
+export interface FilteredMyCnf {
   readonly text: string;
   /** Line numbers, from 1. The lines themselves may contain secrets. */
   readonly droppedLines: readonly number[];
 }
 
 /** Keeps comments, group headers and well-formed options that are not reserved. Drops everything else. */
-export function filterUserConfig(
+export function filterUserMyCnf(
   userConfig: string,
   { isOutsidePod = false }: { readonly isOutsidePod?: boolean } = {},
-): FilteredConfig {
+): FilteredMyCnf {
   const exceptions = [...CONTROLLER_OPTIONS, ...(isOutsidePod ? INSTALLATION_OPTIONS : [])];
   const isAllowed = (line: string): boolean => {
     const name = OPTION_NAME.exec(line)?.[1];
     if (name === undefined) return NO_OPTION.test(line);
-    return !isReserved(name) || exceptions.includes(canonicalOption(name));
+    return !isReservedOption(name) || exceptions.includes(canonicaliseOptionName(name));
   };
   const lines = userConfig.split("\n");
   return {

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { cutOff, statementsIn, withoutHarm } from "./initConnect";
-import type { Row } from "./session";
+import { describeInitConnectFailures, splitSqlStatements, omitInvalidInitConnect } from "./initConnect";
+import type { SqlRow } from "./session";
 
 /** A mysqld with a current `init_connect` value, which rejects one character set and one procedure. */
-class Fake {
+class FakeMysqld {
   readonly prepared: string[] = [];
   constructor(private readonly present = "") {}
 
-  query = async (): Promise<readonly Row[]> => [{ present: this.present }];
+  query = async (): Promise<readonly SqlRow[]> => [{ present: this.present }];
   batch = async (statements: readonly string[]) => {
     const [hex = ""] = /(?<=0x)\w+/.exec(statements[0] ?? "") ?? [];
     const text = Buffer.from(hex, "hex").toString();
@@ -24,11 +24,11 @@ const refused = { init_connect: "this value would make every login fail: Unknown
 
 test("an init_connect that would fail for every login is not set, and is reported", async () => {
   const options = { init_connect: BAD, wait_timeout: "5" };
-  expect(await withoutHarm(new Fake("SET @a=2"), options)).toEqual({
+  expect(await omitInvalidInitConnect(new FakeMysqld("SET @a=2"), options)).toEqual({
     options: { wait_timeout: "5" },
     refused,
   });
-  expect(await withoutHarm(new Fake(BAD), options)).toEqual({
+  expect(await omitInvalidInitConnect(new FakeMysqld(BAD), options)).toEqual({
     options: { wait_timeout: "5", init_connect: "" },
     refused,
   });
@@ -36,18 +36,18 @@ test("an init_connect that would fail for every login is not set, and is reporte
 
 test("an init_connect that calls a procedure that does not exist yet is set", async () => {
   const options = { init_connect: "CALL audit.login()" };
-  expect(await withoutHarm(new Fake(), options)).toEqual({ options, refused: {} });
+  expect(await omitInvalidInitConnect(new FakeMysqld(), options)).toEqual({ options, refused: {} });
 });
 
 test("splits statements at semicolons outside quotes", () => {
-  expect(statementsIn("SET @a='x;\\';y'; SET @b=`;` ;")).toEqual(["SET @a='x;\\';y'", " SET @b=`;` "]);
+  expect(splitSqlStatements("SET @a='x;\\';y'; SET @b=`;` ;")).toEqual(["SET @a='x;\\';y'", " SET @b=`;` "]);
 });
 
 test("reports the accounts for which init_connect fails, without the error text", () => {
   const line = (user: string) =>
     `Aborted connection 9 to db: 'x' user: '${user}' host: 'h' (init_connect command failed; diagnostics area: MY-001062 - Duplicate entry 'secret' for key 'k')`;
-  expect(cutOff([{ data: line("web") }, { data: line("app") }, { data: line("web") }])).toBe(
-    "logins of app, web are rejected because init_connect fails with error 1062",
-  );
-  expect(cutOff([])).toBeUndefined();
+  expect(
+    describeInitConnectFailures([{ data: line("web") }, { data: line("app") }, { data: line("web") }]),
+  ).toBe("logins of app, web are rejected because init_connect fails with error 1062");
+  expect(describeInitConnectFailures([])).toBeUndefined();
 });

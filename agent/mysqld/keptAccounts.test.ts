@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Row } from "./session";
+import type { SqlRow } from "./session";
 import {
-  accountStatements,
-  forgetAccounts,
-  keepAccounts,
-  keptAccounts,
-  type AccountsServer,
+  buildReplaceGrantTablesSql,
+  deletePreservedAccounts,
+  savePreservedAccounts,
+  loadPreservedAccountsSql,
+  type AccountPreservationContext,
 } from "./keptAccounts";
 
 const HASH = "$A$005$made-up-hash";
@@ -17,13 +17,13 @@ const COLUMNS = ["User", "Host", "authentication_string"].map((col) => ({ tab: "
 const own = ["porpoise", "porpoise_repl"];
 
 let directory: string;
-let place: AccountsServer;
-let asked: string[];
+let context: AccountPreservationContext;
+let queries: string[];
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "accounts-"));
-  asked = [];
-  const query = async (statement: string): Promise<readonly Row[]> => {
-    asked.push(statement);
+  queries = [];
+  const query = async (statement: string): Promise<readonly SqlRow[]> => {
+    queries.push(statement);
     if (statement.includes("information_schema.columns")) return COLUMNS;
     if (statement.includes("definer")) return [{ definer: "old@%" }, { definer: "api@%" }];
     return statement.includes("FROM mysql.user")
@@ -31,36 +31,36 @@ beforeEach(() => {
       : [];
   };
   const secrets = { system: { username: "porpoise", password: "secret" } };
-  place = { query, secrets, datadir: join(directory, "mysql") };
+  context = { query, secrets, datadir: join(directory, "mysql") };
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
 test("saves the current accounts in an encrypted file and applies them to the restored data", async () => {
-  expect(await keptAccounts(place)).toEqual([]);
-  await keepAccounts(place);
+  expect(await loadPreservedAccountsSql(context)).toEqual([]);
+  await savePreservedAccounts(context);
   expect(readFileSync(join(directory, "restore/accounts")).includes("api")).toBe(false);
-  const statements = await keptAccounts(place);
+  const statements = await loadPreservedAccountsSql(context);
   expect(statements).toContain(
     `INSERT INTO mysql.user (\`User\`, \`Host\`, \`authentication_string\`) VALUES ('api', '%', '${HASH}')`,
   );
   const other = { system: { username: "porpoise", password: "newer", previousPassword: "secret" } };
-  expect(await keptAccounts({ ...place, secrets: other })).toEqual(statements);
+  expect(await loadPreservedAccountsSql({ ...context, secrets: other })).toEqual(statements);
   await expect(
-    keptAccounts({ ...place, secrets: { system: { ...other.system, previousPassword: "x" } } }),
+    loadPreservedAccountsSql({ ...context, secrets: { system: { ...other.system, previousPassword: "x" } } }),
   ).rejects.toThrow("encrypted with a different system password");
-  await forgetAccounts(place);
-  expect(await keptAccounts(place)).toEqual([]);
+  await deletePreservedAccounts(context);
+  expect(await loadPreservedAccountsSql(context)).toEqual([]);
 });
 
 test("removes accounts dropped since the backup, locks those that are definers, and spares the agents' accounts", () => {
   const kept = { user: [{ User: "api", Host: "%" }] };
-  const alone = accountStatements(kept, { own, definers: ["api@%"] });
+  const alone = buildReplaceGrantTablesSql(kept, { own, definers: ["api@%"] });
   expect(alone.slice(0, 2)).toEqual([
     "START TRANSACTION",
     "DELETE FROM mysql.user WHERE User NOT LIKE 'mysql.%' AND User NOT IN ('porpoise', 'porpoise_repl')",
   ]);
   expect(alone.join()).not.toContain("account_locked");
-  const text = accountStatements(kept, { own, definers: ["api@%", "old@%"] }).join(";\n");
+  const text = buildReplaceGrantTablesSql(kept, { own, definers: ["api@%", "old@%"] }).join(";\n");
   expect(text).toContain("AND NOT CONCAT(User, '@', Host) IN ('old@%');");
   expect(text).toContain("UPDATE mysql.user SET account_locked = 'Y' WHERE User NOT LIKE");
   expect(text).toMatch(/COMMIT;\nFLUSH PRIVILEGES$/);
@@ -69,6 +69,6 @@ test("removes accounts dropped since the backup, locks those that are definers, 
 test("inserts a thousand preserved accounts with five statements", () => {
   const user = Array.from({ length: 1_000 }, (_, at) => ({ User: `u${at}`, Host: "%" }));
   expect(
-    accountStatements({ user }, { own, definers: [] }).filter((one) => one.startsWith("INSERT")),
+    buildReplaceGrantTablesSql({ user }, { own, definers: [] }).filter((one) => one.startsWith("INSERT")),
   ).toHaveLength(5);
 });

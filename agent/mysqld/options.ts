@@ -2,13 +2,13 @@
  * The configuration and dependencies for managing one mysqld. Nothing is read from the environment, because
  * tests run several instances in one process.
  */
-import { GLANCE_MS } from "../glance";
+import { SHARED_POLL_INTERVAL_MS } from "../glance";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { MemberId } from "../topology/member";
-import type { HostRecord } from "../store/record";
-import type { Encryption } from "../../keyring/keeper";
+import type { HostBootRecord } from "../store/record";
+import type { MemberEncryptionConfig } from "../../keyring/keeper";
 
-export interface Account {
+export interface MysqlCredentials {
   readonly username: string;
   readonly password: string;
   /**
@@ -18,25 +18,25 @@ export interface Account {
   readonly previousPassword?: string;
 }
 
-export interface Secrets {
+export interface AccountSecrets {
   /** The agent's own account, `@localhost`. */
-  readonly system: Account;
+  readonly system: MysqlCredentials;
   /** The account for replication and clones. Defaults to `porpoise_repl` with the agent's password. */
-  readonly replication?: Account;
+  readonly replication?: MysqlCredentials;
   /** The administrator. It has no privileges that would bypass the fence (protocol.md, Acknowledgements). */
-  readonly root?: Account;
-  readonly app?: Account & { readonly database: string };
+  readonly root?: MysqlCredentials;
+  readonly app?: MysqlCredentials & { readonly database: string };
 }
 
 /** The host part of `state.json` (agent/store). */
-export interface HostStore {
-  readonly host: HostRecord;
+export interface HostStateStore {
+  readonly host: HostBootRecord;
   readonly durable: { readonly clusterId: string };
   /** Whether an empty data directory means that data was lost. */
   readonly mustHaveData: boolean;
   /** The data directory comes from a backup, and the member has not joined a cluster yet. */
   readonly restored: boolean;
-  saveHost(host: HostRecord): Promise<void>;
+  saveHost(host: HostBootRecord): Promise<void>;
 }
 
 export interface MysqlPaths {
@@ -60,7 +60,7 @@ interface Host {
   readonly port: number;
 }
 
-export interface MysqlOptions {
+export interface ManagedMysqldOptions {
   readonly memberId: MemberId;
   readonly paths: MysqlPaths;
   /** The mysqld executable and its leading arguments. */
@@ -93,12 +93,12 @@ export interface MysqlOptions {
   /** Like `resolve`, but returns the IP address if it is known, to avoid depending on DNS. */
   locate(member: MemberId): Host;
   /** Returns the last address of this exact member, ignoring other members of the same instance. */
-  heardAt(member: MemberId): string | undefined;
+  getLastAddress(member: MemberId): string | undefined;
   /** Whether another member has since used the address, which proves that the pod that had it is gone. */
-  isTaken(member: MemberId, address: string): boolean;
-  secrets(): Promise<Secrets>;
+  isAddressReassigned(member: MemberId, address: string): boolean;
+  secrets(): Promise<AccountSecrets>;
   /** Undefined if the data is not encrypted. */
-  readonly encryption?: Encryption & { readonly binlog: boolean };
+  readonly encryption?: MemberEncryptionConfig & { readonly binlog: boolean };
   /**
    * Whether all other agents read scrypt digests (accountDigests.ts). Undefined if there are no other
    * members.
@@ -111,13 +111,13 @@ export interface MysqlOptions {
    * exists.
    */
   holdClients?(): Promise<boolean>;
-  readonly host: HostStore;
-  readonly limits?: Partial<Limits>;
+  readonly host: HostStateStore;
+  readonly limits?: Partial<MysqldLimits>;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
 /** Timeouts, intervals and thresholds. */
-export interface Limits {
+export interface MysqldLimits {
   /** The time allowed to confirm a fence. Defaults to what the lease leaves (actions/fence.ts). */
   readonly fenceMs?: number;
   /** The time that a fenced mysqld has to become super_read_only before it is killed. */
@@ -162,13 +162,13 @@ export interface Limits {
   readonly mountsMs: number;
 }
 
-export const DEFAULT_LIMITS: Limits = {
+export const DEFAULT_MYSQLD_LIMITS: MysqldLimits = {
   readOnlyMs: 1_000,
   drainStallMs: 10_000,
   followMs: 5_000,
   replayTransactions: 10_000,
   cloneStallMs: 30_000,
-  observeMs: GLANCE_MS,
+  observeMs: SHARED_POLL_INTERVAL_MS,
   monitorMs: 50,
   nudgeMs: 75,
   probeMs: 5_000,
@@ -182,7 +182,7 @@ export const DEFAULT_LIMITS: Limits = {
   mountsMs: 150_000,
 };
 
-export interface Sets {
+export interface ReplicaGtidSets {
   readonly retrieved: GtidText;
   readonly executed: GtidText;
 }

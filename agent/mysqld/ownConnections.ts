@@ -3,15 +3,15 @@
  * still get as many as the user configured.
  */
 
-const ALWAYS = ["control", "fence", "nudge0", "observe"] as const;
+const COMMON_SESSIONS = ["control", "fence", "nudge0", "observe"] as const;
 
-export const KEPT_SESSIONS = {
+export const PERSISTENT_SESSIONS_BY_ROLE = {
   /**
    * These include the sessions for voting, promotion and following. Otherwise each would need a login during
    * a failover, just when all clients are reconnecting.
    */
   replica: [
-    ...ALWAYS,
+    ...COMMON_SESSIONS,
     "stopReceiver",
     "readReceived",
     "drain",
@@ -22,28 +22,28 @@ export const KEPT_SESSIONS = {
     "follow",
     "disarm",
   ],
-  primary: [...ALWAYS, "monitor", "probe", "scheduler"],
+  primary: [...COMMON_SESSIONS, "monitor", "probe", "scheduler"],
 } as const satisfies Record<string, readonly string[]>;
 
 /** All other sessions are closed after this idle time. */
-export const IDLE_MS = 10_000;
+export const SESSION_IDLE_TIMEOUT_MS = 10_000;
 
 /** Covers up to 14 agent sessions, one connection per replica, and the connections of a clone. */
-const OWN_CONNECTIONS = 24;
+const RESERVED_CONNECTIONS = 24;
 /** The largest value that MySQL accepts. */
-const CONNECTIONS_MAX = 100_000;
+const MAX_CONNECTIONS = 100_000;
 
 /**
  * Adds Porpoise's reserve to the requested max_connections. Unless the user sets max_user_connections, other
  * accounts are limited to the requested number. Otherwise clients could lock out root, who can kill them, and
  * the replicas that acknowledge commits. A non-numeric value is left for mysqld to reject.
  */
-export function connectionOptions({
-  max_connections: asked,
-  max_user_connections: each,
+export function computeConnectionLimits({
+  max_connections: requested,
+  max_user_connections: perUser,
 }: Readonly<Record<string, string | undefined>>): Readonly<Record<string, string>> {
-  if (asked === undefined || !/^\d+$/.test(asked)) return {};
-  const all = Math.min(CONNECTIONS_MAX, Number(asked) + OWN_CONNECTIONS);
-  const isSet = each !== undefined && Number(each) !== 0;
-  return { max_connections: String(all), ...(!isSet && { max_user_connections: asked }) };
+  if (requested === undefined || !/^\d+$/.test(requested)) return {};
+  const all = Math.min(MAX_CONNECTIONS, Number(requested) + RESERVED_CONNECTIONS);
+  const isSet = perUser !== undefined && Number(perUser) !== 0;
+  return { max_connections: String(all), ...(!isSet && { max_user_connections: requested }) };
 }

@@ -3,16 +3,16 @@
  * `mysqlbinlog` has no keyring, and it cannot fetch discarded binary logs through a server.
  */
 import { pipeline } from "node:stream/promises";
-import { KeyringKeeper } from "../../keyring/keeper";
-import { clearLog } from "../binlog/copyRanges";
-import { encryptionOf, type AgentEnv } from "../env";
+import { KeyringManager } from "../../keyring/keeper";
+import { streamDecryptedLog } from "../binlog/copyRanges";
+import { buildEncryptionOptions, type AgentEnv } from "../env";
 
 /** @throws Error if the member is not encrypted or a key is missing */
-export async function printLog(env: AgentEnv, file: string): Promise<void> {
-  const encryption = encryptionOf(env, () => undefined);
+export async function printDecryptedBinlog(env: AgentEnv, file: string): Promise<void> {
+  const encryption = buildEncryptionOptions(env, () => undefined);
   if (encryption === undefined)
     throw new Error("this member's data is not encrypted; pass the file directly to mysqlbinlog");
   const { mysqld: command, paths } = env;
-  const keys = await new KeyringKeeper({ command, encryption, datadir: paths.datadir }).logKeys();
-  await pipeline(clearLog(file, keys), process.stdout);
+  const keys = await new KeyringManager({ command, encryption, datadir: paths.datadir }).loadBinlogKeys();
+  await pipeline(streamDecryptedLog(file, keys), process.stdout);
 }

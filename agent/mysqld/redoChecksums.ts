@@ -6,16 +6,16 @@
  * So a mysqld that may have written such blocks starts with checksums disabled, and they are enabled at run
  * time.
  */
-import { errorText } from "../../api/kinds/errorText";
-import { saveLastGood, saveStarted, startedWith } from "./lastGoodOptions";
-import type { Server } from "./server";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { saveLastGoodConfig, saveStartupConfigAsLastGood, readStartupUserConfig } from "./lastGoodOptions";
+import type { MysqldServer } from "./server";
 import { sleep } from "../sleep";
-import { userOption } from "./userOption";
+import { getMyCnfOption } from "./userOption";
 
 const OPTION = "innodb_log_checksums";
 
 /** The user may have set the option, but only RedoChecksumEnforcer changes it. */
-export const withoutChecksums = (
+export const omitRedoChecksumOption = (
   online: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(online).filter(([name]) => name !== OPTION));
@@ -24,83 +24,83 @@ export const withoutChecksums = (
  * Returns the arguments for starting on data that was written under `previousUserConfig`, which may differ
  * from the current configuration.
  */
-export function readsBothKinds(before: string | undefined): readonly string[] {
-  const value = userOption(before ?? "", OPTION);
+export function buildRedoChecksumArgs(previousUserConfig: string | undefined): readonly string[] {
+  const value = getMyCnfOption(previousUserConfig ?? "", OPTION);
   return value !== undefined && /^(off|false|0)$/i.test(value) ? ["--innodb-log-checksums=OFF"] : [];
 }
 
-const LSN =
+const LSN_QUERY =
   "SHOW GLOBAL STATUS WHERE variable_name IN ('Innodb_redo_log_checkpoint_lsn', 'Innodb_redo_log_current_lsn')";
 const POLL_MS = 200;
-const LIMIT_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 /** Long enough to flush a large buffer pool. */
-const FLUSH_LIMIT_MS = 600_000;
+const FLUSH_TIMEOUT_MS = 600_000;
 
-export class RedoChecksums {
+export class RedoChecksumEnforcer {
   /** Pages are being flushed until recovery no longer needs the redo log blocks without checksums. */
   isFlushing = false;
 
   /** @param onFlushed called when the flush has finished or timed out */
   constructor(
-    private readonly server: Server,
-    private readonly flushed: () => void,
+    private readonly server: MysqldServer,
+    private readonly onFlushed: () => void,
   ) {}
 
   /** Enables checksums if they are disabled. Never rejects: an error is returned under the option's name. */
-  switchOn(): Promise<Readonly<Record<string, string>>> {
-    return this.trySwitchOn().then(
+  enable(): Promise<Readonly<Record<string, string>>> {
+    return this.tryEnable().then(
       () => ({}),
-      (error: unknown) => ({ [OPTION]: errorText(error) }),
+      (error: unknown) => ({ [OPTION]: getErrorMessage(error) }),
     );
   }
 
-  private async trySwitchOn(): Promise<void> {
+  private async tryEnable(): Promise<void> {
     const session = this.server.session("online");
-    const { isOn } = await session.row(`SELECT @@global.${OPTION} isOn`, LIMIT_MS);
+    const { isOn } = await session.row(`SELECT @@global.${OPTION} isOn`, QUERY_TIMEOUT_MS);
     if (Number(isOn) === 1) return;
-    await this.noteOff();
-    await session.query(`SET GLOBAL ${OPTION}=ON`, LIMIT_MS);
-    const { current } = await this.positions();
+    await this.recordDisabled();
+    await session.query(`SET GLOBAL ${OPTION}=ON`, QUERY_TIMEOUT_MS);
+    const { current } = await this.readLsns();
     this.isFlushing = true;
     void this.flush(current).finally(() => {
       this.isFlushing = false;
-      this.flushed();
+      this.onFlushed();
     });
   }
 
   /** Makes the next start disable checksums, in case mysqld crashes before the pages are flushed. */
-  private async noteOff(): Promise<void> {
+  private async recordDisabled(): Promise<void> {
     const { options, configFile } = this.server;
-    const started = (await startedWith(configFile)) ?? "";
-    await saveLastGood(options.paths.datadir, `${started}\n${OPTION}=OFF\n`);
+    const started = (await readStartupUserConfig(configFile)) ?? "";
+    await saveLastGoodConfig(options.paths.datadir, `${started}\n${OPTION}=OFF\n`);
   }
 
   /** Waits until the checkpoint reaches `end`. Never rejects. */
   private async flush(end: bigint): Promise<void> {
     const { options, runningPid } = this.server;
     options.log("the redo log was written without checksums; flushing dirty pages to the data files");
-    const endsAt = performance.now() + FLUSH_LIMIT_MS;
+    const endsAt = performance.now() + FLUSH_TIMEOUT_MS;
     while (this.server.runningPid === runningPid && performance.now() < endsAt) {
-      const position = await this.positions().catch(() => undefined);
-      if (position !== undefined && position.checkpoint >= end) return this.done();
+      const position = await this.readLsns().catch(() => undefined);
+      if (position !== undefined && position.checkpoint >= end) return this.recordEnabled();
       await sleep(POLL_MS);
     }
     options.log("timed out flushing dirty pages after enabling redo log checksums");
   }
 
   /** From here on recovery relies on checksums again, so the next start enables them. */
-  private async done(): Promise<void> {
+  private async recordEnabled(): Promise<void> {
     const { options, configFile } = this.server;
     options.log(
       "flushed dirty pages; crash recovery no longer needs the redo log that was written without checksums",
     );
-    await saveStarted(options.paths.datadir, configFile).catch((error: unknown) =>
-      options.log("failed to save the last working MySQL options", { error: errorText(error) }),
+    await saveStartupConfigAsLastGood(options.paths.datadir, configFile).catch((error: unknown) =>
+      options.log("failed to save the last working MySQL options", { error: getErrorMessage(error) }),
     );
   }
 
-  private async positions(): Promise<{ readonly checkpoint: bigint; readonly current: bigint }> {
-    const rows = await this.server.session("online").query(LSN, LIMIT_MS);
+  private async readLsns(): Promise<{ readonly checkpoint: bigint; readonly current: bigint }> {
+    const rows = await this.server.session("online").query(LSN_QUERY, QUERY_TIMEOUT_MS);
     const position = (of: string): bigint =>
       BigInt(String(rows.find((row) => String(row["Variable_name"]).endsWith(of))?.["Value"]));
     return { checkpoint: position("checkpoint_lsn"), current: position("current_lsn") };

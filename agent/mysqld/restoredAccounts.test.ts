@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { presentAccounts, repairAccounts } from "./restoredAccounts";
+import { buildResetRestoredAccountsSql, buildRepairRestoredAccountsSql } from "./restoredAccounts";
 
 const secrets = {
   system: { username: "porpoise", password: "new" },
@@ -13,7 +13,7 @@ const former = [
 ];
 
 test("resets restored accounts to the Secrets' passwords and locks those that only the source cluster had", () => {
-  const statements = presentAccounts(secrets, ["localhost"], former);
+  const statements = buildResetRestoredAccountsSql(secrets, ["localhost"], former);
   const text = statements.join(";\n").replace(/'\$A\$005\$(\\.|[^'])*'/g, "HASH");
   expect(text).not.toMatch(/new/);
   expect(statements.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual([
@@ -29,7 +29,11 @@ test("resets restored accounts to the Secrets' passwords and locks those that on
 test("locks the restored remote root account until the primary sets this cluster's password", () => {
   const remote = { user: "root", host: "%", remote: 1 };
   const own = { user: "root", host: "10.%", remote: 0 };
-  const statements = presentAccounts(secrets, ["localhost"], [...former.slice(0, 2), remote, own]);
+  const statements = buildResetRestoredAccountsSql(
+    secrets,
+    ["localhost"],
+    [...former.slice(0, 2), remote, own],
+  );
   expect(statements.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual([
     "ALTER USER 'root'@'%' ACCOUNT LOCK",
   ]);
@@ -37,7 +41,7 @@ test("locks the restored remote root account until the primary sets this cluster
 
 test("grants nothing to an application Secret that names an agent account", () => {
   const app = { username: "porpoise_repl", password: "x", database: "mysql" };
-  const text = presentAccounts({ ...secrets, app }, ["localhost"], []).join(";");
+  const text = buildResetRestoredAccountsSql({ ...secrets, app }, ["localhost"], []).join(";");
   expect(text).not.toMatch(/GRANT ALL ON `mysql`|CREATE DATABASE/);
 });
 
@@ -51,7 +55,7 @@ test("a repair changes no replicated row, and resets passwords only if no primar
     { user: "admin", host: "localhost", remote: 0 },
   ];
   const repair = (isProvisioned: boolean) =>
-    repairAccounts(secrets, ["localhost"], { former, isProvisioned });
+    buildRepairRestoredAccountsSql(secrets, ["localhost"], { former, isProvisioned });
   expect(repair(true)).toEqual(["ALTER USER 'admin'@'localhost' ACCOUNT LOCK"]);
   expect(repair(false)).toContain("ALTER USER 'root'@'%', 'admin'@'localhost' ACCOUNT LOCK");
   expect(repair(false).join()).toContain("'porpoise_repl'@'%' DISCARD OLD PASSWORD");

@@ -1,9 +1,15 @@
 /** A new primary enables scheduled events according to the states that its predecessor saved. */
 import { expect, test } from "vitest";
-import { eventChanges, ENABLING, wantsEvents, type EventNote, type Scheduled } from "./scheduledEvents";
-import { alterEvent, forgetEvent, noteEvent } from "./sql";
+import {
+  planScheduledEventChanges,
+  EVENT_BEING_ENABLED,
+  isEventSchedulerRequested,
+  type SavedEventState,
+  type ScheduledEvent,
+} from "./scheduledEvents";
+import { buildAlterEventSql, buildDeleteEventStateSql, buildSaveEventStateSql } from "./sql";
 
-const event: Scheduled = {
+const event: ScheduledEvent = {
   schema: "app",
   name: "purge",
   definer: "app@%",
@@ -13,13 +19,13 @@ const event: Scheduled = {
   charset: "utf8mb4",
   collation: "utf8mb4_0900_ai_ci",
 };
-const note: EventNote = { schema: "app", name: "purge", enabled: true, altered: 100 };
+const note: SavedEventState = { schema: "app", name: "purge", enabled: true, altered: 100 };
 
 interface Case {
   readonly name: string;
-  readonly event?: Partial<Scheduled>;
+  readonly event?: Partial<ScheduledEvent>;
   /** `null` means that no state was saved. */
-  readonly note?: Partial<EventNote> | null;
+  readonly note?: Partial<SavedEventState> | null;
   readonly to?: "ENABLE" | "DISABLE";
   readonly unknown?: true;
 }
@@ -40,7 +46,7 @@ test.each<Case>([
   { name: "is reported as unknown if no state was saved", note: null, unknown: true },
   {
     name: "is enabled if the former primary failed while enabling it",
-    note: { altered: ENABLING },
+    note: { altered: EVENT_BEING_ENABLED },
     to: "ENABLE",
   },
   {
@@ -67,32 +73,39 @@ test.each<Case>([
   },
 ])("a scheduled event on a new primary $name", (row) => {
   const found = { ...event, ...row.event };
-  const care = eventChanges([found], row.note === null ? [] : [{ ...note, ...row.note }]);
-  expect(care.alter).toEqual(row.to === undefined ? [] : [{ event: found, to: row.to }]);
-  expect(care.unknown).toEqual(row.unknown ? [found] : []);
+  const changes = planScheduledEventChanges([found], row.note === null ? [] : [{ ...note, ...row.note }]);
+  expect(changes.alter).toEqual(row.to === undefined ? [] : [{ event: found, to: row.to }]);
+  expect(changes.unknown).toEqual(row.unknown ? [found] : []);
 });
 
 test("saves each change of a scheduled event's state exactly once", () => {
   const running = { ...event, status: "ENABLED" };
-  const first = eventChanges(
+  const first = planScheduledEventChanges(
     [running, { ...running, name: "off", status: "DISABLED" }],
     [{ ...note, name: "gone" }],
   );
   expect(first.note).toEqual([note, { ...note, name: "off", enabled: false }]);
   expect(first.forget).toEqual([{ ...note, name: "gone" }]);
-  expect(eventChanges([running], [note])).toEqual({ note: [], forget: [], alter: [], unknown: [] });
+  expect(planScheduledEventChanges([running], [note])).toEqual({
+    note: [],
+    forget: [],
+    alter: [],
+    unknown: [],
+  });
   // The state is saved first, because enabling the event alters it.
-  expect(eventChanges([event], [note]).note).toEqual([{ ...note, altered: ENABLING }]);
+  expect(planScheduledEventChanges([event], [note]).note).toEqual([
+    { ...note, altered: EVENT_BEING_ENABLED },
+  ]);
 });
 
 test("event statements keep the definer and character set, and escape names", () => {
   const odd = { ...event, schema: "a`b", name: "it's", definer: "o'x@y@%" };
-  expect(alterEvent(odd, "ENABLE")).toEqual([
+  expect(buildAlterEventSql(odd, "ENABLE")).toEqual([
     "SET character_set_client='utf8mb4', collation_connection='utf8mb4_0900_ai_ci'",
     "ALTER DEFINER='o\\'x@y'@'%' EVENT `a``b`.`it's` ENABLE",
   ]);
   const noted = { ...note, name: "it's" };
-  expect([noteEvent(noted), forgetEvent(noted)]).toEqual([
+  expect([buildSaveEventStateSql(noted), buildDeleteEventStateSql(noted)]).toEqual([
     "REPLACE INTO porpoise.event (`schema`, name, enabled, altered) VALUES ('app', 'it\\'s', 1, 100)",
     "DELETE FROM porpoise.event WHERE `schema` = 'app' AND name = 'it\\'s'",
   ]);
@@ -104,5 +117,5 @@ test.each([
   { online: "ON", file: "event_scheduler=OFF", wanted: true },
   { online: "DISABLED", file: "", wanted: false },
 ])("event_scheduler is $wanted with $online at run time and $file in my.cnf", ({ online, file, wanted }) => {
-  expect(wantsEvents(online, file)).toBe(wanted);
+  expect(isEventSchedulerRequested(online, file)).toBe(wanted);
 });

@@ -1,9 +1,14 @@
 /** Writing an application's Secret must not give access to the whole cluster. */
 import { expect, test } from "vitest";
-import type { Secrets } from "./options";
-import { mayStay, readIsThere, reservedNames, without } from "./secretNames";
+import type { AccountSecrets } from "./options";
+import {
+  mayKeepReservedName,
+  buildReservedNameExistsQuery,
+  findReservedNamesInSecrets,
+  omitSecretsWithReservedNames,
+} from "./secretNames";
 
-const secrets = (app: object = {}, root = "root"): Secrets => ({
+const secrets = (app: object = {}, root = "root"): AccountSecrets => ({
   system: { username: "porpoise", password: "p" },
   replication: { username: "repl", password: "p" },
   root: { username: root, password: "p" },
@@ -31,25 +36,32 @@ test.each([
     ["app username mysql.session", "app database sys"],
   ],
 ])("validation of names in Secrets %s", (_, given, wanted) => {
-  expect(reservedNames(given).map(({ secret, key, name }) => `${secret} ${key} ${name}`)).toEqual(wanted);
+  expect(
+    findReservedNamesInSecrets(given).map(({ secret, key, name }) => `${secret} ${key} ${name}`),
+  ).toEqual(wanted);
 });
 
 test("a cluster keeps a reserved name only if the name is harmless and already exists", () => {
   const stays = (app: object): boolean[] =>
-    reservedNames(secrets(app)).map((one) => mayStay(one, secrets(app), [{ 1: 1 }]));
+    findReservedNamesInSecrets(secrets(app)).map((one) => mayKeepReservedName(one, secrets(app), [{ 1: 1 }]));
   expect(stays({ username: "root", database: "porpoise_shop" })).toEqual([true, true]);
   expect(stays({ username: "porpoise_web" })).toEqual([true]);
   expect(stays({ username: "porpoise_repl", database: "mysql" })).toEqual([false, false]);
   expect(stays({ username: "porpoise", database: "porpoise" })).toEqual([false, false]);
   const given = secrets({ username: "porpoise_web" });
-  expect(reservedNames(given).map((one) => mayStay(one, given, []))).toEqual([false]);
-  expect(reservedNames(given).map(readIsThere)).toEqual([
+  expect(findReservedNamesInSecrets(given).map((one) => mayKeepReservedName(one, given, []))).toEqual([
+    false,
+  ]);
+  expect(findReservedNamesInSecrets(given).map(buildReservedNameExistsQuery)).toEqual([
     "SELECT 1 FROM porpoise.account WHERE name = 'app:porpoise_web'",
   ]);
 });
 
 test("a reserved name in one Secret does not affect the other Secrets", () => {
   const given = secrets({ database: "mysql" });
-  expect(without(given, reservedNames(given))).toEqual({ ...given, app: undefined });
-  expect(without(given, [])).toEqual(given);
+  expect(omitSecretsWithReservedNames(given, findReservedNamesInSecrets(given))).toEqual({
+    ...given,
+    app: undefined,
+  });
+  expect(omitSecretsWithReservedNames(given, [])).toEqual(given);
 });

@@ -4,23 +4,23 @@
  * all privileges, and `username: porpoise_repl` would give it the replication account.
  */
 import { escape } from "mysql2";
-import { isHarmless, isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
-import type { Secrets } from "./options";
-import type { Row } from "./session";
-import { usernamesOf } from "./sql";
+import { isHarmlessReservedName, isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
+import type { AccountSecrets } from "./options";
+import type { SqlRow } from "./session";
+import { listAgentUsernames } from "./sql";
 
-export interface ReservedName {
+export interface ReservedNameInSecret {
   readonly secret: "root" | "app";
   readonly key: "username" | "database";
   readonly name: string;
 }
 
 /** The name `root` is allowed in `<c>-root` only. */
-export function reservedNames(secrets: Secrets): ReservedName[] {
+export function findReservedNamesInSecrets(secrets: AccountSecrets): ReservedNameInSecret[] {
   const { root, app } = secrets;
-  const own = usernamesOf(secrets);
+  const own = listAgentUsernames(secrets);
   const isTaken = (name: string): boolean => own.includes(name) || isReservedAccount(name);
-  const found: ReservedName[] = [];
+  const found: ReservedNameInSecret[] = [];
   if (root !== undefined && root.username !== "root" && isTaken(root.username))
     found.push({ secret: "root", key: "username", name: root.username });
   if (app !== undefined && isTaken(app.username))
@@ -31,17 +31,24 @@ export function reservedNames(secrets: Secrets): ReservedName[] {
 }
 
 /** Checks whether 0.1.0 already created the database, or the account according to its digest. */
-export const readIsThere = ({ secret, key, name }: ReservedName): string =>
+export const buildReservedNameExistsQuery = ({ secret, key, name }: ReservedNameInSecret): string =>
   key === "database"
     ? `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${escape(name)}`
     : `SELECT 1 FROM porpoise.account WHERE name = ${escape(`${secret}:${name}`)}`;
 
 /** A cluster that already uses a reserved name may keep it if the name is harmless. */
-export const mayStay = ({ name }: ReservedName, secrets: Secrets, isThere: readonly Row[]): boolean =>
-  isThere.length > 0 && isHarmless(name) && !usernamesOf(secrets).includes(name);
+export const mayKeepReservedName = (
+  { name }: ReservedNameInSecret,
+  secrets: AccountSecrets,
+  existingRows: readonly SqlRow[],
+): boolean =>
+  existingRows.length > 0 && isHarmlessReservedName(name) && !listAgentUsernames(secrets).includes(name);
 
-export function without(secrets: Secrets, refused: readonly ReservedName[]): Secrets {
-  const isRefused = (which: ReservedName["secret"]): boolean =>
+export function omitSecretsWithReservedNames(
+  secrets: AccountSecrets,
+  refused: readonly ReservedNameInSecret[],
+): AccountSecrets {
+  const isRefused = (which: ReservedNameInSecret["secret"]): boolean =>
     refused.some(({ secret }) => secret === which);
   return {
     ...secrets,

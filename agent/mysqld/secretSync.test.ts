@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { syncSecret } from "./secretSync";
+import { syncSecretToMysqld } from "./secretSync";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Syncs `wanted` and records each attempt in `brought`. While `refuses` is set, every attempt fails. */
-function errand(first: string | undefined) {
+function startSync(first: string | undefined) {
   const state = { wanted: first, refuses: false, brought: [] as (string | undefined)[], errors: 0 };
-  const look = syncSecret(
+  const look = syncSecretToMysqld(
     {
       wanted: () => Promise.resolve(state.wanted),
       apply: () => {
@@ -22,7 +22,7 @@ function errand(first: string | undefined) {
 }
 
 test("applies each change of a Secret once, and nothing while no content is desired", async () => {
-  const { state } = errand(undefined);
+  const { state } = startSync(undefined);
   await vi.advanceTimersByTimeAsync(20_000);
   expect(state.brought).toEqual([]);
   for (const wanted of ["a", "a", "b", undefined, "b"]) {
@@ -33,7 +33,7 @@ test("applies each change of a Secret once, and nothing while no content is desi
 });
 
 test("retries rejected content with backoff until it is no longer desired", async () => {
-  const { state, look } = errand("bad");
+  const { state, look } = startSync("bad");
   state.refuses = true;
   await look();
   await vi.advanceTimersByTimeAsync(60_000);
@@ -50,7 +50,7 @@ test("defers to the next poll if the files change while they are being read", as
   const reads = ["old key, new certificate", "new", "new", "new"];
   const apply = vi.fn(() => Promise.resolve());
   const wanted = (): Promise<string> => Promise.resolve(reads.shift() ?? "new");
-  const look = syncSecret({ wanted, apply, onError: () => undefined }, 5_000);
+  const look = syncSecretToMysqld({ wanted, apply, onError: () => undefined }, 5_000);
   await look();
   await vi.advanceTimersByTimeAsync(1_000);
   expect(apply).not.toHaveBeenCalled();

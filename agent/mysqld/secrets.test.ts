@@ -2,19 +2,22 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import type { Secrets } from "./options";
-import { readSecrets, withFormerPasswords } from "./secrets";
+import type { AccountSecrets } from "./options";
+import { readAccountSecrets, trackPreviousPasswords } from "./secrets";
 
-const system = (password: string, username = "porpoise"): Secrets["system"] => ({ username, password });
+const system = (password: string, username = "porpoise"): AccountSecrets["system"] => ({
+  username,
+  password,
+});
 
 test("keeps the names of the agent accounts and tracks each account's previous password separately", async () => {
-  const read: Secrets[] = [
+  const read: AccountSecrets[] = [
     { system: system("1") },
     { system: system("1") },
     { system: system("2", "another"), replication: { username: "r", password: "1" } },
     { system: system("2"), replication: { username: "r", password: "2" } },
   ];
-  const secrets = withFormerPasswords(() => Promise.resolve(read.shift() ?? { system: system("2") }));
+  const secrets = trackPreviousPasswords(() => Promise.resolve(read.shift() ?? { system: system("2") }));
   const replication = (password: string) => ({ username: "porpoise_repl", password });
   const first = { system: system("1"), replication: replication("1") };
   expect([await secrets(), await secrets()]).toEqual([first, first]);
@@ -40,7 +43,7 @@ test("reads root and application passwords byte for byte, and trims names and ag
     writeFileSync(join(directory, name), text);
   }
   try {
-    expect(await readSecrets(directory)).toEqual({
+    expect(await readAccountSecrets(directory)).toEqual({
       system: { username: "porpoise", password: "own" },
       replication: undefined,
       root: { username: "root", password: "secret0" },

@@ -9,17 +9,17 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { Account, Secrets } from "./options";
-import { replicationAccount } from "./sql";
+import type { MysqlCredentials, AccountSecrets } from "./options";
+import { getReplicationAccount } from "./sql";
 
 /** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
-export async function readSecrets(directory: string): Promise<Secrets> {
+export async function readAccountSecrets(directory: string): Promise<AccountSecrets> {
   const [system, replication, root, app, database] = await Promise.all([
-    account(join(directory, "system")),
-    account(join(directory, "system"), "repl-"),
-    account(join(directory, "root"), "", whole),
-    account(join(directory, "app"), "", whole),
-    key(join(directory, "app"), "database"),
+    readAccount(join(directory, "system")),
+    readAccount(join(directory, "system"), "repl-"),
+    readAccount(join(directory, "root"), "", readRawKey),
+    readAccount(join(directory, "app"), "", readRawKey),
+    readTrimmedKey(join(directory, "app"), "database"),
   ]);
   if (system === undefined)
     throw new Error(
@@ -33,23 +33,26 @@ export async function readSecrets(directory: string): Promise<Secrets> {
   };
 }
 
-const KEPT_MS = 5_000;
+const REFRESH_INTERVAL_MS = 5_000;
 
 /**
  * Caches the Secrets, because an election would otherwise read nine files six times on busy CPUs. The first
  * call reads them. If a refresh fails, the cached values are kept. @throws as `readAccountSecrets`
  */
-export function cachedSecrets(directory: string, everyMs = KEPT_MS): () => Promise<Secrets> {
-  let kept: Promise<Secrets> | undefined;
-  const read = async (): Promise<Secrets> => {
-    const secrets = await readSecrets(directory);
-    if (isDeepStrictEqual(secrets, await kept)) return secrets;
+export function createCachedSecretsReader(
+  directory: string,
+  everyMs = REFRESH_INTERVAL_MS,
+): () => Promise<AccountSecrets> {
+  let cached: Promise<AccountSecrets> | undefined;
+  const read = async (): Promise<AccountSecrets> => {
+    const secrets = await readAccountSecrets(directory);
+    if (isDeepStrictEqual(secrets, await cached)) return secrets;
     // A read during an update can mix old and new files. The next refresh sees only the new ones.
-    if (isDeepStrictEqual(secrets, await readSecrets(directory))) kept = Promise.resolve(secrets);
+    if (isDeepStrictEqual(secrets, await readAccountSecrets(directory))) cached = Promise.resolve(secrets);
     return secrets;
   };
   setInterval(() => void read().catch(() => undefined), everyMs).unref();
-  return () => kept ?? read();
+  return () => cached ?? read();
 }
 
 /**
@@ -57,20 +60,20 @@ export function cachedSecrets(directory: string, everyMs = KEPT_MS): () => Promi
  * only the previous passwords work until the primary has applied it. User names stay as first read, because
  * the accounts are created once and a fence exempts them by name.
  */
-export function withFormerPasswords(read: () => Promise<Secrets>): () => Promise<Secrets> {
-  const [system, replication] = [memory(), memory()];
+export function trackPreviousPasswords(read: () => Promise<AccountSecrets>): () => Promise<AccountSecrets> {
+  const [system, replication] = [createPasswordTracker(), createPasswordTracker()];
   return async () => {
     const secrets = await read();
     return {
       ...secrets,
       system: system(secrets.system),
-      replication: replication(replicationAccount(secrets)),
+      replication: replication(getReplicationAccount(secrets)),
     };
   };
 }
 
-function memory(): (account: Account) => Account {
-  let known: Account | undefined;
+function createPasswordTracker(): (account: MysqlCredentials) => MysqlCredentials {
+  let known: MysqlCredentials | undefined;
   return ({ username, password }) => {
     if (known === undefined) known = { username, password };
     else if (password !== known.password) known = { ...known, password, previousPassword: known.password };
@@ -78,17 +81,21 @@ function memory(): (account: Account) => Account {
   };
 }
 
-async function account(directory: string, prefix = "", readPassword = key): Promise<Account | undefined> {
+async function readAccount(
+  directory: string,
+  prefix = "",
+  readPassword = readTrimmedKey,
+): Promise<MysqlCredentials | undefined> {
   const [username, password] = await Promise.all([
-    key(directory, `${prefix}username`),
+    readTrimmedKey(directory, `${prefix}username`),
     readPassword(directory, `${prefix}password`),
   ]);
   return username === undefined || password === undefined ? undefined : { username, password };
 }
 
-const whole = (directory: string, name: string): Promise<string | undefined> =>
+const readRawKey = (directory: string, name: string): Promise<string | undefined> =>
   readFile(join(directory, name), "utf8").catch(() => undefined);
 
-async function key(directory: string, name: string): Promise<string | undefined> {
-  return (await whole(directory, name))?.trim();
+async function readTrimmedKey(directory: string, name: string): Promise<string | undefined> {
+  return (await readRawKey(directory, name))?.trim();
 }

@@ -3,76 +3,82 @@
  */
 import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { sleep } from "../sleep";
-import { startFailure } from "../../api/wire/startFailure";
-import { NO_TIME_ZONE, WITHOUT_AIO } from "./config";
-import { exemptFromPolicies } from "./accountPolicies";
-import { readLastGood } from "./lastGoodOptions";
-import { readsBothKinds } from "./redoChecksums";
-import type { Server } from "./server";
-import { ACCESS_DENIED, errorNumber } from "./session";
-import { admitMembers, hasEntrance } from "./entrance";
-import { addPassword, ownAccounts, restoreOwnAccounts, replicationAccount } from "./sql";
+import { summariseStartFailure } from "../../api/wire/startFailure";
+import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "./config";
+import { buildPolicyExemptionSql } from "./accountPolicies";
+import { readLastGoodConfig } from "./lastGoodOptions";
+import { buildRedoChecksumArgs } from "./redoChecksums";
+import type { MysqldServer } from "./server";
+import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "./session";
+import { buildReplicationPortGrantSql, hasDedicatedReplicationPort } from "./entrance";
+import {
+  buildAddPasswordSql,
+  listAgentAccounts,
+  buildRecreateAgentAccountsSql,
+  getReplicationAccount,
+} from "./sql";
 
 const POLL_MS = 15;
 /** The time for the supervisor to read the last lines of mysqld's error log. */
-const LOG_MS = 100;
+const LOG_READ_DELAY_MS = 100;
 
 /** Login errors: wrong or expired password, locked account, or too many sessions. */
-const REFUSED: readonly (number | undefined)[] = [ACCESS_DENIED, 1862, 1820, 3118, 3955, 1203, 1226];
-const isRefused = (error: unknown): boolean => REFUSED.includes(errorNumber(error));
+const LOGIN_ERRORS: readonly (number | undefined)[] = [ER_ACCESS_DENIED, 1862, 1820, 3118, 3955, 1203, 1226];
+const isLoginRejected = (error: unknown): boolean => LOGIN_ERRORS.includes(getMysqlErrorNumber(error));
 
 /**
  * All pods on a node share its asynchronous I/O slots (fs.aio-max-nr, 65,536). Two mysqlds with 64 read and
  * 64 write threads use them all, and the next one fails to start. InnoDB also works without native AIO.
  */
-const NO_AIO = /io_setup\(\) failed|AIO sub-system/;
+const AIO_EXHAUSTED = /io_setup\(\) failed|AIO sub-system/;
 
 /** mysqld exited unexpectedly before the agent could log in. */
-export class EndedEarly extends Error {}
+export class MysqldExitedEarlyError extends Error {}
 
 /**
  * Loading a dump of all databases while ignoring errors replaces MySQL's grant tables, after which mysqld
  * fails to start or cannot read them all. This flag makes it recreate them.
  */
-const TABLES_ANEW = "--upgrade=FORCE";
-const lacksTables = (error: unknown): boolean =>
-  error instanceof EndedEarly && /MySQL upgrade procedure|privilege (tables|system)/.test(error.message);
+const FORCE_UPGRADE_FLAG = "--upgrade=FORCE";
+const isMissingGrantTables = (error: unknown): boolean =>
+  error instanceof MysqldExitedEarlyError &&
+  /MySQL upgrade procedure|privilege (tables|system)/.test(error.message);
 
 /**
  * Resolves when the agent has logged in.
  * @throws MysqldExitedEarlyError; Error if mysqld was killed or still rejects the login after a repair
  */
-export async function serve(server: Server): Promise<void> {
-  const mendedBy =
-    (...more: readonly string[]) =>
+export async function startMysqldAndLogIn(server: MysqldServer): Promise<void> {
+  const repairWith =
+    (...extraArgs: readonly string[]) =>
     (error: unknown): Promise<void> => {
-      if (!isRefused(error) && !lacksTables(error)) throw error;
-      return serveWithSecret(server, errorText(error), more);
+      if (!isLoginRejected(error) && !isMissingGrantTables(error)) throw error;
+      return restartWithRepairedAccounts(server, getErrorMessage(error), extraArgs);
     };
-  await serveOnce(server).catch(mendedBy()).catch(mendedBy(TABLES_ANEW));
+  await startWithAioFallback(server).catch(repairWith()).catch(repairWith(FORCE_UPGRADE_FLAG));
 }
 
-async function serveOnce(server: Server, ...more: readonly string[]): Promise<void> {
-  await start(server, more).catch((error: unknown) => {
-    if (!(error instanceof EndedEarly && NO_AIO.test(error.message))) throw error;
+async function startWithAioFallback(server: MysqldServer, ...extraArgs: readonly string[]): Promise<void> {
+  await start(server, extraArgs).catch((error: unknown) => {
+    if (!(error instanceof MysqldExitedEarlyError && AIO_EXHAUSTED.test(error.message))) throw error;
     server.options.log(
       "the node has no asynchronous I/O slots left (fs.aio-max-nr); starting mysqld without native AIO",
       {
         why: error.message,
       },
     );
-    return start(server, [...more, WITHOUT_AIO]);
+    return start(server, [...extraArgs, DISABLE_NATIVE_AIO_FLAG]);
   });
 }
 
-async function start(server: Server, more: readonly string[]): Promise<void> {
+async function start(server: MysqldServer, extraArgs: readonly string[]): Promise<void> {
   // Scheduled events run only on a writable primary (eventScheduler.ts), whatever the user's my.cnf says.
-  const own = [`--defaults-file=${server.configFile}`, "--event-scheduler=OFF", NO_TIME_ZONE];
-  const before = await readLastGood(server.options.paths.datadir);
-  await server.launch("serve", [...own, ...readsBothKinds(before), ...more]);
-  await reachable(server);
+  const own = [`--defaults-file=${server.configFile}`, "--event-scheduler=OFF", SYSTEM_TIME_ZONE_FLAG];
+  const before = await readLastGoodConfig(server.options.paths.datadir);
+  await server.launch("serve", [...own, ...buildRedoChecksumArgs(before), ...extraArgs]);
+  await waitForLogin(server);
 }
 
 /**
@@ -82,7 +88,11 @@ async function start(server: Server, more: readonly string[]): Promise<void> {
  * removed them, so that no member can become primary. As at first boot, the statements are the same on every
  * member and are not logged.
  */
-async function serveWithSecret(server: Server, why: string, more: readonly string[]): Promise<void> {
+async function restartWithRepairedAccounts(
+  server: MysqldServer,
+  why: string,
+  extraArgs: readonly string[],
+): Promise<void> {
   server.options.log(
     "the agent cannot log in to mysqld; restarting mysqld to repair the agent's accounts from the Secret",
     {
@@ -91,24 +101,26 @@ async function serveWithSecret(server: Server, why: string, more: readonly strin
   );
   const secrets = await server.options.secrets();
   const { system } = secrets;
-  const own = ownAccounts(secrets);
+  const own = listAgentAccounts(secrets);
   const file = join(server.options.paths.run, "passwords.sql");
   const statements = [
     "SET sql_log_bin=0",
-    ...restoreOwnAccounts(secrets),
-    ...(hasEntrance(await server.userConfig()) ? [admitMembers(replicationAccount(secrets))] : []),
-    addPassword(system, "localhost"),
-    addPassword(replicationAccount(secrets), "%"),
-    exemptFromPolicies(
+    ...buildRecreateAgentAccountsSql(secrets),
+    ...(hasDedicatedReplicationPort(await server.userConfig())
+      ? [buildReplicationPortGrantSql(getReplicationAccount(secrets))]
+      : []),
+    buildAddPasswordSql(system, "localhost"),
+    buildAddPasswordSql(getReplicationAccount(secrets), "%"),
+    buildPolicyExemptionSql(
       own,
       own.accounts.map(({ username: user, host }) => ({ user, host })),
     ),
   ];
   await server.kill();
-  await server.gone();
+  await server.waitUntilExited();
   await writeFile(file, `${statements.join(";\n")};\n`, { mode: 0o600 });
   try {
-    await serveOnce(server, `--init-file=${file}`, ...more);
+    await startWithAioFallback(server, `--init-file=${file}`, ...extraArgs);
   } finally {
     await unlink(file);
   }
@@ -118,25 +130,28 @@ async function serveWithSecret(server: Server, why: string, more: readonly strin
  * There is no timeout, because crash recovery can take long. The wait fails if mysqld exits or rejects the
  * login.
  */
-async function reachable(server: Server): Promise<void> {
+async function waitForLogin(server: MysqldServer): Promise<void> {
   for (;;) {
     try {
       await server.session("control").query("SELECT 1");
       return;
     } catch (error) {
-      if (isRefused(error)) throw error;
+      if (isLoginRejected(error)) throw error;
     }
-    if (server.runningPid === undefined) throw await whyEnded(server, "mysqld exited during startup");
+    if (server.runningPid === undefined)
+      throw await buildMysqldExitError(server, "mysqld exited during startup");
     await sleep(POLL_MS);
   }
 }
 
 /** Call this after mysqld has exited. If the exit was unexpected, the error quotes mysqld's error log. */
-export async function whyEnded(server: Server, what: string): Promise<Error> {
-  await server.gone();
-  await sleep(LOG_MS);
-  const { lastExit, complaints = [] } = await server.state();
-  if (lastExit?.wanted === true) return new Error(`${what}: it was killed`);
-  const how = lastExit?.signal ?? `exit code ${lastExit?.code}`;
-  return new EndedEarly(`${what}: ${startFailure(complaints) ?? `${how}; see the pod's log for details`}`);
+export async function buildMysqldExitError(server: MysqldServer, summary: string): Promise<Error> {
+  await server.waitUntilExited();
+  await sleep(LOG_READ_DELAY_MS);
+  const { lastExit, complaints = [] } = await server.readProcessState();
+  if (lastExit?.wanted === true) return new Error(`${summary}: it was killed`);
+  const exitStatus = lastExit?.signal ?? `exit code ${lastExit?.code}`;
+  return new MysqldExitedEarlyError(
+    `${summary}: ${summariseStartFailure(complaints) ?? `${exitStatus}; see the pod's log for details`}`,
+  );
 }

@@ -5,42 +5,47 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MemberId } from "../topology/member";
-import type { Exit, SupervisorState } from "../supervisor/protocol";
-import { BorrowedLogins } from "./borrowed";
-import { renderConfig, temporaryDirectory } from "./config";
-import { filterUserConfig } from "./filterUserConfig";
+import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
+import { AuditExcludedLogins } from "./borrowed";
+import { renderMyCnf, getMysqldTmpdir } from "./config";
+import { filterUserMyCnf } from "./filterUserConfig";
 import type { TablespaceEncryption } from "../../api/wire/memberStatus";
-import { HeldLogins } from "./heldLogins";
-import { IDLE_MS, KEPT_SESSIONS } from "./ownConnections";
-import { KilledConnections } from "./kills";
-import { KeyringKeeper } from "../../keyring/keeper";
-import { encryptionOptions } from "../../keyring/options";
-import { DEFAULT_LIMITS, type Limits, type MysqlOptions, type Sets } from "./options";
-import type { ReservedName } from "./secretNames";
-import type { Deposed, FollowedSite, SiteRow } from "../../api/wire/site";
-import { readMembersPort } from "./entrance";
-import { Session, type Row } from "./session";
-import { processlistRow, type ProcesslistRow } from "./processlist";
-import { replicationAccount } from "./sql";
+import { SwitchoverLoginHold } from "./heldLogins";
+import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./ownConnections";
+import { MysqlConnectionKiller } from "./kills";
+import { KeyringManager } from "../../keyring/keeper";
+import { buildEncryptionOptions } from "../../keyring/options";
+import {
+  DEFAULT_MYSQLD_LIMITS,
+  type MysqldLimits,
+  type ManagedMysqldOptions,
+  type ReplicaGtidSets,
+} from "./options";
+import type { ReservedNameInSecret } from "./secretNames";
+import type { DemotionNotice, SourceClusterIntent, WriterHistoryRow } from "../../api/wire/site";
+import { queryReplicationPort } from "./entrance";
+import { MysqlSession, type SqlRow } from "./session";
+import { parseProcesslistRow, type ProcesslistRow } from "./processlist";
+import { getReplicationAccount } from "./sql";
 import { SupervisorClient } from "./supervisorClient";
 
 /** The session that kills other connections. */
 const CONTROL = "control";
 
-export interface ServerListener {
+export interface MysqldLifecycleListener {
   /** Not called for exits that are part of an action (`withoutExitReports`). */
-  onExit(exit: Exit): void;
+  onExit(exit: MysqldExit): void;
   /** The pod is terminating and will be killed after `limitMs`. */
   onShutdown(limitMs: number): void;
 }
 
-export class Server {
-  readonly limits: Limits;
+export class MysqldServer {
+  readonly limits: MysqldLimits;
   readonly supervisor: SupervisorClient;
   /** Defined only on an encrypted member. */
-  readonly keyring: KeyringKeeper | undefined;
-  readonly borrowed = new BorrowedLogins();
-  readonly logins = new HeldLogins(() => this.session("open"));
+  readonly keyring: KeyringManager | undefined;
+  readonly borrowed = new AuditExcludedLogins();
+  readonly logins = new SwitchoverLoginHold(() => this.session("open"));
   /**
    * The number of acknowledgements that commits wait for, or -1 if this agent has not armed the current
    * mysqld.
@@ -82,7 +87,7 @@ export class Server {
   /** For each option that mysqld had to be started without, the error that it caused. */
   refusedOptions: Readonly<Record<string, string>> = {};
   /** The reserved names found in the Secrets when this member was last primary. They are not provisioned. */
-  reservedNames: readonly ReservedName[] = [];
+  reservedNames: readonly ReservedNameInSecret[] = [];
   /** The last unexpected exit of mysqld. */
   lastEnd: SupervisorState["lastEnd"];
   /** When clients could last write here, in monotonic milliseconds. */
@@ -94,16 +99,16 @@ export class Server {
   /** This cluster's id, followed by the ids that it had before recoveries (agent/site). */
   clusterIds: readonly string[] = [];
   /** The remote cluster that this one replicates from, if any. */
-  followedSite: FollowedSite | undefined;
+  followedSite: SourceClusterIntent | undefined;
   /**
    * The latest notice that the remote cluster was promoted by force. The site rows decide whether it still
    * applies.
    */
-  deposed: Deposed | undefined;
+  deposed: DemotionNotice | undefined;
   /** Site rows older than this epoch do not make this cluster the writer. Infinity if its role is unknown. */
   minimumWriterEpoch = 0;
   /** The rows of the site table when this member last opened as primary. */
-  siteRows: readonly SiteRow[] = [];
+  siteRows: readonly WriterHistoryRow[] = [];
   /** The site table, which records which of two clusters accepts writes, exists. */
   hasSiteTable = false;
   /**
@@ -130,25 +135,28 @@ export class Server {
   source: MemberId | undefined;
   /** The configured replication delay of a delayed read replica. */
   delayMs = 0;
-  private readonly sessions = new Map<string, Session>();
-  private kept: readonly string[] = KEPT_SESSIONS.replica;
-  private readonly resting = setInterval(() => this.closeIdleSessions(), IDLE_MS / 2).unref();
-  private readonly exitWaiters = new Set<(exit: Exit) => void>();
-  private readonly kills = new KilledConnections({
+  private readonly sessions = new Map<string, MysqlSession>();
+  private persistentSessions: readonly string[] = PERSISTENT_SESSIONS_BY_ROLE.replica;
+  private readonly idleTimer = setInterval(
+    () => this.closeIdleSessions(),
+    SESSION_IDLE_TIMEOUT_MS / 2,
+  ).unref();
+  private readonly exitWaiters = new Set<(exit: MysqldExit) => void>();
+  private readonly kills = new MysqlConnectionKiller({
     pid: () => this.pid,
     control: () => this.session(CONTROL),
   });
-  private internal = 0;
+  private exitSuppressionDepth = 0;
   private pid: number | undefined;
 
   constructor(
-    readonly options: MysqlOptions,
-    private readonly listener: ServerListener,
+    readonly options: ManagedMysqldOptions,
+    private readonly listener: MysqldLifecycleListener,
   ) {
-    this.limits = { ...DEFAULT_LIMITS, ...options.limits };
+    this.limits = { ...DEFAULT_MYSQLD_LIMITS, ...options.limits };
     const { encryption, command, log } = options;
     const { datadir } = options.paths;
-    this.keyring = encryption && new KeyringKeeper({ encryption, command, datadir, log });
+    this.keyring = encryption && new KeyringManager({ encryption, command, datadir, log });
     this.supervisor = new SupervisorClient(options.paths.supervisorSocket, {
       onExit: (exit) => this.onExit(exit),
       onShutdown: (limitMs) => listener.onShutdown(limitMs),
@@ -166,7 +174,7 @@ export class Server {
   }
 
   /** Fetches the process state from the supervisor, which is mysqld's parent. */
-  async state(): Promise<SupervisorState> {
+  async readProcessState(): Promise<SupervisorState> {
     const state = await this.supervisor.request({ do: "state" });
     this.pid = state.pid;
     this.lastEnd = state.lastEnd;
@@ -174,14 +182,14 @@ export class Server {
   }
 
   /** Resolves when a dying mysqld can no longer write. @throws Error if the process does not exit */
-  async gone(): Promise<void> {
+  async waitUntilExited(): Promise<void> {
     await this.supervisor.request({ do: "gone" });
   }
 
-  session(purpose: string): Session {
+  session(purpose: string): MysqlSession {
     const found = this.sessions.get(purpose);
     if (found !== undefined) return found;
-    const session = new Session({
+    const session = new MysqlSession({
       socketPath: this.options.paths.socket,
       account: async () => (await this.options.secrets()).system,
       opened: (id) => {
@@ -190,7 +198,7 @@ export class Server {
       },
       // The control session only kills and reads, so its statements may safely finish late. Killing them
       // would create ever more statements to kill.
-      kill: (id) => (purpose === CONTROL ? undefined : this.kills.end(id)),
+      kill: (id) => (purpose === CONTROL ? undefined : this.kills.kill(id)),
     });
     this.sessions.set(purpose, session);
     return session;
@@ -202,22 +210,23 @@ export class Server {
   }
 
   /** Keeps only the given role's sessions open while idle. A replica's sessions are opened immediately. */
-  keepSessions(of: keyof typeof KEPT_SESSIONS): void {
-    this.kept = KEPT_SESSIONS[of];
+  keepSessions(role: keyof typeof PERSISTENT_SESSIONS_BY_ROLE): void {
+    this.persistentSessions = PERSISTENT_SESSIONS_BY_ROLE[role];
     // There is no need to wait, because a caller opens any session that is still closed.
-    if (of === "replica" && this.pid !== undefined) void this.openSessions(this.kept).catch(() => undefined);
+    if (role === "replica" && this.pid !== undefined)
+      void this.openSessions(this.persistentSessions).catch(() => undefined);
   }
 
   private closeIdleSessions(): void {
     for (const [purpose, session] of this.sessions)
-      if (!this.kept.includes(purpose)) session.closeIfIdle(IDLE_MS);
+      if (!this.persistentSessions.includes(purpose)) session.closeIfIdle(SESSION_IDLE_TIMEOUT_MS);
   }
 
   /**
    * Resolves when killed statements can no longer take effect. Actions start only after this (I5, I8).
    * @throws Error if mysqld does not confirm it in time
    */
-  settled(): Promise<void> {
+  waitForKilledStatements(): Promise<void> {
     return this.kills.settled();
   }
 
@@ -226,8 +235,8 @@ export class Server {
    * receiver that this agent has stopped (I8). `waitForKilledStatements` also waits for this, however long it
    * takes.
    */
-  async endPreviousAgent(): Promise<void> {
-    await this.kills.endPreviousAgent((await this.options.secrets()).system.username);
+  async killPreviousAgentSessions(): Promise<void> {
+    await this.kills.killPreviousAgentSessions((await this.options.secrets()).system.username);
   }
 
   get configFile(): string {
@@ -241,20 +250,20 @@ export class Server {
 
   async writeConfig(userConfig: string): Promise<void> {
     await mkdir(this.options.paths.run, { recursive: true });
-    await mkdir(temporaryDirectory(this.options.paths), { recursive: true });
-    const { droppedLines } = filterUserConfig(userConfig, this.options);
+    await mkdir(getMysqldTmpdir(this.options.paths), { recursive: true });
+    const { droppedLines } = filterUserMyCnf(userConfig, this.options);
     if (droppedLines.length > 0)
       this.options.log("ignoring reserved options and directives in my.cnf of the ConfigMap", {
         droppedLines,
       });
-    await writeFile(this.configFile, renderConfig(userConfig, this.options), { mode: 0o600 });
+    await writeFile(this.configFile, renderMyCnf(userConfig, this.options), { mode: 0o600 });
   }
 
   /**
    * @throws Error if mysqld is already running or cannot be executed, or if the keyring cannot be decrypted
    */
   async launch(kind: "serve" | "initialise", given: readonly string[]): Promise<void> {
-    const { command: words, args } = await this.frame(kind, given);
+    const { command: words, args } = await this.buildCommandLine(kind, given);
     const [command = "", ...leading] = words;
     const { socket } = this.options.paths;
     this.armedWith = -1;
@@ -277,7 +286,7 @@ export class Server {
    * An encrypted server has its own executable path and options. Initialisation runs without them, because a
    * new data directory holds only accounts.
    */
-  private async frame(
+  private async buildCommandLine(
     kind: "serve" | "initialise",
     args: readonly string[],
   ): Promise<{ readonly command: readonly string[]; readonly args: readonly string[] }> {
@@ -285,7 +294,7 @@ export class Server {
     if (kind === "initialise" || encryption === undefined || this.keyring === undefined)
       return { command, args };
     const program = await this.keyring.prepare();
-    const more = Object.entries({ ...program.options, ...encryptionOptions(encryption.binlog) });
+    const more = Object.entries({ ...program.options, ...buildEncryptionOptions(encryption.binlog) });
     return {
       command: program.command,
       args: [...args, ...more.map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`)],
@@ -294,18 +303,18 @@ export class Server {
 
   /** Runs `work` without reporting mysqld's exits to the listener. */
   async withoutExitReports<T>(work: () => Promise<T>): Promise<T> {
-    this.internal += 1;
+    this.exitSuppressionDepth += 1;
     try {
       return await work();
     } finally {
-      this.internal -= 1;
+      this.exitSuppressionDepth -= 1;
     }
   }
 
   /** Returns a promise for mysqld's next exit. Call this before causing the exit. */
-  nextExit(): { readonly exit: Promise<Exit>; forget(): void } {
-    let waiter: (exit: Exit) => void = () => undefined;
-    const exit = new Promise<Exit>((resolve) => (waiter = resolve));
+  nextExit(): { readonly exit: Promise<MysqldExit>; forget(): void } {
+    let waiter: (exit: MysqldExit) => void = () => undefined;
+    const exit = new Promise<MysqldExit>((resolve) => (waiter = resolve));
     this.exitWaiters.add(waiter);
     return { exit, forget: () => void this.exitWaiters.delete(waiter) };
   }
@@ -313,26 +322,28 @@ export class Server {
   /** Sends SIGKILL and resolves when mysqld is dead. Does nothing if mysqld is not running. */
   async kill(): Promise<void> {
     const next = this.nextExit();
-    const asked = await this.supervisor.request({ do: "signal", signal: "SIGKILL" }).catch(() => undefined);
-    if (asked === undefined) next.forget();
+    const response = await this.supervisor
+      .request({ do: "signal", signal: "SIGKILL" })
+      .catch(() => undefined);
+    if (response === undefined) next.forget();
     else await next.exit;
   }
 
   /** @throws the server's error; QueryTimeoutError after `limitMs` */
   async processlist(purpose: string, limitMs?: number): Promise<ProcesslistRow[]> {
     const rows = await this.session(purpose).query("SHOW PROCESSLIST", limitMs);
-    return rows.map(processlistRow);
+    return rows.map(parseProcesslistRow);
   }
 
   /** Never rejects, because grant tables that a dump has replaced must not prevent a member from starting. */
   async readMembersPort(purpose: string, limitMs?: number): Promise<void> {
-    const account = replicationAccount(await this.options.secrets());
-    const read = readMembersPort(this.session(purpose), account, limitMs);
+    const account = getReplicationAccount(await this.options.secrets());
+    const read = queryReplicationPort(this.session(purpose), account, limitMs);
     this.membersPort = await read.catch(() => this.membersPort);
   }
 
-  async sets(session: Session): Promise<Sets> {
-    return setsOf(await session.batch(READ_SETS));
+  async readGtidSets(session: MysqlSession): Promise<ReplicaGtidSets> {
+    return parseReplicaGtidSets(await session.batch(GTID_SETS_QUERIES));
   }
 
   /** Closes the agent's sessions. At shutdown, mysqld would wait 10 s for them. */
@@ -341,47 +352,50 @@ export class Server {
   }
 
   close(): void {
-    clearInterval(this.resting);
+    clearInterval(this.idleTimer);
     this.closeSessions();
     this.supervisor.close();
   }
 
-  private onExit(exit: Exit): void {
+  private onExit(exit: MysqldExit): void {
     this.pid = undefined;
     this.armedWith = -1;
-    this.borrowed.forget();
+    this.borrowed.clear();
     for (const session of this.sessions.values()) session.drop(new Error("mysqld exited"));
     const waiters = [...this.exitWaiters];
     this.exitWaiters.clear();
     for (const waiter of waiters) waiter(exit);
-    if (this.internal === 0) this.listener.onExit(exit);
+    if (this.exitSuppressionDepth === 0) this.listener.onExit(exit);
   }
 }
 
 /** The retrieved set is read before the executed set, so a transaction applied in between appears in both. */
-export const READ_SETS = ["SHOW REPLICA STATUS", "SELECT @@global.gtid_executed executed"] as const;
+export const GTID_SETS_QUERIES = ["SHOW REPLICA STATUS", "SELECT @@global.gtid_executed executed"] as const;
 
 /** Parses the results of GTID_SETS_QUERIES. */
-export function setsOf([status = [], set]: readonly (readonly Row[])[]): Sets {
-  const retrieved = clean(ofMembers(status)?.["Retrieved_Gtid_Set"]);
-  return { retrieved, executed: clean(set?.[0]?.["executed"]) };
+export function parseReplicaGtidSets([status = [], set]: readonly (readonly SqlRow[])[]): ReplicaGtidSets {
+  const retrieved = stripGtidWhitespace(findDefaultChannel(status)?.["Retrieved_Gtid_Set"]);
+  return { retrieved, executed: stripGtidWhitespace(set?.[0]?.["executed"]) };
 }
 
 /** Members replicate over the default channel. A primary may have a second channel (agent/site). */
-export const ofMembers = (status: readonly Row[]): Row | undefined =>
+export const findDefaultChannel = (status: readonly SqlRow[]): SqlRow | undefined =>
   status.find((row) => (row["Channel_Name"] ?? "") === "");
 
 /** Whether both the receiver and the applier are running. */
-export const runs = (status: Row | undefined): boolean =>
+export const isChannelRunning = (status: SqlRow | undefined): boolean =>
   status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
 
 /** The default channel's status; undefined when it was never configured. */
-export async function replicaStatus(session: Session, limitMs?: number): Promise<Row | undefined> {
-  return ofMembers(await session.query("SHOW REPLICA STATUS", limitMs));
+export async function readReplicaStatus(
+  session: MysqlSession,
+  limitMs?: number,
+): Promise<SqlRow | undefined> {
+  return findDefaultChannel(await session.query("SHOW REPLICA STATUS", limitMs));
 }
 
 /** The server prints GTID sets with line breaks. */
-export function clean(set: unknown): string {
+export function stripGtidWhitespace(set: unknown): string {
   return typeof set === "string" ? set.replace(/\s/g, "") : "";
 }
 
@@ -390,7 +404,7 @@ export function clean(set: unknown): string {
  * statement, which may contain a password hash. For a row that cannot be applied, only the error number and
  * table remain.
  */
-export function withoutValues(error: unknown): string {
+export function redactMysqlError(error: unknown): string {
   const text = String(error).split(/\s*Query: /)[0] ?? "";
   const [table, code] = [/ on table (\S+?);/.exec(text)?.[1], /Error_code: (?:MY-0*)?(\d+)/.exec(text)?.[1]];
   if (table !== undefined && code !== undefined) return `error ${code} on table ${table}`;
@@ -400,7 +414,7 @@ export function withoutValues(error: unknown): string {
 /**
  * Whether the receiver stopped because the source has purged binary logs that it needs. Only a clone helps.
  */
-export function isPurged(status: Row | undefined): boolean {
+export function hasSourcePurgedBinlogs(status: SqlRow | undefined): boolean {
   return (
     status?.["Replica_IO_Running"] === "No" &&
     /purged required binary logs/i.test(String(status["Last_IO_Error"]))

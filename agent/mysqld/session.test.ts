@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer } from "mysql2";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Session, TimedOut } from "./session";
+import { MysqlSession, QueryTimeoutError } from "./session";
 
 /** A generous timeout, so that a slow machine does not fail the test. */
-const PATIENT = { timeout: 10_000 };
+const WAIT_OPTIONS = { timeout: 10_000 };
 
 /**
  * Starts a server that responds to every query except HANG with the connection id, and records which
  * connections have closed.
  */
-async function serverAt(socketPath: string): Promise<{ readonly ended: number[] }> {
+async function startFakeServer(socketPath: string): Promise<{ readonly ended: number[] }> {
   const ended: number[] = [];
   let connectionId = 0;
   const server = createServer((connection) => {
@@ -39,7 +39,7 @@ async function serverAt(socketPath: string): Promise<{ readonly ended: number[] 
   });
   server.listen(socketPath as unknown as number); // Passed on to node:net.
   onTestFinished(() => server.close(() => undefined));
-  await vi.waitFor(() => access(socketPath), PATIENT);
+  await vi.waitFor(() => access(socketPath), WAIT_OPTIONS);
   return { ended };
 }
 
@@ -47,19 +47,19 @@ test("keeps the new connection when the close event of an abandoned one arrives 
   const directory = await mkdtemp(join(tmpdir(), "session-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const socketPath = join(directory, "s.sock");
-  const { ended } = await serverAt(socketPath);
+  const { ended } = await startFakeServer(socketPath);
   const killed: number[] = [];
-  const session = new Session({
+  const session = new MysqlSession({
     socketPath,
     account: () => Promise.resolve({ username: "porpoise", password: "" }),
     opened: () => undefined,
     kill: (id) => void killed.push(id),
   });
   onTestFinished(() => session.drop(new Error("done")));
-  await expect(session.query("HANG", 20)).rejects.toThrow(TimedOut);
+  await expect(session.query("HANG", 20)).rejects.toThrow(QueryTimeoutError);
   expect(await session.row("ID")).toMatchObject({ insertId: 2 });
-  await expect.poll(() => ended, PATIENT).toEqual([1]);
+  await expect.poll(() => ended, WAIT_OPTIONS).toEqual([1]);
   for (let n = 0; n < 3; n += 1) expect(await session.row("ID")).toMatchObject({ insertId: 2 });
   session.abort(new Error("superseded"));
-  await expect.poll(() => killed, PATIENT).toEqual([1, 2]);
+  await expect.poll(() => killed, WAIT_OPTIONS).toEqual([1, 2]);
 });

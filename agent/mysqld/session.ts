@@ -5,13 +5,13 @@
  * it on the server. A statement from a lost term must not take effect later (protocol.md, Promotion).
  */
 import type { Connection } from "mysql2/promise";
-import { connect } from "./connect";
-import type { Account } from "./options";
-import { Waiters } from "./waiters";
+import { connectToMysqld } from "./connect";
+import type { MysqlCredentials } from "./options";
+import { PendingQueries } from "./waiters";
 
-export type Row = Readonly<Record<string, unknown>>;
+export type SqlRow = Readonly<Record<string, unknown>>;
 
-export class TimedOut extends Error {
+export class QueryTimeoutError extends Error {
   constructor(sql: string, limitMs: number) {
     // The message is logged, so it must not contain a password.
     super(
@@ -20,36 +20,36 @@ export class TimedOut extends Error {
   }
 }
 
-export interface SessionOptions {
+export interface MysqlSessionOptions {
   readonly socketPath: string;
-  account(): Promise<Account>;
+  account(): Promise<MysqlCredentials>;
   /** Called with the connection id when mysqld accepts a login. */
   opened(id: number): void;
   /** Kills a connection on the server and ensures that it is gone. Never throws. */
   kill(id: number): void;
 }
 
-interface Open {
+interface OpenConnection {
   readonly connection: Connection;
   readonly id: number;
   /**
    * Pending queries, which are rejected when the session is aborted or the connection breaks. mysql2 never
    * settles the queries of a destroyed connection.
    */
-  readonly waiters: Waiters;
+  readonly waiters: PendingQueries;
 }
 
-export class Session {
-  private opening: Promise<Open> | undefined;
-  private asking = 0;
+export class MysqlSession {
+  private opening: Promise<OpenConnection> | undefined;
+  private pendingQueries = 0;
   private usedAt = -Infinity;
 
-  constructor(private readonly options: SessionOptions) {}
+  constructor(private readonly options: MysqlSessionOptions) {}
 
   /**
    * @throws the server's error, QueryTimeoutError (the statement is then killed), or the reason for an abort
    */
-  async query(sql: string, limitMs?: number): Promise<readonly Row[]> {
+  async query(sql: string, limitMs?: number): Promise<readonly SqlRow[]> {
     return (await this.batch([sql], limitMs))[0] ?? [];
   }
 
@@ -58,43 +58,45 @@ export class Session {
    * an idle machine and up to 20 ms on a busy one. The first error, or an abort, stops the batch.
    * @throws as `query`
    */
-  async batch(statements: readonly string[], limitMs?: number): Promise<readonly (readonly Row[])[]> {
-    this.asking += 1;
+  async batch(statements: readonly string[], limitMs?: number): Promise<readonly (readonly SqlRow[])[]> {
+    this.pendingQueries += 1;
     try {
-      return await this.ask(statements, limitMs);
+      return await this.execute(statements, limitMs);
     } finally {
-      this.asking -= 1;
+      this.pendingQueries -= 1;
       this.usedAt = performance.now();
     }
   }
 
-  private async ask(
+  private async execute(
     statements: readonly string[],
     limitMs: number | undefined,
-  ): Promise<readonly (readonly Row[])[]> {
+  ): Promise<readonly (readonly SqlRow[])[]> {
     const sql = statements.join(";\n");
     const open = await this.open();
-    const answer = open.connection.query(sql);
-    answer.catch(() => undefined); // Nothing awaits this promise once the connection has broken.
+    const response = open.connection.query(sql);
+    response.catch(() => undefined); // Nothing awaits this promise once the connection has broken.
     const timer =
-      limitMs === undefined ? undefined : setTimeout(() => this.abort(new TimedOut(sql, limitMs)), limitMs);
+      limitMs === undefined
+        ? undefined
+        : setTimeout(() => this.abort(new QueryTimeoutError(sql, limitMs)), limitMs);
     try {
-      const [result] = await open.waiters.wait(answer);
-      return (statements.length > 1 ? (result as unknown[]) : [result]).map(rowsOf);
+      const [result] = await open.waiters.wait(response);
+      return (statements.length > 1 ? (result as unknown[]) : [result]).map(extractRows);
     } finally {
       clearTimeout(timer);
     }
   }
 
   /** Returns the first row. @throws Error if there is none */
-  async row(sql: string, limitMs?: number): Promise<Row> {
+  async row(sql: string, limitMs?: number): Promise<SqlRow> {
     const [row] = await this.query(sql, limitMs);
     if (row === undefined) throw new Error(`the query returned no rows: ${sql.slice(0, 60)}`);
     return row;
   }
 
   /** Connects if necessary, so that the first statement does not have to. */
-  async open(): Promise<Open> {
+  async open(): Promise<OpenConnection> {
     this.usedAt = performance.now();
     const opening = (this.opening ??= this.connect(() => this.forget(opening)));
     try {
@@ -108,7 +110,7 @@ export class Session {
   /**
    * The close event of an abandoned connection arrives late, when a newer connection may have replaced it.
    */
-  private forget(opening: Promise<Open>): void {
+  private forget(opening: Promise<OpenConnection>): void {
     if (this.opening === opening) this.opening = undefined;
   }
 
@@ -128,7 +130,7 @@ export class Session {
   /** Closes the connection if it has been idle for `idleMs`. The next query reconnects. */
   closeIfIdle(idleMs: number): void {
     const { opening } = this;
-    if (opening === undefined || this.asking > 0 || performance.now() - this.usedAt < idleMs) return;
+    if (opening === undefined || this.pendingQueries > 0 || performance.now() - this.usedAt < idleMs) return;
     this.opening = undefined;
     void opening.then(
       ({ connection }) => connection.end().catch(() => connection.destroy()),
@@ -141,7 +143,7 @@ export class Session {
     this.opening = undefined;
     void opening?.then(
       ({ connection, id, waiters }) => {
-        waiters.refuseAll(error);
+        waiters.rejectAll(error);
         connection.destroy();
         kill(id);
       },
@@ -155,7 +157,7 @@ export class Session {
   private async logIn(): Promise<Connection> {
     const { username, password, previousPassword } = await this.options.account();
     const logInWith = (secret: string): Promise<Connection> =>
-      connect(
+      connectToMysqld(
         {
           socketPath: this.options.socketPath,
           user: username,
@@ -167,16 +169,16 @@ export class Session {
         (id) => this.options.opened(id),
       );
     return logInWith(password).catch((error: unknown) => {
-      if (previousPassword === undefined || errorNumber(error) !== ACCESS_DENIED) throw error;
+      if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
       return logInWith(previousPassword);
     });
   }
 
-  private async connect(onEnd: () => void): Promise<Open> {
+  private async connect(onEnd: () => void): Promise<OpenConnection> {
     const connection = await this.logIn();
-    const waiters = new Waiters();
+    const waiters = new PendingQueries();
     const ended = (error: Error): void => {
-      waiters.refuseAll(error);
+      waiters.rejectAll(error);
       onEnd();
     };
     connection.on("error", (error) => ended(error instanceof Error ? error : new Error(String(error))));
@@ -185,17 +187,17 @@ export class Session {
   }
 }
 
-function rowsOf(result: unknown): readonly Row[] {
+function extractRows(result: unknown): readonly SqlRow[] {
   if (!Array.isArray(result)) return isRow(result) ? [result] : [];
   return result.filter(isRow);
 }
 
-function isRow(value: unknown): value is Row {
+function isRow(value: unknown): value is SqlRow {
   return typeof value === "object" && value !== null;
 }
 
 /** Returns undefined for an error that did not come from the server. */
-export function errorNumber(error: unknown): number | undefined {
+export function getMysqlErrorNumber(error: unknown): number | undefined {
   if (typeof error !== "object" || error === null || !("errno" in error)) return undefined;
   return typeof error.errno === "number" && error.errno > 0 ? error.errno : undefined;
 }
@@ -204,26 +206,26 @@ export function errorNumber(error: unknown): number | undefined {
 const INTERRUPTIONS = [1053, 1317, 3169, 4031];
 
 /** Whether the server rejected the statement itself, as opposed to an interruption or a lost connection. */
-export function isRejection(error: unknown): boolean {
-  const number = errorNumber(error);
+export function isStatementRejected(error: unknown): boolean {
+  const number = getMysqlErrorNumber(error);
   return number !== undefined && !INTERRUPTIONS.includes(number);
 }
 
 /** Also returned for a wrong password. */
-export const ACCESS_DENIED = 1045;
+export const ER_ACCESS_DENIED = 1045;
 /** Applies to row locks, table locks and the global read lock. */
-export const LOCK_WAIT_TIMEOUT = 1205;
-const NO_SUCH_THREAD = 1094;
+export const ER_LOCK_WAIT_TIMEOUT = 1205;
+const ER_NO_SUCH_THREAD = 1094;
 
 /** Kills another connection through `run`. A connection that has already closed is not an error. */
-export async function killOther(run: (sql: string) => Promise<unknown>, id: number): Promise<void> {
+export async function killMysqlConnection(run: (sql: string) => Promise<unknown>, id: number): Promise<void> {
   await run(`KILL CONNECTION ${id}`).catch((error: unknown) => {
-    if (errorNumber(error) !== NO_SUCH_THREAD) throw error;
+    if (getMysqlErrorNumber(error) !== ER_NO_SUCH_THREAD) throw error;
   });
 }
 
 /** The socket is gone or has no listener, or the server says that it is shutting down (1053). */
-export function isGone(error: unknown): boolean {
+export function isMysqldDownError(error: unknown): boolean {
   const { code, errno } = error as { code?: unknown; errno?: unknown };
   return code === "ENOENT" || code === "ECONNREFUSED" || errno === 1053;
 }

@@ -1,7 +1,7 @@
 /** The last observed state of a member's mysqld. It is for display only, never for deciding who may write. */
-import type { KeyringStatus, MemberStatus, OnlineOptions } from "../../api/wire/memberStatus";
+import type { KeyringStatus, MemberStatus, DynamicOptionsStatus } from "../../api/wire/memberStatus";
 
-import type { SiteStatus } from "../../api/wire/site";
+import type { SiteReplicationStatus } from "../../api/wire/site";
 
 /** MySQL counts one wait per group commit. The counters reset when mysqld starts. */
 export interface AcknowledgementWaits {
@@ -34,12 +34,12 @@ export interface MysqldSnapshot {
   readonly refusesWrites?: boolean | undefined;
   readonly offline?: boolean;
   /** Set on the primary of a cluster that is paired with another for disaster recovery. */
-  readonly site?: SiteStatus | undefined;
+  readonly site?: SiteReplicationStatus | undefined;
   /** A message that is set while a connection limit is reached. */
   readonly crowd?: string;
   /** See MemberStatus. */
   readonly dirtyBytes?: number;
-  readonly options?: OnlineOptions;
+  readonly options?: DynamicOptionsStatus;
   readonly keyring?: KeyringStatus;
   readonly startupFailure?: string;
   /** Classifies the error of the last attempt to start mysqld, if it has a specific reason. */

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { sessionToEnd } from "./spill";
+import { selectTemporarySpaceOffender } from "./spill";
 
 const MIB = 2 ** 20;
 type Clients = Readonly<Record<number, number>>;
 const sizes = (clients: Clients) =>
   new Map(Object.entries(clients).map(([id, mib]) => [Number(id), mib * MIB]));
-const look = (bytes: number, written: Clients, held: Clients = {}) => ({
+const buildSample = (bytes: number, written: Clients, held: Clients = {}) => ({
   bytes: bytes * MIB,
   written: sizes(written),
   held: sizes(held),
@@ -14,36 +14,41 @@ const look = (bytes: number, written: Clients, held: Clients = {}) => ({
 test.each([
   [
     "kills a large sort, not the small commits alongside it",
-    look(900, { 7: 900, 8: 50 }),
-    look(950, { 7: 950, 8: 51 }),
+    buildSample(900, { 7: 900, 8: 50 }),
+    buildSample(950, { 7: 950, 8: 51 }),
     "QUERY 7",
   ],
   [
     "spares a session that wrote a lot earlier but is not writing now",
-    look(900, { 7: 9, 8: 5_000 }),
-    look(950, { 7: 59, 8: 5_000 }),
+    buildSample(900, { 7: 9, 8: 5_000 }),
+    buildSample(950, { 7: 59, 8: 5_000 }),
     "QUERY 7",
   ],
   [
     "kills nothing if a large transaction is idle during a bulk load",
-    look(900, { 7: 900, 8: 50 }),
-    look(900, { 7: 900, 8: 90 }),
+    buildSample(900, { 7: 900, 8: 50 }),
+    buildSample(900, { 7: 900, 8: 90 }),
     undefined,
   ],
   [
     "kills nothing if no session dominates the growth",
-    look(900, { 7: 1, 8: 1, 9: 1 }),
-    look(990, { 7: 31, 8: 31, 9: 31 }),
+    buildSample(900, { 7: 1, 8: 1, 9: 1 }),
+    buildSample(990, { 7: 31, 8: 31, 9: 31 }),
     undefined,
   ],
-  ["spares a session that connected between the two samples", look(900, {}), look(950, { 7: 50 }), undefined],
+  [
+    "spares a session that connected between the two samples",
+    buildSample(900, {}),
+    buildSample(950, { 7: 50 }),
+    undefined,
+  ],
   [
     "kills the connection that holds a large internal temporary table",
-    look(900, { 7: 1 }, { 7: 850, 8: 20 }),
-    look(900, { 7: 1 }, { 7: 850, 8: 20 }),
+    buildSample(900, { 7: 1 }, { 7: 850, 8: 20 }),
+    buildSample(900, { 7: 1 }, { 7: 850, 8: 20 }),
     "CONNECTION 7",
   ],
 ])("the temporary space limit %s", (_, before, after, expected) => {
-  const found = sessionToEnd(before, after);
+  const found = selectTemporarySpaceOffender(before, after);
   expect(found && `${found.end} ${found.id}`).toBe(expected);
 });

@@ -1,53 +1,66 @@
 /** Builds the agent's SQL statements. Tests compare their exact text. */
 import { isIP } from "node:net";
 import { escape } from "mysql2";
-import { HASHING, OWN_TABLES, ROOT_DYNAMIC, ROOT_PRIVILEGES } from "../../api/mysql/ownData";
-import { isReserved } from "../../api/mysql/reserved";
-import { OWN_ACCOUNT_POLICIES, SECRET_ACCOUNT_POLICIES, type AccountGroup } from "./accountPolicies";
-import type { Account, Secrets } from "./options";
-import { passwordHash } from "../../api/mysql/passwordHash";
-import type { EventNote, Scheduled } from "./scheduledEvents";
-import type { OnlineValues } from "./takenBack";
+import {
+  REGISTER_HASHING_COMPONENT,
+  CREATE_INTERNAL_TABLES,
+  ROOT_DYNAMIC_PRIVILEGES,
+  ROOT_PRIVILEGES,
+} from "../../api/mysql/ownData";
+import { isReservedOption } from "../../api/mysql/reserved";
+import {
+  AGENT_ACCOUNT_POLICIES,
+  SECRET_ACCOUNT_POLICIES,
+  type PolicyExemptAccounts,
+} from "./accountPolicies";
+import type { MysqlCredentials, AccountSecrets } from "./options";
+import { hashMysqlPassword } from "../../api/mysql/passwordHash";
+import type { SavedEventState, ScheduledEvent } from "./scheduledEvents";
+import type { DynamicOptionValues } from "./takenBack";
 import { APPLIER_OPTIONS, SEMI_SYNC_TIMEOUT } from "./config";
 
 /** This account can reach every member over TLS and bypasses `offline_mode` (protocol.md, Promotion). */
-export function replicationAccount({ system, replication }: Secrets): Account {
+export function getReplicationAccount({ system, replication }: AccountSecrets): MysqlCredentials {
   return replication ?? { username: "porpoise_repl", password: system.password };
 }
 /**
  * Adds a password to an agent account and retains the current one, because members see a changed Secret at
  * different times. The next change discards the older password.
  */
-export const addPassword = ({ username, password }: Account, host: string): string =>
-  `ALTER USER ${account(username, host)} ${identified(password)} RETAIN CURRENT PASSWORD`;
+export const buildAddPasswordSql = ({ username, password }: MysqlCredentials, host: string): string =>
+  `ALTER USER ${quoteAccount(username, host)} ${buildHashedAuthClause(password)} RETAIN CURRENT PASSWORD`;
 
 /** Replaces the primary password. A retained secondary password stays. */
-export const setPassword = ({ username, password }: Account, host: string): string =>
-  `ALTER USER ${account(username, host)} ${identified(password)}`;
+export const buildSetPasswordSql = ({ username, password }: MysqlCredentials, host: string): string =>
+  `ALTER USER ${quoteAccount(username, host)} ${buildHashedAuthClause(password)}`;
 
 /** Password policies do not apply to a password that is given as a hash. */
-const identified = (password: string): string =>
-  `IDENTIFIED WITH caching_sha2_password AS ${escape(passwordHash(password))}`;
+const buildHashedAuthClause = (password: string): string =>
+  `IDENTIFIED WITH caching_sha2_password AS ${escape(hashMysqlPassword(password))}`;
 
-const account = (name: string, host: string): string => `${escape(name)}@${escape(host)}`;
-const identifier = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+const quoteAccount = (name: string, host: string): string => `${escape(name)}@${escape(host)}`;
+const quoteName = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
 /** Unlike a salted hash, this text is deterministic. Use it only before any password policy is loaded. */
-const unhashed = (password: string): string => `IDENTIFIED WITH caching_sha2_password BY ${escape(password)}`;
+const buildPlaintextAuthClause = (password: string): string =>
+  `IDENTIFIED WITH caching_sha2_password BY ${escape(password)}`;
 
-export const ownAccounts = (secrets: Secrets): AccountGroup => ({
+export const listAgentAccounts = (secrets: AccountSecrets): PolicyExemptAccounts => ({
   own: true,
   accounts: [
     { username: secrets.system.username, host: "localhost" },
-    { username: replicationAccount(secrets).username, host: "%" },
+    { username: getReplicationAccount(secrets).username, host: "%" },
   ],
 });
 
 /** Connections under these names do not count as clients. */
-export const usernamesOf = (secrets: Secrets): string[] =>
-  ownAccounts(secrets).accounts.map(({ username }) => username);
+export const listAgentUsernames = (secrets: AccountSecrets): string[] =>
+  listAgentAccounts(secrets).accounts.map(({ username }) => username);
 
-export const secretAccounts = ({ root, app }: Secrets, rootHosts: readonly string[]): AccountGroup => ({
+export const listRootAndAppAccounts = (
+  { root, app }: AccountSecrets,
+  rootHosts: readonly string[],
+): PolicyExemptAccounts => ({
   own: false,
   accounts: [
     ...(root === undefined ? [] : rootHosts.map((host) => ({ username: root.username, host }))),
@@ -57,13 +70,13 @@ export const secretAccounts = ({ root, app }: Secrets, rootHosts: readonly strin
 
 /** Creates the agents' accounts and grants their privileges. `create` builds the CREATE USER statement. */
 function createOwnAccounts(
-  secrets: Secrets,
-  create: (who: string, password: string, tls: string) => string,
+  secrets: AccountSecrets,
+  create: (quotedAccount: string, password: string, tls: string) => string,
 ): string[] {
   const { system } = secrets;
-  const repl = replicationAccount(secrets);
-  const agent = account(system.username, "localhost");
-  const replication = account(repl.username, "%");
+  const repl = getReplicationAccount(secrets);
+  const agent = quoteAccount(system.username, "localhost");
+  const replication = quoteAccount(repl.username, "%");
   return [
     create(agent, system.password, ""),
     `GRANT ALL ON *.* TO ${agent} WITH GRANT OPTION`,
@@ -77,52 +90,58 @@ function createOwnAccounts(
  * every member and has no GTIDs, so members can join without a clone. An init file needs each statement on
  * one line.
  */
-export function firstBoot(secrets: Secrets): string[] {
+export function buildFirstBootSql(secrets: AccountSecrets): string[] {
   return [
     "SET sql_log_bin=0",
     ...createOwnAccounts(
       secrets,
-      (who, password, tls) => `CREATE USER ${who} ${unhashed(password)}${tls} ${OWN_ACCOUNT_POLICIES}`,
+      (quotedAccount, password, tls) =>
+        `CREATE USER ${quotedAccount} ${buildPlaintextAuthClause(password)}${tls} ${AGENT_ACCOUNT_POLICIES}`,
     ),
     "DROP USER 'root'@'localhost'",
-    ...OWN_TABLES,
-    HASHING,
+    ...CREATE_INTERNAL_TABLES,
+    REGISTER_HASHING_COMPONENT,
   ];
 }
 
 /** Recreates the agents' accounts if loading a dump of all databases has removed them. */
-export const restoreOwnAccounts = (secrets: Secrets): string[] =>
+export const buildRecreateAgentAccountsSql = (secrets: AccountSecrets): string[] =>
   createOwnAccounts(
     secrets,
-    (who, password, tls) => `CREATE USER IF NOT EXISTS ${who} ${identified(password)}${tls}`,
+    (quotedAccount, password, tls) =>
+      `CREATE USER IF NOT EXISTS ${quotedAccount} ${buildHashedAuthClause(password)}${tls}`,
   );
 
 /** The barrier: the first transaction of a term (protocol.md, Promotion). */
-export function barrier(term: number, member: string): string {
+export function buildTermBarrierSql(term: number, member: string): string {
   const row = `1, ${term}, ${escape(member)}, NOW(3)`;
   return `REPLACE INTO porpoise.term (id, term, member, at) VALUES (${row})`;
 }
 
 /** Creates a locked replication account for one address. The more specific host takes precedence over '%'. */
-export function excludeAddress({ username, password }: Account, address: string, member: string): string {
-  const who = account(username, address);
-  const how = `${identified(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
-  return `CREATE USER IF NOT EXISTS ${who} ${how}`;
+export function buildExcludeAddressSql(
+  { username, password }: MysqlCredentials,
+  address: string,
+  member: string,
+): string {
+  const quotedAccount = quoteAccount(username, address);
+  const how = `${buildHashedAuthClause(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
+  return `CREATE USER IF NOT EXISTS ${quotedAccount} ${how}`;
 }
-export const excludedAddresses = (username: string, member: string): string =>
+export const buildMemberExclusionsQuery = (username: string, member: string): string =>
   `SELECT host host FROM information_schema.user_attributes WHERE user = ${escape(username)} AND attribute->>'$.comment' = ${escape(member)}`;
 /** Selects the excluded addresses of all members. */
-export const lockedAddresses = (username: string): string =>
+export const buildExcludedAddressesQuery = (username: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${escape(username)} AND host <> '%' AND account_locked = 'Y'`;
-export const readmitAddress = (username: string, address: string): string =>
-  `DROP USER IF EXISTS ${account(username, address)}`;
+export const buildReadmitAddressSql = (username: string, address: string): string =>
+  `DROP USER IF EXISTS ${quoteAccount(username, address)}`;
 
 /** Each slot has its own row, so one nudge never waits for another's row lock. */
-export function nudge(slot: number): string {
+export function buildSemiSyncNudgeSql(slot: number): string {
   return `INSERT INTO porpoise.nudge (slot, n) VALUES (${slot}, 1) ON DUPLICATE KEY UPDATE n = n + 1`;
 }
 
-export interface Source {
+export interface ReplicationSourceOptions {
   readonly host: string;
   readonly port: number;
   /** The directory with tls.crt, tls.key and ca.crt. Undefined disables TLS. */
@@ -145,15 +164,22 @@ export interface Source {
  * Never run this with both threads stopped and transactions left to apply (protocol.md, Re-pointing).
  * Certificates contain no IP addresses, so for a source given by address only the CA's signature is verified.
  */
-export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 }: Source): string {
-  return changeOwnChannel([
+export function buildChangeSourceSql({
+  host,
+  port,
+  tls,
+  bind,
+  autoPosition,
+  delayMs = 0,
+}: ReplicationSourceOptions): string {
+  return buildChangeDefaultChannelSql([
     `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}`,
     `SOURCE_BIND=${escape(bind ?? "")}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
     tls === undefined
       ? "SOURCE_SSL=0, GET_SOURCE_PUBLIC_KEY=1"
       : `SOURCE_SSL=1, SOURCE_SSL_CA='${tls}/ca.crt', SOURCE_SSL_CERT='${tls}/tls.crt', SOURCE_SSL_KEY='${tls}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
-    ...(autoPosition && delayMs > 0 ? [`SOURCE_DELAY=${delaySeconds(delayMs)}`] : []),
+    ...(autoPosition && delayMs > 0 ? [`SOURCE_DELAY=${toSourceDelaySeconds(delayMs)}`] : []),
     ...(autoPosition ? ["SOURCE_AUTO_POSITION=1"] : []),
   ]);
 }
@@ -162,27 +188,27 @@ export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 
  * The channel is named explicitly. If mysqld died while creating a remote cluster's channel, a partial
  * channel remains that no status shows, and the statement would fail without a name.
  */
-export const changeOwnChannel = (options: readonly string[]): string =>
+export const buildChangeDefaultChannelSql = (options: readonly string[]): string =>
   `CHANGE REPLICATION SOURCE TO ${options.join(", ")} FOR CHANNEL ''`;
 
-export const delaySeconds = (ms: number): number => Math.ceil(ms / 1_000);
+export const toSourceDelaySeconds = (ms: number): number => Math.ceil(ms / 1_000);
 
 /** A password given to START REPLICA is kept in memory only, not in a table. */
-export function startReceiver({ username, password }: Account): string {
+export function buildStartReceiverSql({ username, password }: MysqlCredentials): string {
   return `START REPLICA IO_THREAD USER=${escape(username)} PASSWORD=${escape(password)}`;
 }
 
 /** Run this before starting the receiver and the applier. */
-export const SET_APPLIER_OPTIONS = `SET ${Object.entries(APPLIER_OPTIONS)
+export const SET_APPLIER_OPTIONS_SQL = `SET ${Object.entries(APPLIER_OPTIONS)
   .map(([name, value]) => `GLOBAL ${name}=${/^\d+$/.test(value) ? value : escape(value)}`)
   .join(", ")}`;
 
 /** Starting a running applier, or stopping a stopped one, produces a note and no error. */
-export const START_APPLIER = "START REPLICA SQL_THREAD";
-export const STOP_APPLIER = "STOP REPLICA SQL_THREAD";
+export const START_APPLIER_SQL = "START REPLICA SQL_THREAD";
+export const STOP_APPLIER_SQL = "STOP REPLICA SQL_THREAD";
 
 /** Configures semi-sync for k acknowledgements first, and enables it last (I5). */
-export function semiSync(k: number): string[] {
+export function buildEnableSemiSyncSql(k: number): string[] {
   return [
     `SET GLOBAL rpl_semi_sync_source_wait_for_replica_count=${k}`,
     `SET GLOBAL rpl_semi_sync_source_timeout=${SEMI_SYNC_TIMEOUT}`,
@@ -192,72 +218,78 @@ export function semiSync(k: number): string[] {
   ];
 }
 
-export const READ_SEMI_SYNC =
+export const SEMI_SYNC_SETTINGS_QUERY =
   "SELECT @@global.rpl_semi_sync_source_enabled enabled, @@global.rpl_semi_sync_source_wait_for_replica_count k, CAST(@@global.rpl_semi_sync_source_timeout AS CHAR) timeout, @@global.rpl_semi_sync_source_wait_no_replica waitNoReplica, @@global.rpl_semi_sync_source_wait_point waitPoint, @@global.sync_binlog syncBinlog, @@global.innodb_flush_log_at_trx_commit flushLog";
 
 /** Compares the result of SEMI_SYNC_SETTINGS_QUERY with what I5 requires, and returns the differences. */
-export function semiSyncProblems(row: Readonly<Record<string, unknown>>, k: number): string[] {
-  const wanted: Record<string, string> = { syncBinlog: "1", flushLog: "1", enabled: k > 0 ? "1" : "0" };
+export function findSemiSyncProblems(row: Readonly<Record<string, unknown>>, k: number): string[] {
+  const expected: Record<string, string> = { syncBinlog: "1", flushLog: "1", enabled: k > 0 ? "1" : "0" };
   if (k > 0)
-    Object.assign(wanted, {
+    Object.assign(expected, {
       k: String(k),
       timeout: SEMI_SYNC_TIMEOUT,
       waitNoReplica: "1",
       waitPoint: "AFTER_SYNC",
     });
-  return Object.entries(wanted)
+  return Object.entries(expected)
     .filter(([name, value]) => String(row[name]) !== value)
     .map(([name, value]) => `${name} is ${String(row[name])}, not ${value}`);
 }
 
 /** Keeps read_only on if a fence or Group Replication has set super_read_only, which OFF would also clear. */
-export const refuseWrites = (refuses: boolean): string =>
-  `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(refuses)})`;
+export const buildSetReadOnlySql = (isReadOnly: boolean): string =>
+  `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(isReadOnly)})`;
 
 /** A replica that flushes lazily drains in 0.4 s instead of 1.7 s under load (mysql.md, Failover time). */
-export const RELAXED = ["SET GLOBAL sync_binlog=0", "SET GLOBAL innodb_flush_log_at_trx_commit=2"];
-export const DURABLE = ["SET GLOBAL sync_binlog=1", "SET GLOBAL innodb_flush_log_at_trx_commit=1"];
+export const RELAXED_DURABILITY_SQL = [
+  "SET GLOBAL sync_binlog=0",
+  "SET GLOBAL innodb_flush_log_at_trx_commit=2",
+];
+export const FULL_DURABILITY_SQL = [
+  "SET GLOBAL sync_binlog=1",
+  "SET GLOBAL innodb_flush_log_at_trx_commit=1",
+];
 
-export const readHashes = ({ username }: Account): string =>
+export const buildPasswordHashesQuery = ({ username }: MysqlCredentials): string =>
   `SELECT authentication_string hash FROM mysql.user WHERE user = ${escape(username)}`;
 
 /** These statements are logged, so that every member has the account. */
-export function rootAccount(root: Account, hosts: readonly string[]): string[] {
+export function buildRootAccountSql(root: MysqlCredentials, hosts: readonly string[]): string[] {
   return hosts.flatMap((host) => {
-    const who = account(root.username, host);
-    return [...createOrAlter(who, root.password), ...administratorGrants(who)];
+    const quotedAccount = quoteAccount(root.username, host);
+    return [...createOrAlter(quotedAccount, root.password), ...buildAdministratorGrantsSql(quotedAccount)];
   });
 }
 
-export const administratorGrants = (who: string): string[] => [
-  `GRANT ${ROOT_PRIVILEGES} ON *.* TO ${who} WITH GRANT OPTION`,
-  `GRANT ${ROOT_DYNAMIC} ON *.* TO ${who} WITH GRANT OPTION`,
+export const buildAdministratorGrantsSql = (quotedAccount: string): string[] => [
+  `GRANT ${ROOT_PRIVILEGES} ON *.* TO ${quotedAccount} WITH GRANT OPTION`,
+  `GRANT ${ROOT_DYNAMIC_PRIVILEGES} ON *.* TO ${quotedAccount} WITH GRANT OPTION`,
 ];
 
 /**
  * Creates the application's database and account. In a grant, a database name is a pattern unless
  * `partial_revokes` is on.
  */
-export function appAccount(
-  app: Account & { readonly database: string },
+export function buildAppAccountSql(
+  app: MysqlCredentials & { readonly database: string },
   { partialRevokes = false } = {},
 ): string[] {
-  const database = identifier(app.database);
-  const pattern = partialRevokes ? database : identifier(app.database.replace(/([_%\\])/g, "\\$1"));
-  const who = account(app.username, "%");
+  const database = quoteName(app.database);
+  const pattern = partialRevokes ? database : quoteName(app.database.replace(/([_%\\])/g, "\\$1"));
+  const quotedAccount = quoteAccount(app.username, "%");
   return [
     `CREATE DATABASE IF NOT EXISTS ${database}`,
-    ...createOrAlter(who, app.password),
-    `GRANT ALL ON ${pattern}.* TO ${who}`,
+    ...createOrAlter(quotedAccount, app.password),
+    `GRANT ALL ON ${pattern}.* TO ${quotedAccount}`,
   ];
 }
 
-function createOrAlter(who: string, password: string): string[] {
-  const { first, second } = bothWays(password);
+function createOrAlter(quotedAccount: string, password: string): string[] {
+  const { first, second } = buildDualPasswordClauses(password);
   return [
-    `CREATE USER IF NOT EXISTS ${who} ${first} ${SECRET_ACCOUNT_POLICIES}`,
-    `ALTER USER ${who} ${first}`,
-    `ALTER USER ${who} ${second}`,
+    `CREATE USER IF NOT EXISTS ${quotedAccount} ${first} ${SECRET_ACCOUNT_POLICIES}`,
+    `ALTER USER ${quotedAccount} ${first}`,
+    `ALTER USER ${quotedAccount} ${second}`,
   ];
 }
 
@@ -266,18 +298,21 @@ function createOrAlter(who: string, password: string): string[] {
  * tools drop a trailing newline, while an environment variable keeps it. Any other secondary password is
  * discarded. Each clause needs its own statement.
  */
-export function bothWays(password: string): { readonly first: string; readonly second: string } {
+export function buildDualPasswordClauses(password: string): {
+  readonly first: string;
+  readonly second: string;
+} {
   const bare = password.trim() || password;
   const second =
-    bare === password ? "DISCARD OLD PASSWORD" : `${identified(password)} RETAIN CURRENT PASSWORD`;
-  return { first: identified(bare), second };
+    bare === password ? "DISCARD OLD PASSWORD" : `${buildHashedAuthClause(password)} RETAIN CURRENT PASSWORD`;
+  return { first: buildHashedAuthClause(bare), second };
 }
 
 /**
  * An undefined value resets the option to MySQL's default. Reserved options (I1, I5) and invalid names are
  * always omitted.
  */
-export function setGlobals(config: OnlineValues): string[] {
+export function buildSetGlobalSql(config: DynamicOptionValues): string[] {
   return Object.entries(config)
     .map(
       ([name, value]) =>
@@ -289,41 +324,41 @@ export function setGlobals(config: OnlineValues): string[] {
           value,
         ] as const,
     )
-    .filter(([name]) => /^[a-z][a-z0-9_.]*$/.test(name) && !isReserved(name))
-    .map(([name, value]) => `SET GLOBAL ${name}=${inSql(value)}`);
+    .filter(([name]) => /^[a-z][a-z0-9_.]*$/.test(name) && !isReservedOption(name))
+    .map(([name, value]) => `SET GLOBAL ${name}=${formatOptionValue(value)}`);
 }
 
-function inSql(value: string | undefined): string {
+function formatOptionValue(value: string | undefined): string {
   if (value === undefined) return "DEFAULT";
   return /^-?\d+(\.\d+)?$/.test(value) ? value : escape(value);
 }
 
 /** Selects the connection ids of the applier's workers. Killing one rolls back its current transaction. */
-export const APPLIER_WORKERS = `SELECT t.processlist_id id
+export const APPLIER_WORKERS_QUERY = `SELECT t.processlist_id id
   FROM performance_schema.replication_applier_status_by_worker w
   JOIN performance_schema.threads t ON t.thread_id = w.thread_id
   WHERE t.processlist_id IS NOT NULL`;
 
 /** Finds these replicas' dump threads by the server UUID that each reports, whatever its address. */
-export const dumpThreads = (uuids: readonly string[]): string => `SELECT t.processlist_id id
+export const buildDumpThreadsByUuidQuery = (uuids: readonly string[]): string => `SELECT t.processlist_id id
   FROM performance_schema.user_variables_by_thread v JOIN performance_schema.threads t USING (thread_id)
   WHERE v.variable_name = 'replica_uuid' AND v.variable_value IN (${uuids.map((uuid) => escape(uuid)).join()})`;
 
 /** Selects the events that scheduledEvents.ts compares. An event's times are in its own time zone. */
-export const EVENTS = `SELECT event_schema \`schema\`, event_name name, definer definer, status status, UNIX_TIMESTAMP(last_altered) altered,
+export const SCHEDULED_EVENTS_QUERY = `SELECT event_schema \`schema\`, event_name name, definer definer, status status, UNIX_TIMESTAMP(last_altered) altered,
   event_type = 'ONE TIME' AND on_completion = 'PRESERVE'
     AND COALESCE(CONVERT_TZ(execute_at, time_zone, '+00:00') <= UTC_TIMESTAMP(), 1) mayHaveRun,
   character_set_client charset, collation_connection collation
   FROM information_schema.events`;
 
-export const EVENT_NOTES =
+export const SAVED_EVENT_STATES_QUERY =
   "SELECT `schema` `schema`, name name, enabled enabled, altered altered FROM porpoise.event";
 
-export function noteEvent({ schema, name, enabled, altered }: EventNote): string {
+export function buildSaveEventStateSql({ schema, name, enabled, altered }: SavedEventState): string {
   const values = `${escape(schema)}, ${escape(name)}, ${Number(enabled)}, ${altered}`;
   return `REPLACE INTO porpoise.event (\`schema\`, name, enabled, altered) VALUES (${values})`;
 }
-export function forgetEvent({ schema, name }: EventNote): string {
+export function buildDeleteEventStateSql({ schema, name }: SavedEventState): string {
   return `DELETE FROM porpoise.event WHERE \`schema\` = ${escape(schema)} AND name = ${escape(name)}`;
 }
 
@@ -332,23 +367,23 @@ export function forgetEvent({ schema, name }: EventNote): string {
  * otherwise become the agent's; nothing else changes. Do not use them for names that are unsafe in that
  * character set (scheduledEvents.ts).
  */
-export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[] {
+export function buildAlterEventSql(event: ScheduledEvent, to: "ENABLE" | "DISABLE"): string[] {
   const { schema, name, definer, charset, collation } = event;
   const at = definer.lastIndexOf("@");
-  const who = account(definer.slice(0, at), definer.slice(at + 1));
+  const quotedAccount = quoteAccount(definer.slice(0, at), definer.slice(at + 1));
   return [
     `SET character_set_client=${escape(charset)}, collation_connection=${escape(collation)}`,
-    `ALTER DEFINER=${who} EVENT ${identifier(schema)}.${identifier(name)} ${to}`,
+    `ALTER DEFINER=${quotedAccount} EVENT ${quoteName(schema)}.${quoteName(name)} ${to}`,
   ];
 }
 
 /** "Subquery returns more than 1 row". */
-export const TWO_ROWS = 1242;
+export const ER_SUBQUERY_NO_1_ROW = 1242;
 
 /** Builds a statement that aborts its batch with ER_SUBQUERY_NO_1_ROW if the condition is true. */
-export const failsIf = (condition: string): string =>
+export const buildFailIfSql = (condition: string): string =>
   `DO (SELECT 1 UNION ALL SELECT 1 FROM DUAL WHERE ${condition})`;
 
 /** The result is one row, in which `late` is 1 on a timeout. */
-export const untilExecuted = (gtids: string, seconds: number): string =>
+export const buildWaitForGtidsQuery = (gtids: string, seconds: number): string =>
   `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;

@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Server } from "./server";
+import type { MysqldServer } from "./server";
 import { stopMysqld } from "./stop";
 
 let datadir: string;
@@ -53,11 +53,11 @@ async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mys
     limits: { readOnlyMs: 200 },
     hasServed: true,
     runningPid: isGone ? undefined : 7,
-    state: () => Promise.resolve({ pid: isGone ? undefined : 7 }),
+    readProcessState: () => Promise.resolve({ pid: isGone ? undefined : 7 }),
     nextExit: () => ({ exit: new Promise<void>((resolve) => ended.push(resolve)), forget: () => undefined }),
     kill: () => Promise.resolve(end("killed")),
-    gone: () => Promise.resolve(),
-    settled: () => Promise.resolve(),
+    waitUntilExited: () => Promise.resolve(),
+    waitForKilledStatements: () => Promise.resolve(),
     closeSessions: () => undefined,
     processlist: () => Promise.resolve([]),
     session: () => ({
@@ -76,7 +76,7 @@ async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mys
     },
   };
   const endFollow = () => Promise.resolve();
-  const stopped = stopMysqld(server as unknown as Server, {
+  const stopped = stopMysqld(server as unknown as MysqldServer, {
     clean: true,
     limitMs,
     endFollow,

@@ -8,32 +8,32 @@
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { sleep } from "../sleep";
-import type { Server } from "./server";
-import { DURABLE } from "./sql";
-import { isClosed } from "./gate";
-import { isGone } from "./session";
+import type { MysqldServer } from "./server";
+import { FULL_DURABILITY_SQL } from "./sql";
+import { isMysqldFenced } from "./gate";
+import { isMysqldDownError } from "./session";
 import { withTimeout } from "../timeout";
 
 /** The time reserved for a killed mysqld to exit and for its logs to be synced. */
-const AFTER_MS = 5_000;
+const RESERVED_MS = 5_000;
 /** With a short deadline, at most this fraction of it is reserved. */
-const AFTER = 0.2;
+const RESERVED_FRACTION = 0.2;
 /** If syncing the logs takes longer, mysqld is asked to stop anyway. */
-const DURABLE_MS = 15_000;
+const SYNC_TIMEOUT_MS = 15_000;
 /**
  * A mysqld that was told to stop by another process cannot be made durable first. That is usually a node's
  * service manager, which kills every process 90 s after it has asked (systemd's DefaultTimeoutStopSec).
  */
-const SIGNALLED_MS = 75_000;
+const EXTERNAL_STOP_TIMEOUT_MS = 75_000;
 /**
  * An applier that takes longer is rolling back a large transaction, which mysqld's shutdown also waits for.
  */
-const APPLIER_MS = 5_000;
-const LOOK_MS = 50;
+const APPLIER_STOP_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
 
-export interface StopOptions {
+export interface StopMysqldOptions {
   /** No client can write, so mysqld may shut down gracefully. */
   readonly clean: boolean;
   /** The time until the agent itself is killed. */
@@ -48,19 +48,21 @@ export interface StopOptions {
 }
 
 /** Resolves when mysqld has exited. Failures that only make the next start slower are logged, not thrown. */
-export async function stopMysqld(server: Server, options: StopOptions): Promise<void> {
+export async function stopMysqld(server: MysqldServer, options: StopMysqldOptions): Promise<void> {
   const { clean, limitMs } = options;
-  const killAt = performance.now() + limitMs - Math.min(AFTER_MS, AFTER * limitMs);
+  const killAt = performance.now() + limitMs - Math.min(RESERVED_MS, RESERVED_FRACTION * limitMs);
   const next = server.nextExit(); // Subscribe first, because mysqld may be about to exit.
-  const { pid } = await server.state();
+  const { pid } = await server.readProcessState();
   if (pid !== undefined) {
-    const standing = clean ? await standingOf(server) : "open";
+    const standing = clean ? await readFenceState(server) : "open";
     if (standing === "open") await server.kill();
-    else await end(server, { ...options, standing, killAt, exit: next.exit });
+    else await shutDown(server, { ...options, standing, killAt, exit: next.exit });
   }
   next.forget();
-  await keepWhatItWrote(server).catch((error: unknown) =>
-    server.options.log("failed to sync mysqld's logs to disk after it exited", { error: errorText(error) }),
+  await syncAfterExit(server).catch((error: unknown) =>
+    server.options.log("failed to sync mysqld's logs to disk after it exited", {
+      error: getErrorMessage(error),
+    }),
   );
 }
 
@@ -68,51 +70,59 @@ export async function stopMysqld(server: Server, options: StopOptions): Promise<
  * "open": SIGTERM would confirm commits that await acknowledgement. "leaving": mysqld is already shutting
  * down.
  */
-type Standing = "open" | "closed" | "leaving";
+type FenceState = "open" | "closed" | "leaving";
 
 /** A state that cannot be determined counts as open. */
-async function standingOf(server: Server): Promise<Standing> {
+async function readFenceState(server: MysqldServer): Promise<FenceState> {
   const endsAt = performance.now() + server.limits.readOnlyMs;
   for (;;) {
     try {
-      return (await isClosed(server, "control")) ? "closed" : "open";
+      return (await isMysqldFenced(server, "control")) ? "closed" : "open";
     } catch (error) {
       // A mysqld that has never accepted the agent's login is still starting, and would take long to stop.
-      if (server.hasServed && (server.runningPid === undefined || isGone(error))) return "leaving";
+      if (server.hasServed && (server.runningPid === undefined || isMysqldDownError(error))) return "leaving";
       if (!server.hasServed || performance.now() > endsAt) {
         server.options.log(
           "failed to check whether mysqld is read-only; killing it instead of shutting it down",
-          { error: errorText(error) },
+          { error: getErrorMessage(error) },
         );
         return "open";
       }
-      await sleep(LOOK_MS); // The connection broke. The next attempt shows why.
+      await sleep(POLL_MS); // The connection broke. The next attempt shows why.
     }
   }
 }
 
-interface Ending extends StopOptions {
-  readonly standing: Standing;
+interface ShutdownPlan extends StopMysqldOptions {
+  readonly standing: FenceState;
   readonly killAt: number;
   readonly exit: Promise<unknown>;
 }
 
 /** Lets mysqld shut down in the remaining time, and then kills it. */
-async function end(server: Server, ending: Ending): Promise<void> {
-  const { standing, killAt, exit, endFollow, stopApplying } = ending;
+async function shutDown(server: MysqldServer, plan: ShutdownPlan): Promise<void> {
+  const { standing, killAt, exit, endFollow, stopApplying } = plan;
   const startedAt = performance.now();
-  const left = (): number => killAt - performance.now();
-  const isDurable = standing === "closed" && (await makeDurable(server, { endFollow, limitMs: left() / 2 }));
-  const limitMs = Math.min(left(), isDurable ? Infinity : startedAt + SIGNALLED_MS - performance.now());
+  const getRemainingMs = (): number => killAt - performance.now();
+  const isDurable =
+    standing === "closed" && (await makeDurable(server, { endFollow, limitMs: getRemainingMs() / 2 }));
+  const limitMs = Math.min(
+    getRemainingMs(),
+    isDurable ? Infinity : startedAt + EXTERNAL_STOP_TIMEOUT_MS - performance.now(),
+  );
   const timer = setTimeout(() => {
     server.options.log("mysqld did not shut down in time; killing it", { isDurable });
     void server.kill();
   }, limitMs);
   if (standing === "closed") {
-    const late = (): Error => new Error("timed out stopping the replication applier");
-    await withTimeout(stopApplying(), Math.min(APPLIER_MS, left() / 4), late).catch((error: unknown) =>
+    const createTimeoutError = (): Error => new Error("timed out stopping the replication applier");
+    await withTimeout(
+      stopApplying(),
+      Math.min(APPLIER_STOP_TIMEOUT_MS, getRemainingMs() / 4),
+      createTimeoutError,
+    ).catch((error: unknown) =>
       server.options.log("shutting down mysqld although the replication applier has not stopped", {
-        error: errorText(error),
+        error: getErrorMessage(error),
       }),
     );
     server.closeSessions();
@@ -128,25 +138,25 @@ async function end(server: Server, ending: Ending): Promise<void> {
  * use the old settings.
  */
 async function makeDurable(
-  server: Server,
-  { endFollow, limitMs }: Pick<StopOptions, "endFollow" | "limitMs">,
+  server: MysqldServer,
+  { endFollow, limitMs }: Pick<StopMysqldOptions, "endFollow" | "limitMs">,
 ): Promise<boolean> {
   const { host, paths, log } = server.options;
   const work = async (): Promise<void> => {
     await endFollow();
     if (!host.host.relaxed || !host.mustHaveData) return; // A former primary's clients wait for its port.
-    await server.settled();
+    await server.waitForKilledStatements();
     const flushes = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
-    await server.session("stop").batch([...DURABLE, "SET GLOBAL sync_relay_log=1", ...flushes]);
+    await server.session("stop").batch([...FULL_DURABILITY_SQL, "SET GLOBAL sync_relay_log=1", ...flushes]);
     await syncLogs(paths.datadir);
     await host.saveHost({ ...host.host, relaxed: false });
   };
-  const late = (): Error => new Error("timed out syncing the logs to disk");
+  const createTimeoutError = (): Error => new Error("timed out syncing the logs to disk");
   try {
-    await withTimeout(work(), Math.min(limitMs, DURABLE_MS), late);
+    await withTimeout(work(), Math.min(limitMs, SYNC_TIMEOUT_MS), createTimeoutError);
     return true;
   } catch (error) {
-    log("shutting down mysqld although its logs are not synced to disk", { error: errorText(error) });
+    log("shutting down mysqld although its logs are not synced to disk", { error: getErrorMessage(error) });
     return false;
   }
 }
@@ -154,10 +164,10 @@ async function makeDurable(
 /**
  * If mysqld ran under the current boot of the kernel, everything it wrote is in the page cache or on disk.
  */
-async function keepWhatItWrote(server: Server): Promise<void> {
+async function syncAfterExit(server: MysqldServer): Promise<void> {
   const { host, bootId, paths } = server.options;
   if (!host.host.running || host.host.bootId !== bootId) return;
-  await server.gone();
+  await server.waitUntilExited();
   await syncLogs(paths.datadir);
   await host.saveHost({ ...host.host, running: false });
 }

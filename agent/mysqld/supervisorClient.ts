@@ -3,31 +3,31 @@
  */
 import { createConnection, type Socket } from "node:net";
 import {
-  lineSplitter,
-  type Exit,
-  type FromSupervisor,
-  type Request,
+  createLineSplitter,
+  type MysqldExit,
+  type MessageFromSupervisor,
+  type SupervisorRequest,
   type SupervisorState,
-  type ToSupervisor,
+  type MessageToSupervisor,
 } from "../supervisor/protocol";
 
 /** About 23 days, which is close to the longest delay of a Node.js timer. */
 const UNLIMITED_LEASE_MS = 2e9;
 
 export interface SupervisorListener {
-  onExit(exit: Exit): void;
+  onExit(exit: MysqldExit): void;
   onShutdown(limitMs: number): void;
   /** The connection to the supervisor was lost. */
   onLost(error: Error): void;
 }
 
-interface Pending {
+interface PendingRequest {
   resolve(state: SupervisorState): void;
   reject(error: Error): void;
 }
 
 export class SupervisorClient {
-  private readonly pending = new Map<number, Pending>();
+  private readonly pending = new Map<number, PendingRequest>();
   private hasUnlimitedLease = false;
   private lastId = 0;
   private readonly socket: Socket;
@@ -43,18 +43,18 @@ export class SupervisorClient {
       this.socket.once("error", reject);
     });
     this.connected.catch(() => undefined); // Reported by onLost and by each request.
-    const split = lineSplitter();
+    const split = createLineSplitter();
     this.socket.setEncoding("utf8");
     this.socket.on("data", (chunk: string) => {
       // Only the pod's own supervisor writes here, so messages are trusted to follow the protocol.
-      for (const line of split(chunk)) this.onMessage(JSON.parse(line) as FromSupervisor);
+      for (const line of split(chunk)) this.onMessage(JSON.parse(line) as MessageFromSupervisor);
     });
-    this.socket.on("error", (error) => this.lost(error));
-    this.socket.on("close", () => this.lost(new Error("the supervisor closed its socket")));
+    this.socket.on("error", (error) => this.handleDisconnect(error));
+    this.socket.on("close", () => this.handleDisconnect(new Error("the supervisor closed its socket")));
   }
 
   /** @throws Error with the supervisor's reason. */
-  async request(request: Request): Promise<SupervisorState> {
+  async request(request: SupervisorRequest): Promise<SupervisorState> {
     if (request.do === "arm" && !request.armed) this.hasUnlimitedLease = false;
     await this.connected;
     const id = (this.lastId += 1);
@@ -79,11 +79,11 @@ export class SupervisorClient {
     this.socket.destroy();
   }
 
-  private write(...messages: readonly ToSupervisor[]): void {
+  private write(...messages: readonly MessageToSupervisor[]): void {
     this.socket.write(messages.map((message) => `${JSON.stringify(message)}\n`).join(""));
   }
 
-  private onMessage(message: FromSupervisor): void {
+  private onMessage(message: MessageFromSupervisor): void {
     if ("notice" in message) {
       if (message.notice === "exit") this.listener.onExit(message.exit);
       else this.listener.onShutdown(message.limitMs);
@@ -95,7 +95,7 @@ export class SupervisorClient {
     else pending?.reject(new Error(message.error));
   }
 
-  private lost(error: Error): void {
+  private handleDisconnect(error: Error): void {
     for (const { reject } of this.pending.values()) reject(error);
     this.pending.clear();
     this.listener.onLost(error);
@@ -106,7 +106,7 @@ export class SupervisorClient {
  * Kills any running mysqld and waits for its exit, for an agent that has not opened its volume yet. mysqld is
  * closed to clients at that point, so no commit is waiting. @throws Error with the supervisor's reason
  */
-export async function endMysqld(path: string): Promise<void> {
+export async function killMysqldViaSupervisor(path: string): Promise<void> {
   const ignore = (): void => undefined;
   let ended = ignore;
   const exit = new Promise<void>((resolve) => (ended = resolve));

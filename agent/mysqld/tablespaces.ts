@@ -1,10 +1,10 @@
 /** Observes which tablespaces of an encrypted member are stored in plain text. */
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import type { TablespaceEncryption } from "../../api/wire/memberStatus";
-import type { Server } from "./server";
-import type { Session } from "./session";
+import type { MysqldServer } from "./server";
+import type { MysqlSession } from "./session";
 
-const EXAMPLES = 5;
+const MAX_EXAMPLES = 5;
 const TIMEOUT_MS = 120_000;
 /** The query visits every data file, so the pause after it is at least this multiple of its duration. */
 const PAUSE_FACTOR = 50;
@@ -17,24 +17,27 @@ const PLAIN_TABLESPACES = `SELECT name name FROM information_schema.innodb_table
   UNION ALL SELECT name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'`;
 
 /** @throws the server's error */
-export async function readTablespaces(session: Session, timeoutMs?: number): Promise<TablespaceEncryption> {
+export async function readTablespaceEncryption(
+  session: MysqlSession,
+  timeoutMs?: number,
+): Promise<TablespaceEncryption> {
   const names = (await session.query(PLAIN_TABLESPACES, timeoutMs)).map(({ name }) => String(name));
-  return { plain: names.length, examples: names.sort().slice(0, EXAMPLES) };
+  return { plain: names.length, examples: names.sort().slice(0, MAX_EXAMPLES) };
 }
 
 /** Keeps `server.tablespaces` current for as long as the agent runs. */
-export function watchTablespaces(server: Server, isAnswering: () => boolean): void {
+export function watchTablespaceEncryption(server: MysqldServer, isResponsive: () => boolean): void {
   const poll = async (): Promise<void> => {
     const startedAt = performance.now();
     try {
-      if (isAnswering())
-        server.tablespaces = await readTablespaces(server.session("tablespaces"), TIMEOUT_MS);
+      if (isResponsive())
+        server.tablespaces = await readTablespaceEncryption(server.session("tablespaces"), TIMEOUT_MS);
       if (server.tablespaces?.plain === 0) server.encryptionError = undefined;
     } catch (error) {
       // A finding stays until it is disproved, but a good result is no longer known to hold.
       if (server.tablespaces?.plain === 0) server.tablespaces = undefined;
       server.options.log("failed to read the encryption status of the tablespaces", {
-        error: errorText(error),
+        error: getErrorMessage(error),
       });
     }
     const { filesMs, declaredMs } = server.limits;

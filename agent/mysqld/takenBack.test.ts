@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { setGlobals } from "./sql";
-import { unasked } from "./takenBack";
+import { buildSetGlobalSql } from "./sql";
+import { selectOptionsToReset } from "./takenBack";
 
 const set = (...names: string[]) => names.map((name) => ({ name, source: "DYNAMIC" }));
 const started = (...names: string[]) => names.map((name) => ({ name, source: "EXPLICIT" }));
@@ -68,5 +68,5 @@ test.each([
     back: [],
   },
 ])("resetting removed options $name", ({ told, wanted = {}, config = "", back }) => {
-  expect(setGlobals(unasked(told, { wanted, started: config }))).toEqual(back);
+  expect(buildSetGlobalSql(selectOptionsToReset(told, { wanted, started: config }))).toEqual(back);
 });

@@ -1,8 +1,8 @@
 /** Applies `default_time_zone` to a server whose time zone tables may be empty. */
 import { escape } from "mysql2";
-import { errorText } from "../../api/kinds/errorText";
-import { ANY_TIME_ZONE, timeZoneStatements } from "../../api/mysql/timeZones";
-import { errorNumber, type Session } from "./session";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { SELECT_ANY_TIME_ZONE, buildTimeZoneStatements } from "../../api/mysql/timeZones";
+import { getMysqlErrorNumber, type MysqlSession } from "./session";
 
 const UNKNOWN_ZONE = 1298;
 
@@ -11,8 +11,8 @@ const UNKNOWN_ZONE = 1298;
  * @returns MySQL's error if it still does not know the zone
  * @throws any other error
  */
-export async function setTimeZone(
-  session: Pick<Session, "query">,
+export async function setGlobalTimeZone(
+  session: Pick<MysqlSession, "query">,
   zone: string,
   write: (statements: readonly string[]) => Promise<void>,
 ): Promise<string | undefined> {
@@ -20,12 +20,12 @@ export async function setTimeZone(
     session.query(`SET GLOBAL time_zone=${escape(zone)}`).then(
       () => undefined,
       (error: unknown) => {
-        if (errorNumber(error) !== UNKNOWN_ZONE) throw error;
-        return errorText(error);
+        if (getMysqlErrorNumber(error) !== UNKNOWN_ZONE) throw error;
+        return getErrorMessage(error);
       },
     );
   const refused = await set();
-  if (refused === undefined || (await session.query(ANY_TIME_ZONE)).length > 0) return refused;
-  await write(timeZoneStatements());
+  if (refused === undefined || (await session.query(SELECT_ANY_TIME_ZONE)).length > 0) return refused;
+  await write(buildTimeZoneStatements());
   return set();
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unfinished } from "./unfinished";
+import { summariseLongTransactions } from "./unfinished";
 
 const session = (Id: number, Command: string, Time: number, more: object = {}) => ({
   Id,
@@ -13,8 +13,8 @@ const session = (Id: number, Command: string, Time: number, more: object = {}) =
 });
 const transaction = (id: number, changed: number, seconds: number) => ({ id, changed, seconds });
 const found = (transactions: object[], list: object[], locks: object[] = []) =>
-  unfinished({ transactions, list, locks } as never, ["porpoise", "porpoise_repl"]);
-const said = (...sessions: Parameters<typeof found>) => found(...sessions)?.what;
+  summariseLongTransactions({ transactions, list, locks } as never, ["porpoise", "porpoise_repl"]);
+const describeWork = (...sessions: Parameters<typeof found>) => found(...sessions)?.what;
 
 test.each([
   { name: "an idle session", list: [session(5, "Sleep", 900)], transactions: [] },
@@ -36,7 +36,7 @@ test.each([
     transactions: [transaction(5, 1e6, 900)],
   },
 ])("a switchover does not wait for $name", ({ transactions, list }) => {
-  expect(said(transactions, list)).toBeUndefined();
+  expect(describeWork(transactions, list)).toBeUndefined();
 });
 
 test("describes the longest transaction and counts the others, including DDL and large idle transactions", () => {
@@ -45,14 +45,14 @@ test("describes the longest transaction and counts the others, including DDL and
     session(6, "Query", 20, { Info: "/* migration */ ALTER TABLE orders ADD COLUMN x INT" }),
     session(7, "Sleep", 0),
   ];
-  expect(said([transaction(5, 1_200_000, 83), transaction(7, 20_000, 40)], list)).toBe(
+  expect(describeWork([transaction(5, 1_200_000, 83), transaction(7, 20_000, 40)], list)).toBe(
     "the transaction of connection 5 (app from 10.0.0.7), running for 83 s with 1,200,000 rows changed, and 2 more",
   );
 });
 
 test("reports a backup lock even if its session is idle", () => {
   const list = [session(9, "Sleep", 40, { User: "root", Host: "localhost" })];
-  expect(said([], list, [{ id: 9 }])).toBe("the backup lock of connection 9 (root from localhost)");
+  expect(describeWork([], list, [{ id: 9 }])).toBe("the backup lock of connection 9 (root from localhost)");
 });
 
 test("distinguishes a committing transaction from one that can still be rolled back", () => {

@@ -2,15 +2,15 @@
  * Finds the work that a switchover would interrupt: large uncommitted transactions, which clients would have
  * to repeat, and backup locks, whose loss makes a backup inconsistent without any error.
  */
-import type { Row } from "./session";
-import { clientsIn, processlistRow, countWaitingForAcks } from "./processlist";
+import type { SqlRow } from "./session";
+import { selectClientSessions, parseProcesslistRow, countSessionsWaitingForAcks } from "./processlist";
 
 /** Run this together with SHOW PROCESSLIST. */
-export const TRANSACTIONS = `SELECT trx_mysql_thread_id id, trx_rows_modified changed,
+export const OPEN_TRANSACTIONS_QUERY = `SELECT trx_mysql_thread_id id, trx_rows_modified changed,
   TIMESTAMPDIFF(SECOND, trx_started, NOW()) seconds FROM information_schema.innodb_trx`;
 
 /** Finds the holders of FLUSH TABLES WITH READ LOCK and LOCK INSTANCE FOR BACKUP. */
-export const BACKUP_LOCKS = `SELECT t.processlist_id id FROM performance_schema.metadata_locks l
+export const BACKUP_LOCKS_QUERY = `SELECT t.processlist_id id FROM performance_schema.metadata_locks l
   JOIN performance_schema.threads t ON t.thread_id = l.owner_thread_id
   WHERE l.object_type IN ('GLOBAL', 'BACKUP LOCK') AND l.lock_type = 'SHARED' AND l.lock_status = 'GRANTED'`;
 
@@ -18,12 +18,12 @@ export const BACKUP_LOCKS = `SELECT t.processlist_id id FROM performance_schema.
  * A smaller transaction is quick to repeat and not worth waiting for. An idle session may never commit its
  * few rows.
  */
-const CHANGED_MIN = 10_000;
-const RUNS_SECONDS = 3;
+const MIN_CHANGED_ROWS = 10_000;
+const LONG_STATEMENT_SECONDS = 3;
 /** These statements report no changed rows. */
 const DDL = /^\s*(\/\*.*?\*\/\s*)*(alter|create|optimize|repair|load)\b/is;
 
-export interface Unfinished {
+export interface LongTransactionSummary {
   /** A noun phrase for messages. */
   readonly what: string;
   /**
@@ -33,25 +33,25 @@ export interface Unfinished {
 }
 
 /** The results of the two queries above and of SHOW PROCESSLIST. */
-export interface Sessions {
-  readonly transactions: readonly Row[];
-  readonly locks: readonly Row[];
-  readonly list: readonly Row[];
+export interface SessionActivityRows {
+  readonly transactions: readonly SqlRow[];
+  readonly locks: readonly SqlRow[];
+  readonly list: readonly SqlRow[];
 }
 
 /**
  * Describes the longest one, or returns undefined if nothing is worth waiting for. `own` lists the agents'
  * accounts.
  */
-export function unfinished(
-  { transactions, locks, list }: Sessions,
+export function summariseLongTransactions(
+  { transactions, locks, list }: SessionActivityRows,
   own: readonly string[],
-): Unfinished | undefined {
+): LongTransactionSummary | undefined {
   const changes = new Map(transactions.map((row) => [Number(row["id"]), row]));
   const lockers = new Set(locks.map((row) => Number(row["id"])));
   const found = list.flatMap((row) => {
-    const session = processlistRow(row);
-    if (clientsIn([session], own).length === 0 || session.command === "Killed") return [];
+    const session = parseProcesslistRow(row);
+    if (selectClientSessions([session], own).length === 0 || session.command === "Killed") return [];
     const { changed = 0, seconds = 0 } = changes.get(session.id) ?? {};
     const ranSeconds = session.command === "Query" ? Number(row["Time"]) : 0;
     const work = {
@@ -60,17 +60,18 @@ export function unfinished(
       seconds: Math.max(Number(seconds), ranSeconds),
       locks: lockers.has(session.id),
     };
-    const runs = ranSeconds >= RUNS_SECONDS && (work.changed > 0 || DDL.test(String(row["Info"])));
-    return runs || work.changed >= CHANGED_MIN || work.locks ? [work] : [];
+    const isLongRunning =
+      ranSeconds >= LONG_STATEMENT_SECONDS && (work.changed > 0 || DDL.test(String(row["Info"])));
+    return isLongRunning || work.changed >= MIN_CHANGED_ROWS || work.locks ? [work] : [];
   });
   const [first, ...others] = found.sort((a, b) => b.seconds - a.seconds);
   if (first === undefined) return undefined;
-  const whose = `connection ${first.id} (${first.user} from ${first.host})`;
+  const connection = `connection ${first.id} (${first.user} from ${first.host})`;
   const noun = first.changed === 1 ? "row" : "rows";
   const rows = first.changed > 0 ? ` with ${first.changed.toLocaleString("en-US")} ${noun} changed` : "";
   const what = first.locks
-    ? `the backup lock of ${whose}`
-    : `the transaction of ${whose}, running for ${first.seconds} s${rows}`;
-  const commits = countWaitingForAcks(found) > 0;
+    ? `the backup lock of ${connection}`
+    : `the transaction of ${connection}, running for ${first.seconds} s${rows}`;
+  const commits = countSessionsWaitingForAcks(found) > 0;
   return { what: others.length === 0 ? what : `${what}, and ${others.length} more`, commits };
 }

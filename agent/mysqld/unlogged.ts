@@ -1,12 +1,15 @@
 /** Local changes to a mysqld that is closed to clients. */
-import type { Server } from "./server";
-import type { Session } from "./session";
+import type { MysqldServer } from "./server";
+import type { MysqlSession } from "./session";
 
 /**
  * Runs `work` with super_read_only and the binary log off. `work` must stop when its connection is lost,
  * because the next connection would write to the binary log. @throws the server's error
  */
-export async function withoutBinlog<T>(server: Server, work: (session: Session) => Promise<T>): Promise<T> {
+export async function withBinlogDisabled<T>(
+  server: MysqldServer,
+  work: (session: MysqlSession) => Promise<T>,
+): Promise<T> {
   const session = server.session("control");
   try {
     await session.batch(["SET GLOBAL super_read_only=OFF", "SET SESSION sql_log_bin=0"]);
@@ -17,7 +20,10 @@ export async function withoutBinlog<T>(server: Server, work: (session: Session) 
 }
 
 /** Runs the statements without the binary log, and stops at the first error. @throws the server's error */
-export const unlogged = (server: Server, statements: readonly string[]): Promise<void> =>
-  withoutBinlog(server, async (session) => {
+export const runUnloggedOnFencedServer = (
+  server: MysqldServer,
+  statements: readonly string[],
+): Promise<void> =>
+  withBinlogDisabled(server, async (session) => {
     for (const statement of statements) await session.query(statement);
   });

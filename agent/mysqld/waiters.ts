@@ -2,7 +2,7 @@
  * Tracks the queries that await a connection's responses, so that all can be rejected together. Racing each
  * against one long-lived promise would retain every response, and the agent would run out of memory.
  */
-export class Waiters {
+export class PendingQueries {
   private readonly rejects = new Set<(error: Error) => void>();
   private failure: Error | undefined;
 
@@ -11,13 +11,13 @@ export class Waiters {
   }
 
   /** Settles with the response or with the error from `rejectAll`, whichever comes first. */
-  wait<T>(answer: Promise<T>): Promise<T> {
+  wait<T>(response: Promise<T>): Promise<T> {
     const { failure } = this;
     if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
       const forget = (): boolean => this.rejects.delete(reject);
       this.rejects.add(reject);
-      answer.then(
+      response.then(
         (value) => (forget(), resolve(value)),
         (error: unknown) => (forget(), reject(error)),
       );
@@ -25,7 +25,7 @@ export class Waiters {
   }
 
   /** Rejects all pending and future queries. */
-  refuseAll(error: Error): void {
+  rejectAll(error: Error): void {
     this.failure ??= error;
     for (const reject of this.rejects) reject(error);
     this.rejects.clear();

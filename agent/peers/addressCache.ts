@@ -10,7 +10,7 @@ import { Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 
-export interface AddressCache {
+export interface PeerAddressCache {
   /** Returns the address to try, or undefined if none is known yet. Never blocks. */
   get(host: string): string | undefined;
   /**
@@ -22,14 +22,14 @@ export interface AddressCache {
    * Reports a failed connection to `address`. The name is looked up again, and another known address is used
    * meanwhile.
    */
-  failed(host: string, address: string): void;
+  reportFailure(host: string, address: string): void;
   /** Records the source address of an authenticated peer, as a fallback for the address from DNS. */
   setFromPeer(host: string, address: string): void;
   /** Records the address that the leader reports for a peer. It takes precedence over DNS until it fails. */
   setFromLeader(host: string, address: string): void;
 }
 
-export type Resolve = (host: string) => Promise<string>;
+export type HostResolver = (host: string) => Promise<string>;
 
 interface Entry {
   /** The last address from DNS, or the fallback that replaced it. */
@@ -46,14 +46,14 @@ interface Entry {
 /**
  * Addresses are refreshed when they are older than `freshMs`, and at most every `retryMs` after a failure.
  */
-export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs = 250): AddressCache {
+export function createAddressCache(resolve: HostResolver, freshMs = 10_000, retryMs = 250): PeerAddressCache {
   const entries = new Map<string, Entry>();
-  const entryOf = (host: string): Entry => {
+  const getOrCreateEntry = (host: string): Entry => {
     const known = entries.get(host) ?? { askedAt: -Infinity };
     entries.set(host, known);
     return known;
   };
-  const ask = (host: string, entry: Entry): Promise<string> => {
+  const lookUp = (host: string, entry: Entry): Promise<string> => {
     entry.askedAt = performance.now();
     entry.pending ??= resolve(host)
       .then((address) => (entry.good = address))
@@ -62,32 +62,32 @@ export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs =
   };
   const refresh = (host: string, entry: Entry, olderThanMs: number): void => {
     if (entry.pending || performance.now() - entry.askedAt < olderThanMs) return;
-    ask(host, entry).catch(() => undefined); // Keep the last good address and retry later.
+    lookUp(host, entry).catch(() => undefined); // Keep the last good address and retry later.
   };
   return {
     get(host) {
       if (isIP(host)) return host;
-      const entry = entryOf(host);
+      const entry = getOrCreateEntry(host);
       const address = entry.told ?? entry.good ?? entry.seen;
       refresh(host, entry, address === undefined ? retryMs : freshMs);
       return address;
     },
     async wait(host) {
-      return this.get(host) ?? ask(host, entryOf(host));
+      return this.get(host) ?? lookUp(host, getOrCreateEntry(host));
     },
-    failed(host, address) {
+    reportFailure(host, address) {
       if (isIP(host)) return;
-      const entry = entryOf(host);
+      const entry = getOrCreateEntry(host);
       if (entry.told === address) delete entry.told;
       // A restarted pod has a new address, and its messages show it before DNS does.
       if (entry.good === address && entry.seen !== undefined) entry.good = entry.seen;
       refresh(host, entry, retryMs);
     },
     setFromPeer(host, address) {
-      if (!isIP(host)) entryOf(host).seen = address;
+      if (!isIP(host)) getOrCreateEntry(host).seen = address;
     },
     setFromLeader(host, address) {
-      if (!isIP(host)) entryOf(host).told = address;
+      if (!isIP(host)) getOrCreateEntry(host).told = address;
     },
   };
 }
@@ -96,7 +96,7 @@ export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs =
  * Returns the peer's address. Returns undefined if a proxy in this pod (a service mesh) hides it, or if the
  * message arrived in a response and has no source address.
  */
-export function sourceOf(remoteAddress: string): string | undefined {
+export function parsePeerSourceAddress(remoteAddress: string): string | undefined {
   const plain = remoteAddress.replace(/^::ffff:/, "");
   return plain === "" || plain.startsWith("127.") || plain === "::1" ? undefined : plain;
 }
@@ -105,8 +105,8 @@ export function sourceOf(remoteAddress: string): string | undefined {
  * The resolver uses the system's DNS servers, queries all search domains concurrently and takes the first
  * result.
  */
-export async function systemResolve(file = "/etc/resolv.conf"): Promise<Resolve> {
-  const search = searchList(await readFile(file, "utf8").catch(() => ""));
+export async function createSystemResolver(file = "/etc/resolv.conf"): Promise<HostResolver> {
+  const search = parseDnsSearchList(await readFile(file, "utf8").catch(() => ""));
   const resolver = new Resolver({ timeout: 500, tries: 2 });
   const first = async (name: string): Promise<string> => {
     const found = await resolver.resolve4(name).catch(() => resolver.resolve6(name));
@@ -117,7 +117,7 @@ export async function systemResolve(file = "/etc/resolv.conf"): Promise<Resolve>
 }
 
 /** Returns the search domains of a resolv.conf. Only the last `search` line applies (resolv.conf(5)). */
-export function searchList(text: string): readonly string[] {
+export function parseDnsSearchList(text: string): readonly string[] {
   const lines = text.split("\n").filter((line) => /^\s*search\s/.test(line));
   return (lines.at(-1) ?? "").trim().split(/\s+/).slice(1);
 }

@@ -5,24 +5,24 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
-import { errorText } from "../../api/kinds/errorText";
-import type { Log } from "../log";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { AgentLogger } from "../log";
 
-export interface Certificates {
+export interface AgentCertificates {
   readonly cert: Buffer;
   readonly key: Buffer;
   readonly ca: Buffer;
 }
 
 export interface CertificateSource {
-  current(): Certificates;
+  current(): AgentCertificates;
   /** Registers a listener that is called after each renewal. */
-  onChange(listener: (certificates: Certificates) => void): void;
+  onChange(listener: (certificates: AgentCertificates) => void): void;
   close(): void;
 }
 
 /** Reads tls.crt, tls.key and ca.crt from `directory`. @throws Error if one is missing. */
-export async function readCertificates(directory: string): Promise<Certificates> {
+export async function readCertificates(directory: string): Promise<AgentCertificates> {
   const [cert, key, ca] = await Promise.all(
     ["tls.crt", "tls.key", "ca.crt"].map((name) => readFile(path.join(directory, name))),
   );
@@ -36,21 +36,21 @@ export async function readCertificates(directory: string): Promise<Certificates>
  */
 export async function watchCertificates(
   directory: string,
-  log: Log,
+  log: AgentLogger,
   everyMs = 10_000,
 ): Promise<CertificateSource> {
   let current = await readCertificates(directory);
-  const listeners: ((certificates: Certificates) => void)[] = [];
-  const look = async (): Promise<void> => {
+  const listeners: ((certificates: AgentCertificates) => void)[] = [];
+  const reload = async (): Promise<void> => {
     const next = await readCertificates(directory);
-    if (fingerprint(next) === fingerprint(current)) return;
+    if (fingerprintCertificates(next) === fingerprintCertificates(current)) return;
     current = next;
     log.info({ directory }, "certificates renewed");
     for (const listener of listeners) listener(next);
   };
   const timer = setInterval(() => {
-    look().catch((error: unknown) =>
-      log.warn({ directory, error: errorText(error) }, "failed to read the certificates"),
+    reload().catch((error: unknown) =>
+      log.warn({ directory, error: getErrorMessage(error) }, "failed to read the certificates"),
     );
   }, everyMs);
   timer.unref();
@@ -61,6 +61,6 @@ export async function watchCertificates(
   };
 }
 
-export function fingerprint({ cert, key, ca }: Certificates): string {
+export function fingerprintCertificates({ cert, key, ca }: AgentCertificates): string {
   return createHash("sha256").update(cert).update(key).update(ca).digest("hex");
 }

@@ -5,7 +5,7 @@
 import * as https from "node:https";
 import { createHttpsClient, type HttpsClient } from "../https";
 import type { CertificateSource } from "./certificates";
-import { identityProblem } from "./identity";
+import { checkPeerIdentity } from "./identity";
 
 export interface PeerClientOptions {
   readonly port: number;
@@ -27,7 +27,7 @@ export function createPeerClient({ port, certificates, names }: PeerClientOption
       ca,
       minVersion: "TLSv1.3",
       servername: names[0],
-      checkServerIdentity: (_host, certificate) => identityProblem(names, certificate),
+      checkServerIdentity: (_host, certificate) => checkPeerIdentity(names, certificate),
     });
   };
   return createHttpsClient({ port, newAgent, resetOnFailure: false });

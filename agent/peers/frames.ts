@@ -1,16 +1,16 @@
 /** The format of a frame channel (frameChannel.ts) in both directions: one line of JSON per frame. */
 import type { Duplex } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
-import { isMap } from "../../api/kinds/isMap";
-import { lineSplitter } from "../supervisor/protocol";
+import { isJsonObject } from "../../api/kinds/isMap";
+import { createLineSplitter } from "../supervisor/protocol";
 
 /**
  * A heartbeat can list every server UUID that the cluster ever had, at 39 bytes each. This limit allows
  * 400,000.
  */
-export const MESSAGE_BYTES_MAX = 16 << 20;
+export const MAX_PEER_MESSAGE_BYTES = 16 << 20;
 
-export interface Frame {
+export interface PeerFrame {
   /** The port on which the sender's mysqld accepts other members. */
   readonly port?: string;
   readonly messages: readonly unknown[];
@@ -19,39 +19,43 @@ export interface Frame {
 }
 
 /** `bodies` are the messages, already serialised as JSON. */
-export function frameText(bodies: readonly string[], port: number | undefined, refused?: string): string {
+export function serialisePeerFrame(
+  bodies: readonly string[],
+  port: number | undefined,
+  refused?: string,
+): string {
   const rest = JSON.stringify({ port: port?.toString(), refused }).slice(1);
   return `{"messages":[${bodies.join()}]${rest === "}" ? "" : ","}${rest}\n`;
 }
 
 /** Returns undefined if the line is not a valid frame. */
-export function frameIn(line: string): Frame | undefined {
+export function parsePeerFrame(line: string): PeerFrame | undefined {
   let value: unknown;
   try {
     value = JSON.parse(line);
   } catch {
     return undefined;
   }
-  if (!isMap(value) || !Array.isArray(value["messages"])) return undefined;
-  const textOf = (key: string): string | undefined =>
+  if (!isJsonObject(value) || !Array.isArray(value["messages"])) return undefined;
+  const readString = (key: string): string | undefined =>
     typeof value[key] === "string" ? value[key] : undefined;
-  return { messages: value["messages"], port: textOf("port"), refused: textOf("refused") };
+  return { messages: value["messages"], port: readString("port"), refused: readString("refused") };
 }
 
 /** An invalid or oversized frame closes the connection. */
-export function readFrames(socket: Duplex, take: (frame: Frame) => void): void {
+export function readPeerFrames(socket: Duplex, onFrame: (frame: PeerFrame) => void): void {
   const decoder = new StringDecoder("utf8");
-  const split = lineSplitter(MESSAGE_BYTES_MAX);
-  const framesIn = (piece: Buffer): (Frame | undefined)[] => {
+  const split = createLineSplitter(MAX_PEER_MESSAGE_BYTES);
+  const parseChunk = (chunk: Buffer): (PeerFrame | undefined)[] => {
     try {
-      return split(decoder.write(piece)).map(frameIn);
+      return split(decoder.write(chunk)).map(parsePeerFrame);
     } catch {
       return [undefined];
     }
   };
-  socket.on("data", (piece: Buffer) => {
-    for (const frame of framesIn(piece))
+  socket.on("data", (chunk: Buffer) => {
+    for (const frame of parseChunk(chunk))
       if (frame === undefined) socket.destroy(new Error("the peer sent an invalid or oversized frame"));
-      else if (!socket.destroyed) take(frame);
+      else if (!socket.destroyed) onFrame(frame);
   });
 }

@@ -5,20 +5,21 @@
  */
 import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { AUTHORITY } from "../../api/kinds/names";
+import { CA_COMMON_NAME_PREFIX } from "../../api/kinds/names";
 
 /** The result is needed on every poll of mysqld, and parsing a certificate costs more than the poll. */
-const known = new WeakMap<Buffer, boolean>();
+const operatorCaCache = new WeakMap<Buffer, boolean>();
 
 /** Checks whether the CA was created for this cluster and signs for nothing else (capabilities/tls). */
-export function isOwnAuthority(ca: Buffer): boolean {
-  const isOwn = known.get(ca) ?? new X509Certificate(ca).subject.startsWith(`CN=${AUTHORITY}`);
-  known.set(ca, isOwn);
+export function isOperatorManagedCa(ca: Buffer): boolean {
+  const isOwn =
+    operatorCaCache.get(ca) ?? new X509Certificate(ca).subject.startsWith(`CN=${CA_COMMON_NAME_PREFIX}`);
+  operatorCaCache.set(ca, isOwn);
   return isOwn;
 }
 
 /** Returns an error unless the certificate names one of `hosts`. */
-export function identityProblem(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
+export function checkPeerIdentity(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
   if (!certificate.subject) return new Error("the peer presented no certificate");
   const problems = hosts.map((host) => checkServerIdentity(host, certificate));
   return problems.includes(undefined) ? undefined : problems[0];

@@ -1,26 +1,26 @@
 /** Sends one-way messages and requests to the other agents. Incoming requests are handled in agent/http. */
 import type { Socket } from "node:net";
-import { instanceOfMember } from "../../api/kinds/names";
+import { getInstanceName } from "../../api/kinds/names";
 import type { MemberId } from "../topology/member";
-import type { Caller, Refusal } from "../topology/topology";
-import type { Reply } from "../../api/wire/exchange";
-import type { RequestOptions } from "../https";
-import { sourceOf } from "./addressCache";
-import { isOwnAuthority } from "./identity";
-import { Peer, type Own, type PeerOptions } from "./peer";
+import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
+import type { HttpsResponse } from "../../api/wire/exchange";
+import type { HttpsRequestOptions } from "../https";
+import { parsePeerSourceAddress } from "./addressCache";
+import { isOperatorManagedCa } from "./identity";
+import { PeerConnection, type LocalAgentCallbacks, type PeerConnectionOptions } from "./peer";
 import { MemberAddresses } from "./memberAddresses";
 
-export { createAddressCache, systemResolve, type AddressCache } from "./addressCache";
+export { createAddressCache, createSystemResolver, type PeerAddressCache } from "./addressCache";
 export { watchCertificates, type CertificateSource } from "./certificates";
-export { identityProblem } from "./identity";
-export { MEMBERS_PORT } from "./peer";
+export { checkPeerIdentity } from "./identity";
+export { MEMBERS_PORT_HEADER } from "./peer";
 
-export interface PeersOptions extends PeerOptions {
+export interface PeerNetworkOptions extends PeerConnectionOptions {
   /** The interval between pings that keep idle connections and addresses fresh. 0 disables them. */
   readonly warmEveryMs?: number;
 }
 
-export interface Peers {
+export interface PeerNetwork {
   /**
    * Sends a one-way message on a best-effort basis. Never blocks or throws. A queued message is replaced by a
    * newer one of the same `kind`; messages without a kind are never replaced.
@@ -29,19 +29,19 @@ export interface Peers {
   /** Like `send`, for a member whose ID is not known yet. */
   sendByName(instance: string, message: object, kind?: string): void;
   /** Sends a request to a peer's agent. @throws Error if the peer cannot be reached in time. */
-  request(instance: string, options: RequestOptions): Promise<Reply>;
+  request(instance: string, options: HttpsRequestOptions): Promise<HttpsResponse>;
   /**
    * Sets the handler for messages on frame channels (frameChannel.ts). Until then, this agent opens no
    * channels.
    */
-  listen(hear: (body: unknown, caller: Caller) => Refusal | undefined): void;
+  listen(onMessage: (body: unknown, caller: PeerMessageSender) => PeerMessageRejection | undefined): void;
   /** Accepts a frame channel from an authenticated agent. */
   accept(instance: string, socket: Socket): void;
   /**
    * Records the source address of an authenticated message, and the sender's mysqld port
    * (MEMBERS_PORT_HEADER).
    */
-  seen(id: MemberId, address: string, port?: string): void;
+  recordSender(id: MemberId, address: string, port?: string): void;
   /** Records the addresses that the leader reports for these members. */
   learnAddresses(known: Readonly<Record<MemberId, string>>): void;
   /** Returns the known addresses of the other members. */
@@ -59,69 +59,69 @@ export interface Peers {
    * Starts advertising the port on which the local mysqld accepts other members. `getPort` returns undefined
    * until the port is known.
    */
-  tellPort(own: () => number | undefined): void;
+  advertisePort(getPort: () => number | undefined): void;
   /** Returns the last known address of a member. */
-  heardAt(id: MemberId): string | undefined;
+  getLastAddress(id: MemberId): string | undefined;
   /** Checks whether another member has since used the address, which proves that its previous pod is gone. */
-  isTaken(id: MemberId, address: string): boolean;
+  isAddressReused(id: MemberId, address: string): boolean;
   /** Sets the instances whose connections are kept alive, as listed in the intent. */
   setInstances(instances: readonly string[]): void;
   close(): void;
 }
 
-export function createPeers(options: PeersOptions): Peers {
+export function createPeerNetwork(options: PeerNetworkOptions): PeerNetwork {
   return new PeerSet(options);
 }
 
-class PeerSet implements Peers {
-  private readonly peers = new Map<string, Peer>();
+class PeerSet implements PeerNetwork {
+  private readonly peers = new Map<string, PeerConnection>();
   private readonly memberAddresses = new MemberAddresses();
-  private readonly warming: NodeJS.Timeout | undefined;
-  private readonly own: Own = { port: () => undefined };
+  private readonly keepAliveTimer: NodeJS.Timeout | undefined;
+  private readonly localAgent: LocalAgentCallbacks = { port: () => undefined };
   private instances: readonly string[] = [];
 
-  constructor(private readonly options: PeersOptions) {
+  constructor(private readonly options: PeerNetworkOptions) {
     const everyMs = options.warmEveryMs ?? 5_000;
-    if (everyMs > 0) this.warming = setInterval(() => this.warm(), everyMs).unref();
+    if (everyMs > 0) this.keepAliveTimer = setInterval(() => this.keepConnectionsAlive(), everyMs).unref();
     options.certificates.onChange(() => {
       for (const peer of this.peers.values()) peer.reset();
     });
   }
 
   send(to: MemberId, message: object, kind?: string): void {
-    this.sendByName(instanceOfMember(to), message, kind);
+    this.sendByName(getInstanceName(to), message, kind);
   }
 
   sendByName(instance: string, message: object, kind?: string): void {
     if (instance === this.options.self) return;
-    this.peerOf(instance).send({ kind, body: JSON.stringify(message) });
+    this.getOrCreatePeer(instance).send({ kind, body: JSON.stringify(message) });
   }
 
-  request(instance: string, request: RequestOptions): Promise<Reply> {
-    return this.peerOf(instance).request(request);
+  request(instance: string, request: HttpsRequestOptions): Promise<HttpsResponse> {
+    return this.getOrCreatePeer(instance).request(request);
   }
 
-  listen(hear: Own["hear"]): void {
-    this.own.hear = hear;
+  listen(onMessage: LocalAgentCallbacks["hear"]): void {
+    this.localAgent.hear = onMessage;
   }
 
   accept(instance: string, socket: Socket): void {
-    this.peerOf(instance).accept(socket);
+    this.getOrCreatePeer(instance).accept(socket);
   }
 
-  seen(id: MemberId, remoteAddress: string, port?: string): void {
+  recordSender(id: MemberId, remoteAddress: string, port?: string): void {
     const { addresses, hostOf } = this.options;
-    this.peerOf(instanceOfMember(id)).learnPort(port);
-    const address = sourceOf(remoteAddress);
+    this.getOrCreatePeer(getInstanceName(id)).learnPort(port);
+    const address = parsePeerSourceAddress(remoteAddress);
     if (address === undefined) return;
-    addresses.setFromPeer(hostOf(instanceOfMember(id)), address);
+    addresses.setFromPeer(hostOf(getInstanceName(id)), address);
     this.memberAddresses.learn(id, address);
   }
 
   learnAddresses(known: Readonly<Record<MemberId, string>>): void {
     const { addresses, hostOf } = this.options;
     for (const [id, address] of Object.entries(known)) {
-      addresses.setFromLeader(hostOf(instanceOfMember(id)), address);
+      addresses.setFromLeader(hostOf(getInstanceName(id)), address);
       this.memberAddresses.learn(id, address);
     }
   }
@@ -134,43 +134,43 @@ class PeerSet implements Peers {
   mysqldHost(instance: string): string {
     const { addresses, certificates, hostOf } = this.options;
     const host = hostOf(instance);
-    return isOwnAuthority(certificates.current().ca) ? (addresses.get(host) ?? host) : host;
+    return isOperatorManagedCa(certificates.current().ca) ? (addresses.get(host) ?? host) : host;
   }
 
   mysqldPort(instance: string): number | undefined {
     return this.peers.get(instance)?.mysqldPort;
   }
 
-  tellPort(own: () => number | undefined): void {
-    this.own.port = own;
+  advertisePort(getPort: () => number | undefined): void {
+    this.localAgent.port = getPort;
   }
 
-  heardAt(id: MemberId): string | undefined {
-    return this.memberAddresses.addressOf(id);
+  getLastAddress(id: MemberId): string | undefined {
+    return this.memberAddresses.getAddress(id);
   }
 
-  isTaken(id: MemberId, address: string): boolean {
-    return this.memberAddresses.isTaken(id, address);
+  isAddressReused(id: MemberId, address: string): boolean {
+    return this.memberAddresses.isAddressReused(id, address);
   }
 
   setInstances(instances: readonly string[]): void {
     this.instances = instances.filter((instance) => instance !== this.options.self);
-    this.warm();
+    this.keepConnectionsAlive();
   }
 
   close(): void {
-    clearInterval(this.warming);
+    clearInterval(this.keepAliveTimer);
     for (const peer of this.peers.values()) peer.close();
   }
 
-  private peerOf(instance: string): Peer {
-    const peer = this.peers.get(instance) ?? new Peer(instance, this.options, this.own);
+  private getOrCreatePeer(instance: string): PeerConnection {
+    const peer = this.peers.get(instance) ?? new PeerConnection(instance, this.options, this.localAgent);
     this.peers.set(instance, peer);
     return peer;
   }
 
   /** Followers exchange no messages until an election, when a TLS handshake would cost milliseconds. */
-  private warm(): void {
-    for (const instance of this.instances) void this.peerOf(instance).warm();
+  private keepConnectionsAlive(): void {
+    for (const instance of this.instances) void this.getOrCreatePeer(instance).keepAlive();
   }
 }

@@ -7,20 +7,20 @@ import type { MemberId } from "../topology/member";
 
 export class MemberAddresses {
   private readonly addresses = new Map<MemberId, string>();
-  private readonly last = new Map<string, MemberId>();
+  private readonly lastMemberByAddress = new Map<string, MemberId>();
 
   learn(member: MemberId, address: string): void {
     this.addresses.set(member, address);
-    this.last.set(address, member);
+    this.lastMemberByAddress.set(address, member);
   }
 
-  addressOf(member: MemberId): string | undefined {
+  getAddress(member: MemberId): string | undefined {
     return this.addresses.get(member);
   }
 
   /** Checks whether another member has since used the address. Only one pod has an address at a time. */
-  isTaken(member: MemberId, address: string): boolean {
-    const speaker = this.last.get(address);
-    return speaker !== undefined && speaker !== member;
+  isAddressReused(member: MemberId, address: string): boolean {
+    const lastUser = this.lastMemberByAddress.get(address);
+    return lastUser !== undefined && lastUser !== member;
   }
 }

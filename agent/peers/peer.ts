@@ -4,56 +4,56 @@
  * not wait behind a lost packet.
  */
 import type { Socket } from "node:net";
-import { errorText } from "../../api/kinds/errorText";
-import type { Reply } from "../../api/wire/exchange";
-import type { HttpsClient, RequestOptions } from "../https";
-import type { Log } from "../log";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { HttpsResponse } from "../../api/wire/exchange";
+import type { HttpsClient, HttpsRequestOptions } from "../https";
+import type { AgentLogger } from "../log";
 import { withTimeout } from "../timeout";
-import type { Caller, Refusal } from "../topology/topology";
-import type { AddressCache } from "./addressCache";
+import type { PeerMessageSender, PeerMessageRejection } from "../topology/topology";
+import type { PeerAddressCache } from "./addressCache";
 import type { CertificateSource } from "./certificates";
 import { createPeerClient } from "./client";
-import { frameText, type Frame } from "./frames";
+import { serialisePeerFrame, type PeerFrame } from "./frames";
 import { createSendQueue, type QueuedMessage } from "./sendQueue";
-import { answerWire, Wire, WIRE_FROM, WIRE_PROTOCOL } from "./wire";
+import { serveFrameChannel, FrameChannel, CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "./wire";
 
-export interface PeerOptions {
+export interface PeerConnectionOptions {
   /** This agent's instance name. Messages to it are dropped. */
   readonly self: string;
   readonly certificates: CertificateSource;
-  readonly addresses: AddressCache;
+  readonly addresses: PeerAddressCache;
   readonly port: number;
   /** The timeout for delivering a message. */
   readonly timeoutMs: number;
   /** Returns an instance's DNS name or address. */
   readonly hostOf: (instance: string) => string;
-  readonly log: Log;
+  readonly log: AgentLogger;
 }
 
 /** Callbacks into the local agent, which are set during startup. */
-export interface Own {
+export interface LocalAgentCallbacks {
   /** Returns the port on which the local mysqld accepts other members. */
   port: () => number | undefined;
-  hear?: (body: unknown, caller: Caller) => Refusal | undefined;
+  hear?: (body: unknown, caller: PeerMessageSender) => PeerMessageRejection | undefined;
 }
 
 /**
  * A header on every request and response between agents, with the port on which the sender's mysqld accepts
  * members.
  */
-export const MEMBERS_PORT = "x-members-port";
+export const MEMBERS_PORT_HEADER = "x-members-port";
 
 const PATH = "/v1/raft";
-const PING_MS = 1_000;
+const PING_TIMEOUT_MS = 1_000;
 /** The minimum time between attempts to open a frame channel. */
-const AGAIN_MS = 2_000;
+const RECONNECT_INTERVAL_MS = 2_000;
 /**
  * At least this often, a message is sent on an outgoing connection instead of in a response. Only then does
  * the peer see this member's source address, which its mysqld also uses.
  */
-const SHOW_MS = 5_000;
+const OUTGOING_MESSAGE_INTERVAL_MS = 5_000;
 
-export class Peer {
+export class PeerConnection {
   /** The port that the peer last reported. */
   mysqldPort: number | undefined;
   private readonly host: string;
@@ -63,20 +63,20 @@ export class Peer {
     waitingMax: 16,
     deliver: ({ body }) => this.deliver(body),
   });
-  private wire: Wire | undefined;
-  private wireAskedAt = -Infinity;
+  private channel: FrameChannel | undefined;
+  private channelRequestedAt = -Infinity;
   /** The peer's channels to this agent. */
   private readonly accepted = new Set<Socket>();
   /** While an incoming frame is being handled, collects the messages to send with the response. */
-  private answer: string[] | undefined;
+  private responseMessages: string[] | undefined;
   /** The send time of the last message that the peer accepted on an outgoing connection. */
-  private shownAt = -Infinity;
+  private lastOutgoingAt = -Infinity;
   private isReachable: boolean | undefined;
 
   constructor(
     private readonly instance: string,
-    private readonly options: PeerOptions,
-    private readonly own: Own,
+    private readonly options: PeerConnectionOptions,
+    private readonly localAgent: LocalAgentCallbacks,
   ) {
     const { certificates, port, hostOf } = options;
     this.host = hostOf(instance);
@@ -84,24 +84,27 @@ export class Peer {
   }
 
   send(message: QueuedMessage): void {
-    if (this.answer) this.answer.push(message.body);
+    if (this.responseMessages) this.responseMessages.push(message.body);
     else this.queue.put(message);
   }
 
   /** @throws Error if the peer cannot be reached in time. */
-  async request(request: RequestOptions): Promise<Reply & { readonly address: string }> {
+  async request(request: HttpsRequestOptions): Promise<HttpsResponse & { readonly address: string }> {
     const { addresses } = this.options;
     const late = (): Error => new Error(`failed to resolve ${this.host} within ${request.timeoutMs} ms`);
     const address =
       addresses.get(this.host) ?? (await withTimeout(addresses.wait(this.host), request.timeoutMs, late));
     try {
-      const own = this.own.port();
-      const headers = { ...request.headers, ...(own !== undefined && { [MEMBERS_PORT]: String(own) }) };
+      const own = this.localAgent.port();
+      const headers = {
+        ...request.headers,
+        ...(own !== undefined && { [MEMBERS_PORT_HEADER]: String(own) }),
+      };
       const reply = await this.client.request(address, { ...request, headers });
-      this.learnPort(reply.headers[MEMBERS_PORT]);
+      this.learnPort(reply.headers[MEMBERS_PORT_HEADER]);
       return { ...reply, address };
     } catch (error) {
-      addresses.failed(this.host, address);
+      addresses.reportFailure(this.host, address);
       throw error;
     }
   }
@@ -110,45 +113,49 @@ export class Peer {
     const since = performance.now();
     const address = socket.remoteAddress ?? "";
     this.accepted.add(socket.once("close", () => this.accepted.delete(socket)));
-    answerWire(socket, (frame) => {
+    serveFrameChannel(socket, (frame) => {
       const answer: string[] = [];
-      if (this.shownAt > Math.max(since, performance.now() - SHOW_MS)) this.answer = answer;
-      const refused = this.hear(frame, address);
-      this.answer = undefined;
-      return frameText(answer, this.own.port(), refused);
+      if (this.lastOutgoingAt > Math.max(since, performance.now() - OUTGOING_MESSAGE_INTERVAL_MS))
+        this.responseMessages = answer;
+      const refused = this.handleFrame(frame, address);
+      this.responseMessages = undefined;
+      return serialisePeerFrame(answer, this.localAgent.port(), refused);
     });
   }
 
   /** Keeps a frame channel and an HTTP connection open. Never rejects. */
-  async warm(): Promise<void> {
-    await (this.promptWire()?.ask(frameText([], this.own.port()), PING_MS) ?? this.connect()).catch(
+  async keepAlive(): Promise<void> {
+    await (
+      this.getResponsiveChannel()?.send(serialisePeerFrame([], this.localAgent.port()), PING_TIMEOUT_MS) ??
+      this.connect()
+    ).catch(() => undefined);
+    await this.request({ method: "GET", path: "/v1/ping", timeoutMs: PING_TIMEOUT_MS }).catch(
       () => undefined,
     );
-    await this.request({ method: "GET", path: "/v1/ping", timeoutMs: PING_MS }).catch(() => undefined);
   }
 
-  learnPort(said: unknown): void {
-    const port = Number(said);
+  learnPort(reported: unknown): void {
+    const port = Number(reported);
     if (Number.isInteger(port) && port > 0 && port < 65_536) this.mysqldPort = port;
   }
 
   /** Closes the outgoing connections after the certificates were renewed. */
   reset(): void {
     this.client.reset();
-    this.wire?.close();
+    this.channel?.close();
   }
 
   close(): void {
-    this.wireAskedAt = Infinity;
+    this.channelRequestedAt = Infinity;
     this.client.close();
-    this.wire?.close();
+    this.channel?.close();
     for (const socket of this.accepted) socket.destroy();
   }
 
   /** Handles the frame's messages and returns the first rejection, if any. `address` is "" if unknown. */
-  private hear({ messages, port }: Frame, address: string): string | undefined {
+  private handleFrame({ messages, port }: PeerFrame, address: string): string | undefined {
     this.learnPort(port);
-    const refusals = messages.map((body) => this.own.hear?.(body, { address }));
+    const refusals = messages.map((body) => this.localAgent.hear?.(body, { address }));
     const refusal = refusals.find((one) => one !== undefined);
     return refusal && `${refusal.status}: ${refusal.refused}`;
   }
@@ -156,41 +163,46 @@ export class Peer {
   private async deliver(body: string): Promise<void> {
     const sentAt = performance.now();
     try {
-      const wire = this.promptWire();
-      const refused = await (wire ? this.byWire(wire, body) : this.byRequest(body));
-      if (refused === undefined) this.shownAt = sentAt;
-      this.report(refused === undefined, `the message was rejected with status ${refused?.slice(0, 200)}`);
+      const wire = this.getResponsiveChannel();
+      const refused = await (wire ? this.sendOnChannel(wire, body) : this.sendAsRequest(body));
+      if (refused === undefined) this.lastOutgoingAt = sentAt;
+      this.logReachability(
+        refused === undefined,
+        `the message was rejected with status ${refused?.slice(0, 200)}`,
+      );
     } catch (error) {
-      this.report(false, errorText(error));
+      this.logReachability(false, getErrorMessage(error));
       this.options.log.debug(
-        { instance: this.instance, error: errorText(error) },
+        { instance: this.instance, error: getErrorMessage(error) },
         "failed to deliver a message to a peer",
       );
     }
   }
 
-  private promptWire(): Wire | undefined {
-    const { wire } = this;
+  private getResponsiveChannel(): FrameChannel | undefined {
+    const { channel: wire } = this;
     if (wire?.isOpen === true && wire.address !== this.options.addresses.get(this.host)) wire.close();
-    return wire?.isPrompt === true ? wire : undefined;
+    return wire?.isResponsive === true ? wire : undefined;
   }
 
   /** Returns the peer's rejection, if any. @throws Error if the peer cannot be reached in time. */
-  private async byWire(wire: Wire, body: string): Promise<string | undefined> {
+  private async sendOnChannel(channel: FrameChannel, body: string): Promise<string | undefined> {
     const { timeoutMs, addresses } = this.options;
-    const answer = await wire.ask(frameText([body], this.own.port()), timeoutMs).catch((error: unknown) => {
-      if ((error as { code?: unknown }).code !== "ETIMEDOUT") return undefined;
-      addresses.failed(this.host, wire.address);
-      throw error;
-    });
+    const answer = await channel
+      .send(serialisePeerFrame([body], this.localAgent.port()), timeoutMs)
+      .catch((error: unknown) => {
+        if ((error as { code?: unknown }).code !== "ETIMEDOUT") return undefined;
+        addresses.reportFailure(this.host, channel.address);
+        throw error;
+      });
     // The agent at the other end has exited, but its replacement may already be running.
-    if (answer === undefined) return this.byRequest(body);
-    this.hear(answer, "");
+    if (answer === undefined) return this.sendAsRequest(body);
+    this.handleFrame(answer, "");
     return answer.refused;
   }
 
   /** Returns the peer's rejection, if any. @throws Error if the peer cannot be reached in time. */
-  private async byRequest(body: string): Promise<string | undefined> {
+  private async sendAsRequest(body: string): Promise<string | undefined> {
     const { timeoutMs } = this.options;
     const reply = await this.request({ method: "POST", path: PATH, body, timeoutMs });
     if (reply.status >= 300) return `${reply.status}: ${reply.body}`;
@@ -204,20 +216,29 @@ export class Peer {
    */
   private async connect(): Promise<void> {
     const now = performance.now();
-    if (!this.own.hear || this.wire?.isOpen === true || now - this.wireAskedAt < AGAIN_MS) return;
-    this.wireAskedAt = now;
-    const headers = { connection: "upgrade", upgrade: WIRE_PROTOCOL, [WIRE_FROM]: this.options.self };
+    if (
+      !this.localAgent.hear ||
+      this.channel?.isOpen === true ||
+      now - this.channelRequestedAt < RECONNECT_INTERVAL_MS
+    )
+      return;
+    this.channelRequestedAt = now;
+    const headers = {
+      connection: "upgrade",
+      upgrade: FRAME_CHANNEL_PROTOCOL,
+      [CALLER_INSTANCE_HEADER]: this.options.self,
+    };
     const { socket, address } = await this.request({
       method: "GET",
       path: PATH,
       headers,
-      timeoutMs: PING_MS,
+      timeoutMs: PING_TIMEOUT_MS,
     });
-    if (socket) this.wire = new Wire(socket, address);
+    if (socket) this.channel = new FrameChannel(socket, address);
   }
 
   /** Logs only changes in reachability, not every message. */
-  private report(isReachable: boolean, reason: string): void {
+  private logReachability(isReachable: boolean, reason: string): void {
     if (this.isReachable === isReachable) return;
     this.isReachable = isReachable;
     const { instance: peer } = this;

@@ -3,23 +3,23 @@ import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { testAuthority, writeCertificates, type TestAuthority } from "../../testkit/certificates";
-import { secureApp, type AgentApi } from "../http/apps";
-import { agentChecker, listenSecure, type Listening } from "../http/servers";
+import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../testkit/certificates";
+import { createAgentApiApp, type AgentApi } from "../http/apps";
+import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../http/servers";
 import { silentLog } from "../log";
-import type { Message } from "../raft/types";
-import { createAddressCache, searchList } from "./addressCache";
-import { createPeers, watchCertificates, type CertificateSource, type Peers } from ".";
-import { parseMessage } from "../raftTopology/messages";
+import type { RaftMessage } from "../raft/types";
+import { createAddressCache, parseDnsSearchList } from "./addressCache";
+import { createPeerNetwork, watchCertificates, type CertificateSource, type PeerNetwork } from ".";
+import { parseRaftMessage } from "../raftTopology/messages";
 import { createSendQueue } from "./sendQueue";
 
 /** The host of every instance. */
 const HOST = "localhost";
 /** These tests check delivery, not latency: a handshake can take a second on a busy machine. */
-const PATIENT = { timeout: 10_000 };
+const LONG_WAIT = { timeout: 10_000 };
 const clusterId = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const envelope = { clusterId, from: "shop-0.aaaa" } as const;
-const vote = (term: number): Message => ({
+const vote = (term: number): RaftMessage => ({
   ...envelope,
   type: "vote",
   term,
@@ -30,7 +30,7 @@ const vote = (term: number): Message => ({
   transfer: 0,
   cause: "leader-silent",
 });
-const heartbeat = (round: number): Message => ({
+const heartbeat = (round: number): RaftMessage => ({
   ...envelope,
   type: "heartbeat",
   term: 3,
@@ -46,18 +46,18 @@ const heartbeat = (round: number): Message => ({
   config: { term: 3, version: 1, voters: ["shop-0.aaaa"], witnesses: [], k: 0 },
 });
 
-let authority: TestAuthority;
+let authority: TestCertificateAuthority;
 let directory: string;
 let certificates: CertificateSource;
 const open: { close(): unknown }[] = [];
 
 beforeAll(async () => {
-  authority = await testAuthority();
+  authority = await createTestCa();
 });
 
 beforeEach(async () => {
   directory = await mkdtemp(path.join(tmpdir(), "peers-"));
-  certificates = await source("agent", [HOST]);
+  certificates = await createCertificateSource("agent", [HOST]);
 });
 
 afterEach(async () => {
@@ -65,41 +65,45 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-async function source(name: string, sans: readonly string[], by = authority): Promise<CertificateSource> {
+async function createCertificateSource(
+  name: string,
+  sans: readonly string[],
+  by = authority,
+): Promise<CertificateSource> {
   await writeCertificates(path.join(directory, name), await by.issue(sans), by.certificate);
   const found = await watchCertificates(path.join(directory, name), silentLog, 20);
   open.push(found);
   return found;
 }
 
-interface Receiver extends Listening {
-  readonly received: Message[];
+interface Receiver extends HttpListener {
+  readonly received: RaftMessage[];
 }
 
 /** Starts a real agent HTTPS server that records the messages it receives. */
-async function receiver(port = 0, shown = certificates): Promise<Receiver> {
-  const received: Message[] = [];
+async function startReceiver(port = 0, shown = certificates): Promise<Receiver> {
+  const received: RaftMessage[] = [];
   const api = {
     membersPort: () => 3306,
     raft: (body: unknown) => {
-      const parsed = parseMessage(body, clusterId);
+      const parsed = parseRaftMessage(body, clusterId);
       if ("refused" in parsed) return parsed;
       received.push(parsed.message);
       return undefined;
     },
   } as Partial<AgentApi> as AgentApi;
-  const app = secureApp(
+  const app = createAgentApiApp(
     api,
-    agentChecker(() => [HOST]),
+    createAgentIdentityCheck(() => [HOST]),
   );
-  const server = await listenSecure(app, shown, { host: "127.0.0.1", port });
+  const server = await listenWithMutualTls(app, shown, { host: "127.0.0.1", port });
   open.push(server);
   return { ...server, received };
 }
 
-function sender(port: number, shown = certificates, timeoutMs = PATIENT.timeout): Peers {
+function createSender(port: number, shown = certificates, timeoutMs = LONG_WAIT.timeout): PeerNetwork {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
-  const peers = createPeers({
+  const peers = createPeerNetwork({
     self: "shop-0",
     certificates: shown,
     addresses,
@@ -114,22 +118,25 @@ function sender(port: number, shown = certificates, timeoutMs = PATIENT.timeout)
 }
 
 test("messages arrive over mutual TLS, each once", async () => {
-  const server = await receiver();
-  const peers = sender(server.port);
+  const server = await startReceiver();
+  const peers = createSender(server.port);
   for (let term = 1; term <= 12; term += 1) peers.send("shop-1.bbbb", vote(term));
-  await vi.waitFor(() => expect(server.received).toHaveLength(12), PATIENT);
+  await vi.waitFor(() => expect(server.received).toHaveLength(12), LONG_WAIT);
   expect(server.received.map((message) => "term" in message && message.term).sort()).toEqual(
     Array.from({ length: 12 }, (_, at) => at + 1).sort(),
   );
 });
 
 test("a caller is rejected if its certificate is from another CA or does not name an agent", async () => {
-  const server = await receiver();
-  const stranger = sender(server.port, await source("stranger", [HOST], await testAuthority("other")));
+  const server = await startReceiver();
+  const stranger = createSender(
+    server.port,
+    await createCertificateSource("stranger", [HOST], await createTestCa("other")),
+  );
   await expect(
     stranger.request("shop-1", { method: "GET", path: "/v1/ping", timeoutMs: 5_000 }),
   ).rejects.toThrow();
-  const client = sender(server.port, await source("client", ["console.shop"]));
+  const client = createSender(server.port, await createCertificateSource("client", ["console.shop"]));
   const options = {
     method: "POST",
     path: "/v1/raft",
@@ -141,16 +148,16 @@ test("a caller is rejected if its certificate is from another CA or does not nam
 });
 
 test("a server is rejected if its certificate has the wrong name", async () => {
-  const server = await receiver(0, await source("impostor", ["agent.other.porpoise"]));
-  const peers = sender(server.port);
+  const server = await startReceiver(0, await createCertificateSource("impostor", ["agent.other.porpoise"]));
+  const peers = createSender(server.port);
   await expect(
     peers.request("shop-1", { method: "GET", path: "/v1/ping", timeoutMs: 5_000 }),
   ).rejects.toThrow(/altnames/i);
 });
 
 test("malformed messages and messages from another cluster are rejected with a reason", async () => {
-  const server = await receiver();
-  const peers = sender(server.port);
+  const server = await startReceiver();
+  const peers = createSender(server.port);
   const post = async (body: object) => {
     const reply = await peers.request("shop-1", {
       method: "POST",
@@ -176,7 +183,7 @@ test("malformed messages and messages from another cluster are rejected with a r
 });
 
 /** Accepts connections but never responds, like a host behind a dead link. */
-function blackHole(
+function startBlackHole(
   port = 0,
 ): Promise<{ port: number; sockets: Set<Socket>; connections: () => number; close: () => Promise<void> }> {
   const sockets = new Set<Socket>();
@@ -207,9 +214,9 @@ function blackHole(
 }
 
 test("heartbeats to an unresponsive peer do not pile up, and delivery resumes when it recovers", async () => {
-  const hole = await blackHole();
+  const hole = await startBlackHole();
   const limitMs = 150;
-  const peers = sender(hole.port, certificates, limitMs);
+  const peers = createSender(hole.port, certificates, limitMs);
   const startedAt = performance.now();
   let round = 0;
   for (; round < 40; round += 1) {
@@ -221,42 +228,42 @@ test("heartbeats to an unresponsive peer do not pile up, and delivery resumes wh
   const turns = 1 + (performance.now() - startedAt) / limitMs;
   expect(hole.connections()).toBeLessThanOrEqual(8 * turns);
   await hole.close();
-  const server = await receiver(hole.port);
+  const server = await startReceiver(hole.port);
   const arrived = (): number[] => server.received.map((message) => ("round" in message ? message.round : -1));
   // Keep sending, as a leader does, because a heartbeat can exceed its 150 ms timeout on a busy machine.
   await vi.waitFor(() => {
     peers.send("shop-1.bbbb", heartbeat((round += 1)), "heartbeat");
     expect(arrived().some((one) => one > 40)).toBe(true);
-  }, PATIENT);
+  }, LONG_WAIT);
   // Of the old heartbeats, only those in flight and the newest queued one arrived.
   expect(arrived().filter((one) => one <= 40).length).toBeLessThanOrEqual(4);
 });
 
 test("a restarted peer is reached by the next message", async () => {
-  const first = await receiver();
-  const peers = sender(first.port);
+  const first = await startReceiver();
+  const peers = createSender(first.port);
   peers.send("shop-1.bbbb", heartbeat(1));
-  await vi.waitFor(() => expect(first.received).toHaveLength(1), PATIENT);
+  await vi.waitFor(() => expect(first.received).toHaveLength(1), LONG_WAIT);
   await first.close();
   peers.send("shop-1.bbbb", heartbeat(2));
   await new Promise((resolve) => setTimeout(resolve, 50));
-  const second = await receiver(first.port);
+  const second = await startReceiver(first.port);
   peers.send("shop-1.bbbb", heartbeat(3));
-  await vi.waitFor(() => expect(second.received).toMatchObject([{ round: 3 }]), PATIENT);
+  await vi.waitFor(() => expect(second.received).toMatchObject([{ round: 3 }]), LONG_WAIT);
 });
 
 test("renewed certificates are used without a restart", async () => {
-  const next = await testAuthority("next");
-  const server = await receiver();
-  const peers = sender(server.port);
+  const next = await createTestCa("next");
+  const server = await startReceiver();
+  const peers = createSender(server.port);
   const ping = { method: "GET", path: "/v1/ping", timeoutMs: 5_000 } as const;
   expect((await peers.request("shop-1", ping)).status).toBe(204);
   await writeCertificates(path.join(directory, "agent"), await next.issue([HOST]), next.certificate);
   await vi.waitFor(async () => {
     expect(certificates.current().ca.toString()).toBe(next.certificate);
     expect((await peers.request("shop-1", ping)).status).toBe(204);
-  }, PATIENT);
-  const old = sender(server.port, await source("old", [HOST]));
+  }, LONG_WAIT);
+  const old = createSender(server.port, await createCertificateSource("old", [HOST]));
   await expect(old.request("shop-1", ping)).rejects.toThrow();
 });
 
@@ -288,14 +295,14 @@ test("a cached address is used during a refresh, and a failure falls back to the
     0,
   );
   expect(addresses.get("shop-1")).toBeUndefined();
-  await vi.waitFor(() => expect(addresses.get("shop-1")).toBe("10.0.0.1"), PATIENT);
+  await vi.waitFor(() => expect(addresses.get("shop-1")).toBe("10.0.0.1"), LONG_WAIT);
   await vi.waitFor(() => {
     addresses.get("shop-1");
     expect(asked).toBeGreaterThan(2);
-  }, PATIENT);
+  }, LONG_WAIT);
   expect(addresses.get("shop-1")).toBe("10.0.0.1"); // The last good address survives a DNS outage.
   addresses.setFromPeer("shop-1", "10.0.0.9");
-  addresses.failed("shop-1", "10.0.0.1");
+  addresses.reportFailure("shop-1", "10.0.0.1");
   expect(addresses.get("shop-1")).toBe("10.0.0.9");
   expect(addresses.get("127.0.0.2")).toBe("127.0.0.2");
 });
@@ -305,37 +312,37 @@ test("the address that the leader reports takes precedence over stale DNS until 
   expect(await addresses.wait("shop-1")).toBe("10.0.0.1");
   addresses.setFromLeader("shop-1", "10.0.0.7");
   expect(addresses.get("shop-1")).toBe("10.0.0.7");
-  addresses.failed("shop-1", "10.0.0.7");
+  addresses.reportFailure("shop-1", "10.0.0.7");
   expect(addresses.get("shop-1")).toBe("10.0.0.1");
 });
 
 test("a member's address is remembered, and counts as reused once another member sends from it", () => {
-  const peers = sender(1);
-  expect([peers.heardAt("shop-4.aaaa"), peers.isTaken("shop-4.aaaa", "10.0.0.4")]).toEqual([
+  const peers = createSender(1);
+  expect([peers.getLastAddress("shop-4.aaaa"), peers.isAddressReused("shop-4.aaaa", "10.0.0.4")]).toEqual([
     undefined,
     false,
   ]);
   peers.learnAddresses({ "shop-4.aaaa": "10.0.0.4" });
-  peers.seen("shop-4.aaaa", "::ffff:127.0.0.6"); // Forwarded by a local proxy.
-  expect(peers.heardAt("shop-4.aaaa")).toBe("10.0.0.4");
-  expect(peers.isTaken("shop-4.aaaa", "10.0.0.4")).toBe(false);
-  peers.seen("shop-1.bbbb", "::ffff:10.0.0.4");
-  expect(peers.isTaken("shop-4.aaaa", "10.0.0.4")).toBe(true);
+  peers.recordSender("shop-4.aaaa", "::ffff:127.0.0.6"); // Forwarded by a local proxy.
+  expect(peers.getLastAddress("shop-4.aaaa")).toBe("10.0.0.4");
+  expect(peers.isAddressReused("shop-4.aaaa", "10.0.0.4")).toBe(false);
+  peers.recordSender("shop-1.bbbb", "::ffff:10.0.0.4");
+  expect(peers.isAddressReused("shop-4.aaaa", "10.0.0.4")).toBe(true);
 });
 
 test("I6: an instance with a wiped volume is a new member with its own address", () => {
-  const peers = sender(1);
+  const peers = createSender(1);
   peers.learnAddresses({ "shop-1.aaaa": "10.0.0.1" });
-  peers.seen("shop-1.bbbb", "10.0.0.7");
-  expect(peers.heardAt("shop-1.aaaa")).toBe("10.0.0.1");
-  expect(peers.isTaken("shop-1.aaaa", "10.0.0.7")).toBe(true);
+  peers.recordSender("shop-1.bbbb", "10.0.0.7");
+  expect(peers.getLastAddress("shop-1.aaaa")).toBe("10.0.0.1");
+  expect(peers.isAddressReused("shop-1.aaaa", "10.0.0.7")).toBe(true);
 });
 
 test("the search list of resolv.conf is parsed in the same way as by getaddrinfo", () => {
   const text =
     "nameserver 10.96.0.10\nsearch old\nsearch ns.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n";
-  expect(searchList(text)).toEqual(["ns.svc.cluster.local", "svc.cluster.local", "cluster.local"]);
-  expect(searchList("")).toEqual([]);
+  expect(parseDnsSearchList(text)).toEqual(["ns.svc.cluster.local", "svc.cluster.local", "cluster.local"]);
+  expect(parseDnsSearchList("")).toEqual([]);
 });
 
 test("an unknown lag survives JSON serialisation", () => {
@@ -357,7 +364,7 @@ test("an unknown lag survives JSON serialisation", () => {
     dataless: false,
     health,
   };
-  const parsed = parseMessage(JSON.parse(JSON.stringify(reply)), clusterId);
+  const parsed = parseRaftMessage(JSON.parse(JSON.stringify(reply)), clusterId);
   expect("message" in parsed && parsed.message).toMatchObject({ health });
 });
 
@@ -365,9 +372,9 @@ test("mysqld connects to peers by address with an operator-managed CA, and other
   const hostOf = (instance: string): string => `${instance}.shop`;
   const found = async (signer: string): Promise<string> => {
     const addresses = createAddressCache(() => Promise.reject(new Error("no DNS here")));
-    const shown = await source(signer.replace("/", "."), [], await testAuthority(signer));
+    const shown = await createCertificateSource(signer.replace("/", "."), [], await createTestCa(signer));
     const options = { self: "shop-0", port: 1, timeoutMs: 1, warmEveryMs: 0 };
-    const peers = createPeers({
+    const peers = createPeerNetwork({
       ...options,
       certificates: shown,
       addresses,

@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { PassThrough } from "node:stream";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { testAuthority, writeCertificates } from "../../testkit/certificates";
+import { createTestCa, writeCertificates } from "../../testkit/certificates";
 import { sleep } from "../../testkit/waits";
-import { secureApp, type AgentApi } from "../http/apps";
-import { agentChecker, listenSecure } from "../http/servers";
+import { createAgentApiApp, type AgentApi } from "../http/apps";
+import { createAgentIdentityCheck, listenWithMutualTls } from "../http/servers";
 import { silentLog } from "../log";
-import type { Caller } from "../topology/topology";
-import { createAddressCache, createPeers, watchCertificates, type CertificateSource } from ".";
-import { frameText, MESSAGE_BYTES_MAX, readFrames, type Frame } from "./frames";
-import { WIRE_FROM, WIRE_PROTOCOL } from "./wire";
+import type { PeerMessageSender } from "../topology/topology";
+import { createAddressCache, createPeerNetwork, watchCertificates, type CertificateSource } from ".";
+import { serialisePeerFrame, MAX_PEER_MESSAGE_BYTES, readPeerFrames, type PeerFrame } from "./frames";
+import { CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "./wire";
 
 const HOST = "localhost";
-const PATIENT = { timeout: 10_000 };
+const LONG_WAIT = { timeout: 10_000 };
 
 let directory: string;
 let agents: CertificateSource;
@@ -23,7 +23,7 @@ let others: CertificateSource;
 const open: { close(): unknown }[] = [];
 
 beforeAll(async () => {
-  const authority = await testAuthority();
+  const authority = await createTestCa();
   directory = await mkdtemp(path.join(tmpdir(), "wire-"));
   const source = async (name: string) => {
     await writeCertificates(path.join(directory, name), await authority.issue([name]), authority.certificate);
@@ -35,7 +35,7 @@ afterEach(async () => void (await Promise.all(open.splice(0).map((each) => each.
 afterAll(() => rm(directory, { recursive: true }));
 
 /** Starts a TCP proxy to an agent's port. After `hold`, data on the existing connections never arrives. */
-async function cable() {
+async function startProxy() {
   const sockets = new Set<Socket>();
   const ends = { to: 0 };
   const server = createServer((near) => {
@@ -49,97 +49,107 @@ async function cable() {
   return Object.assign(ends, { port: (server.address() as { port: number }).port, hold });
 }
 
-type Way = "request" | "wire" | "answer";
+type Transport = "request" | "wire" | "answer";
 
 /** Starts an agent that replies to each `ask` immediately and records how each message arrived. */
-async function agent(self: string, port: number, { hasWires = true, certificates = agents } = {}) {
+async function startAgent(self: string, port: number, { hasWires = true, certificates = agents } = {}) {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
   const options = { self, certificates, addresses, port, timeoutMs: 1_500, log: silentLog, warmEveryMs: 0 };
-  const peers = createPeers({ ...options, hostOf: () => HOST });
+  const peers = createPeerNetwork({ ...options, hostOf: () => HOST });
   const other = self === "shop-0" ? "shop-1" : "shop-0";
-  const heard: { way: Way; ask?: number; reply?: number }[] = [];
-  const hear = (way: Way, body: unknown) => {
+  const heard: { way: Transport; ask?: number; reply?: number }[] = [];
+  const hear = (way: Transport, body: unknown) => {
     const { ask, reply } = body as { ask?: number; reply?: number };
     heard.push({ way, ask, reply });
     if (ask !== undefined) peers.sendByName(other, { reply: ask });
     return undefined;
   };
-  if (hasWires) peers.listen((body, { address }: Caller) => hear(address === "" ? "answer" : "wire", body));
+  if (hasWires)
+    peers.listen((body, { address }: PeerMessageSender) => hear(address === "" ? "answer" : "wire", body));
   const api = { membersPort: () => undefined, raft: (body: unknown) => hear("request", body) };
-  const isAgent = agentChecker(() => [HOST]);
-  const server = await listenSecure(secureApp(api as Partial<AgentApi> as AgentApi, isAgent), agents, {
-    host: "127.0.0.1",
-    port: 0,
-    ...(hasWires && { wires: { isAgent, peers } }),
-  });
+  const isAgent = createAgentIdentityCheck(() => [HOST]);
+  const server = await listenWithMutualTls(
+    createAgentApiApp(api as Partial<AgentApi> as AgentApi, isAgent),
+    agents,
+    {
+      host: "127.0.0.1",
+      port: 0,
+      ...(hasWires && { wires: { isAgent, peers } }),
+    },
+  );
   const close = () => (peers.close(), server.close());
   open.push({ close });
   let asked = 0;
   /** Sends a message and returns the transport that its reply used. */
-  const ask = async (): Promise<Way> => {
+  const ask = async (): Promise<Transport> => {
     const ask = (asked += 1);
     peers.sendByName(other, { ask });
-    return (await vi.waitUntil(() => heard.find(({ reply }) => reply === ask), PATIENT)).way;
+    return (await vi.waitUntil(() => heard.find(({ reply }) => reply === ask), LONG_WAIT)).way;
   };
   return { peers, heard, port: server.port, ask, close };
 }
 
-async function pair(second = {}) {
-  const [there, back] = [await cable(), await cable()];
-  const [a, b] = [await agent("shop-0", there.port), await agent("shop-1", back.port, second)];
+async function startAgentPair(second = {}) {
+  const [there, back] = [await startProxy(), await startProxy()];
+  const [a, b] = [await startAgent("shop-0", there.port), await startAgent("shop-1", back.port, second)];
   [there.to, back.to] = [b.port, a.port];
   return { a, b, there, back };
 }
 
-type Agent = Awaited<ReturnType<typeof agent>>;
-const untilAnswered = (a: Agent) => vi.waitUntil(async () => (await a.ask()) === "answer", PATIENT);
+type Agent = Awaited<ReturnType<typeof startAgent>>;
+const waitForPiggybackedReply = (a: Agent) =>
+  vi.waitUntil(async () => (await a.ask()) === "answer", LONG_WAIT);
 
 test("a reply is carried in the response frame once its sender has used an outgoing connection", async () => {
-  const { a, b } = await pair();
+  const { a, b } = await startAgentPair();
   expect(await a.ask()).toBe("request");
-  await untilAnswered(a);
+  await waitForPiggybackedReply(a);
   expect(b.heard.at(-1)?.way).toBe("wire");
   expect(b.heard.map(({ ask }) => ask)).toEqual(a.heard.map(({ reply }) => reply));
 });
 
 test("both sides learn each other's mysqld port from frames", async () => {
-  const { a, b } = await pair();
-  await untilAnswered(a);
-  a.peers.tellPort(() => 3306);
-  b.peers.tellPort(() => 33062);
-  await untilAnswered(a);
+  const { a, b } = await startAgentPair();
+  await waitForPiggybackedReply(a);
+  a.peers.advertisePort(() => 3306);
+  b.peers.advertisePort(() => 33062);
+  await waitForPiggybackedReply(a);
   expect([a.peers.mysqldPort("shop-1"), b.peers.mysqldPort("shop-0")]).toEqual([33062, 3306]);
 });
 
 test("an agent without frame channels sends and receives messages as HTTP requests", async () => {
-  const { a, b } = await pair({ hasWires: false });
+  const { a, b } = await startAgentPair({ hasWires: false });
   for (let turn = 0; turn < 5; turn += 1) expect(await a.ask()).toBe("request");
   expect(new Set(b.heard.map(({ way }) => way))).toEqual(new Set(["request"]));
 });
 
 test("messages bypass a hung frame channel, and a new channel replaces it", async () => {
-  const { a, b, there } = await pair();
-  await untilAnswered(a);
+  const { a, b, there } = await startAgentPair();
+  await waitForPiggybackedReply(a);
   there.hold();
   a.peers.sendByName("shop-1", { ask: -1 });
   await sleep(150);
   await a.ask();
   expect(b.heard.at(-1)?.way).toBe("request");
-  await untilAnswered(a);
+  await waitForPiggybackedReply(a);
   expect(b.heard.map(({ ask }) => ask)).not.toContain(-1);
 });
 
 test("the first message after a peer restarts is delivered although its frame channel is dead", async () => {
-  const { a, b, there, back } = await pair();
-  await untilAnswered(a);
-  there.to = (await agent("shop-1", back.port)).port;
+  const { a, b, there, back } = await startAgentPair();
+  await waitForPiggybackedReply(a);
+  there.to = (await startAgent("shop-1", back.port)).port;
   void b.close();
   expect(await a.ask()).toBe("request");
 });
 
 test("a certificate that does not name an agent cannot open a frame channel", async () => {
-  const { a, b } = await pair({ certificates: others });
-  const headers = { connection: "upgrade", upgrade: WIRE_PROTOCOL, [WIRE_FROM]: "shop-1" };
+  const { a, b } = await startAgentPair({ certificates: others });
+  const headers = {
+    connection: "upgrade",
+    upgrade: FRAME_CHANNEL_PROTOCOL,
+    [CALLER_INSTANCE_HEADER]: "shop-1",
+  };
   const asked = { method: "GET", path: "/v1/raft", headers, timeoutMs: 5_000 } as const;
   expect((await b.peers.request("shop-0", asked)).status).toBe(403);
   expect((await a.peers.request("shop-1", asked)).status).toBe(101);
@@ -147,15 +157,17 @@ test("a certificate that does not name an agent cannot open a frame channel", as
 
 async function read(pieces: readonly (string | Buffer)[]) {
   const socket = new PassThrough().on("error", () => undefined);
-  const frames: Frame[] = [];
-  readFrames(socket, (frame) => frames.push(frame));
+  const frames: PeerFrame[] = [];
+  readPeerFrames(socket, (frame) => frames.push(frame));
   for (const piece of pieces) socket.write(piece);
   await new Promise(setImmediate);
   return { frames, isEnded: socket.destroyed };
 }
 
 test("frames are parsed wherever the stream is split", async () => {
-  const text = Buffer.from(frameText(['{"a":"ä\\n"}', "2"], 3306, "400: no") + frameText([], undefined));
+  const text = Buffer.from(
+    serialisePeerFrame(['{"a":"ä\\n"}', "2"], 3306, "400: no") + serialisePeerFrame([], undefined),
+  );
   const frames = [{ messages: [{ a: "ä\n" }, 2], port: "3306", refused: "400: no" }, { messages: [] }];
   for (let at = 0; at < text.length; at += 1)
     expect(await read([text.subarray(0, at), text.subarray(at)])).toEqual({ frames, isEnded: false });
@@ -165,7 +177,7 @@ test.each([
   ["is not JSON", "GET / HTTP/1.1\n"],
   ["is not an object", "null\n"],
   ["has no message list", '{"messages":1}\n'],
-  ["is too long", "x".repeat(MESSAGE_BYTES_MAX + 1)],
+  ["is too long", "x".repeat(MAX_PEER_MESSAGE_BYTES + 1)],
 ])("a frame that %s closes the connection", async (_what, text) => {
-  expect(await read([text, frameText(["1"], undefined)])).toEqual({ frames: [], isEnded: true });
+  expect(await read([text, serialisePeerFrame(["1"], undefined)])).toEqual({ frames: [], isEnded: true });
 });

@@ -4,39 +4,39 @@
  * reply take two packets.
  */
 import type { Duplex } from "node:stream";
-import { timedOut } from "../../api/wire/exchange";
-import { readFrames, type Frame } from "./frames";
+import { createRequestTimeoutError } from "../../api/wire/exchange";
+import { readPeerFrames, type PeerFrame } from "./frames";
 
 /** The value of the `Upgrade` header in the GET request that opens a channel. */
-export const WIRE_PROTOCOL = "porpoise-frames";
+export const FRAME_CHANNEL_PROTOCOL = "porpoise-frames";
 /** The header of that request that names the calling instance. */
-export const WIRE_FROM = "x-instance";
+export const CALLER_INSTANCE_HEADER = "x-instance";
 
 /**
  * A slower response may be waiting for a lost packet, which TCP retransmits after 0.2 s, 0.6 s and so on.
  * Further messages would queue behind it.
  */
-const PROMPT_MS = 100;
+const MAX_RESPONSIVE_DELAY_MS = 100;
 
-interface Asked {
+interface PendingFrame {
   readonly at: number;
   readonly timer: NodeJS.Timeout;
-  resolve(answer: Frame): void;
+  resolve(response: PeerFrame): void;
   reject(error: Error): void;
 }
 
 /** The client side of a frame channel. */
-export class Wire {
-  private readonly asked: Asked[] = [];
+export class FrameChannel {
+  private readonly pending: PendingFrame[] = [];
 
   constructor(
     private readonly socket: Duplex,
     readonly address: string,
   ) {
-    readFrames(socket, (answer) => {
-      const first = this.asked.shift();
+    readPeerFrames(socket, (response) => {
+      const first = this.pending.shift();
       clearTimeout(first?.timer);
-      first?.resolve(answer);
+      first?.resolve(response);
     });
     socket.on("error", (error) => this.close(error));
     socket.on("end", () => this.close());
@@ -48,25 +48,28 @@ export class Wire {
   }
 
   /** Whether a frame that is sent now would not be stuck behind an earlier one. */
-  get isPrompt(): boolean {
-    return performance.now() - (this.asked[0]?.at ?? Infinity) < PROMPT_MS && this.isOpen;
+  get isResponsive(): boolean {
+    return performance.now() - (this.pending[0]?.at ?? Infinity) < MAX_RESPONSIVE_DELAY_MS && this.isOpen;
   }
 
   /**
    * Sends a frame and returns the response. @throws Error if the channel closes, with the code "ETIMEDOUT"
    * after a timeout.
    */
-  ask(frame: string, timeoutMs: number): Promise<Frame> {
+  send(frame: string, timeoutMs: number): Promise<PeerFrame> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => this.close(timedOut(this.address, timeoutMs)), timeoutMs);
-      this.asked.push({ at: performance.now(), timer, resolve, reject });
+      const timer = setTimeout(
+        () => this.close(createRequestTimeoutError(this.address, timeoutMs)),
+        timeoutMs,
+      );
+      this.pending.push({ at: performance.now(), timer, resolve, reject });
       this.socket.write(frame);
     });
   }
 
   close(error = new Error(`the connection to the agent at ${this.address} was closed`)): void {
     this.socket.destroy();
-    for (const { timer, reject } of this.asked.splice(0)) {
+    for (const { timer, reject } of this.pending.splice(0)) {
       clearTimeout(timer);
       reject(error);
     }
@@ -74,11 +77,11 @@ export class Wire {
 }
 
 /** Runs the server side of a frame channel. The callback returns the serialised response to each frame. */
-export function answerWire(socket: Duplex, answer: (frame: Frame) => string): void {
+export function serveFrameChannel(socket: Duplex, response: (frame: PeerFrame) => string): void {
   socket.on("error", () => undefined);
   socket.on("end", () => socket.destroy());
   socket.write(
-    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${WIRE_PROTOCOL}\r\n\r\n`,
+    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${FRAME_CHANNEL_PROTOCOL}\r\n\r\n`,
   );
-  readFrames(socket, (frame) => socket.write(answer(frame)));
+  readPeerFrames(socket, (frame) => socket.write(response(frame)));
 }

@@ -3,12 +3,12 @@
  * it. A writer that finds a higher term gives up, and each write is conditional on the version that was read.
  * A deposed leader, or a peer writing on its behalf, can therefore never reclaim the Service.
  */
-import { errorText } from "../../api/kinds/errorText";
-import type { PublishRequest, PublishedEndpoint } from "../../api/wire/publish";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { PublishEndpointsRequest, PublishedEndpoint } from "../../api/wire/publish";
 
-export type Service = PublishRequest["service"];
+export type PublishedServiceName = PublishEndpointsRequest["service"];
 
-export interface StoredSlice {
+export interface StoredEndpointSlice {
   /** 0 if the slice has no term annotation. */
   readonly term: number;
   /** Undefined if the slice has no cluster ID annotation. */
@@ -20,18 +20,21 @@ export interface StoredSlice {
   readonly foreign?: string;
 }
 
-export interface SlicePort {
+export interface EndpointSliceStore {
   /** Returns undefined if the slice does not exist. @throws if the store is unreachable. */
-  read(service: Service): Promise<StoredSlice | undefined>;
+  read(service: PublishedServiceName): Promise<StoredEndpointSlice | undefined>;
   /**
    * Writes the slice if its stored version is still `version`, and returns "conflict" otherwise. An undefined
    * version requires that the slice does not exist.
    * @throws if the store is unreachable or rejects the write.
    */
-  write(request: PublishRequest, version: string | undefined): Promise<StoredSlice | "conflict">;
+  write(
+    request: PublishEndpointsRequest,
+    version: string | undefined,
+  ): Promise<StoredEndpointSlice | "conflict">;
 }
 
-export type PublishOutcome =
+export type EndpointPublishOutcome =
   | { readonly result: "written" | "same" }
   /** The slice has a higher term, or the ID of a cluster that is not a predecessor of this one. */
   | { readonly result: "superseded"; readonly term: number; readonly clusterId?: string }
@@ -43,28 +46,28 @@ export type PublishOutcome =
  * The store is treated as unreachable after this many consecutive conflicts, since other writers write at
  * most once per second.
  */
-const CONFLICTS_MAX = 5;
+const MAX_CONFLICTS = 5;
 
 /**
  * Writes slices conditionally. It caches their last known state, so that a failover needs only one request.
  */
-export class ConditionalWriter {
-  private readonly seen = new Map<Service, StoredSlice | undefined>();
+export class ConditionalSliceWriter {
+  private readonly seen = new Map<PublishedServiceName, StoredEndpointSlice | undefined>();
 
-  constructor(private readonly port: SlicePort) {}
+  constructor(private readonly port: EndpointSliceStore) {}
 
   /** Never throws. */
-  async write(request: PublishRequest): Promise<PublishOutcome> {
+  async write(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
     try {
       return await this.attempt(request);
     } catch (error) {
       this.seen.delete(request.service); // The stored state is now unknown.
-      return { result: "unreachable", reason: errorText(error) };
+      return { result: "unreachable", reason: getErrorMessage(error) };
     }
   }
 
   /** Rereads the slice, which also keeps the connection alive. @throws if the store is unreachable. */
-  async refresh(service: Service): Promise<StoredSlice | undefined> {
+  async refresh(service: PublishedServiceName): Promise<StoredEndpointSlice | undefined> {
     const slice = await this.port.read(service);
     this.seen.set(service, slice);
     return slice;
@@ -75,8 +78,8 @@ export class ConditionalWriter {
    * withdrawal implies nothing about who the leader is.
    * @throws if the store is unreachable.
    */
-  async withdraw(service: Service, ip: string): Promise<boolean> {
-    for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
+  async withdraw(service: PublishedServiceName, ip: string): Promise<boolean> {
+    for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
       const slice = await this.refresh(service);
       if (slice?.foreign !== undefined || slice?.ips.length !== 1 || slice.ips[0] !== ip) return false;
       const { term, clusterId, version } = slice;
@@ -88,12 +91,12 @@ export class ConditionalWriter {
     return false;
   }
 
-  private async attempt(request: PublishRequest): Promise<PublishOutcome> {
+  private async attempt(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
     const { service } = request;
     let cached = this.seen.has(service);
     let current = cached ? this.seen.get(service) : await this.refresh(service);
-    for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
-      const decided = decideWrite(current, request);
+    for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
+      const decided = decideSliceWrite(current, request);
       // Never skip a write on the evidence of the cache alone, which may be stale.
       if (decided !== "write" && !cached) return decided;
       const written = decided === "write" ? await this.port.write(request, current?.version) : "conflict";
@@ -105,28 +108,28 @@ export class ConditionalWriter {
       cached = false;
     }
     throw new Error(
-      `failed to update the ${service} EndpointSlice after ${CONFLICTS_MAX} consecutive conflicts`,
+      `failed to update the ${service} EndpointSlice after ${MAX_CONFLICTS} consecutive conflicts`,
     );
   }
 }
 
 /** Decides whether the request may and must overwrite the stored slice. */
-export function decideWrite(
-  current: StoredSlice | undefined,
-  wanted: PublishRequest,
-): "write" | PublishOutcome {
+export function decideSliceWrite(
+  current: StoredEndpointSlice | undefined,
+  request: PublishEndpointsRequest,
+): "write" | EndpointPublishOutcome {
   if (current === undefined) return "write";
   if (current.foreign !== undefined) return { result: "foreign", reason: current.foreign };
-  const { clusterId, formerClusterIds = [] } = wanted;
+  const { clusterId, formerClusterIds = [] } = request;
   if (current.clusterId !== undefined && clusterId !== undefined && current.clusterId !== clusterId)
     return formerClusterIds.includes(current.clusterId)
       ? "write"
       : { result: "superseded", term: current.term, clusterId: current.clusterId };
-  if (current.term > wanted.term) return { result: "superseded", term: current.term };
-  const same = current.term === wanted.term && sameIps(current.ips, wanted.endpoints);
+  if (current.term > request.term) return { result: "superseded", term: current.term };
+  const same = current.term === request.term && hasSameEndpointIps(current.ips, request.endpoints);
   return same ? { result: "same" } : "write";
 }
 
-export function sameIps(ips: readonly string[], endpoints: readonly PublishedEndpoint[]): boolean {
+export function hasSameEndpointIps(ips: readonly string[], endpoints: readonly PublishedEndpoint[]): boolean {
   return JSON.stringify([...ips].sort()) === JSON.stringify(endpoints.map(({ ip }) => ip).sort());
 }

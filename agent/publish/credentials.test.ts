@@ -5,34 +5,34 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { testAuthority, type TestAuthority } from "../../testkit/certificates";
-import type { PublishTarget } from "./target";
-import { createKubeTarget } from "./kube";
+import { createTestCa, type TestCertificateAuthority } from "../../testkit/certificates";
+import type { EndpointPublishTarget } from "./target";
+import { createKubePublishTarget } from "./kube";
 
 let directory: string;
 let server: https.Server;
-let former: TestAuthority;
-let next: TestAuthority;
-let target: PublishTarget;
+let former: TestCertificateAuthority;
+let next: TestCertificateAuthority;
+let target: EndpointPublishTarget;
 /** The token that the server accepts. */
 let token: string;
 
 const save = (name: string, text: string) => writeFile(join(directory, name), text);
-const leafOf = async (authority: TestAuthority) => {
+const issueServerCertificate = async (authority: TestCertificateAuthority) => {
   const { certificate: cert, key } = await authority.issue(["kubernetes"], ["127.0.0.1"]);
   return { cert, key };
 };
 
 beforeEach(async () => {
-  [former, next] = await Promise.all([testAuthority("former"), testAuthority("next")]);
+  [former, next] = await Promise.all([createTestCa("former"), createTestCa("next")]);
   directory = await mkdtemp(join(tmpdir(), "credentials-"));
   token = "token-1";
   await Promise.all([save("ca.crt", former.certificate), save("token", `${token}\n`)]);
-  server = https.createServer(await leafOf(former), ({ headers }, response) => {
+  server = https.createServer(await issueServerCertificate(former), ({ headers }, response) => {
     response.writeHead(headers.authorization === `Bearer ${token}` ? 404 : 401).end("{}");
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  target = await createKubeTarget({
+  target = await createKubePublishTarget({
     cluster: "shop",
     namespace: "retail",
     pod: "shop-0-0",
@@ -58,7 +58,7 @@ const read = () => target.slices.read("primary");
 
 test("a CA rotation fails at most one request", async () => {
   await save("ca.crt", next.certificate);
-  server.setSecureContext(await leafOf(next));
+  server.setSecureContext(await issueServerCertificate(next));
   server.closeAllConnections();
   await read().catch(() => undefined);
   expect(await read()).toBeUndefined();
@@ -67,7 +67,7 @@ test("a CA rotation fails at most one request", async () => {
 test("a CA that has been on disk for a minute is loaded without a failed request", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   await save("ca.crt", next.certificate);
-  server.setSecureContext(await leafOf(next));
+  server.setSecureContext(await issueServerCertificate(next));
   vi.advanceTimersByTime(3_600_000); // The fake clock starts at 0.
   expect(await read()).toBeUndefined();
   server.closeAllConnections();
@@ -75,7 +75,7 @@ test("a CA that has been on disk for a minute is loaded without a failed request
 });
 
 test("does not connect to an API server with an untrusted certificate", async () => {
-  server.setSecureContext(await leafOf(next));
+  server.setSecureContext(await issueServerCertificate(next));
   server.closeAllConnections();
   for (let tries = 0; tries < 3; tries += 1) await expect(read()).rejects.toThrow(/certificate/);
 });

@@ -9,26 +9,26 @@ import * as path from "node:path";
  * This is frequent enough because the token is renewed long before it expires, and a new CA is distributed
  * before any server uses it.
  */
-const FRESH_MS = 60_000;
+const RELOAD_INTERVAL_MS = 60_000;
 
-interface Files {
+interface CredentialFiles {
   readonly token: string;
   /** PEM. */
   readonly ca: string;
   readonly readAt: number;
 }
 
-export class Credentials {
-  private isDoubtful = false;
+export class ServiceAccountCredentials {
+  private isStale = false;
 
   private constructor(
     private readonly directory: string,
-    private files: Files,
+    private files: CredentialFiles,
   ) {}
 
   /** @throws when a file cannot be read */
-  static async open(directory: string): Promise<Credentials> {
-    return new Credentials(directory, await read(directory));
+  static async open(directory: string): Promise<ServiceAccountCredentials> {
+    return new ServiceAccountCredentials(directory, await readCredentialFiles(directory));
   }
 
   /** The most recently read CA. */
@@ -37,13 +37,13 @@ export class Credentials {
   }
 
   /** Returns the token, and calls `onCaChange` if the CA has changed. @throws if a file cannot be read. */
-  async token(renewed: () => void): Promise<string> {
-    if (this.isDoubtful || performance.now() - this.files.readAt >= FRESH_MS) {
-      const files = await read(this.directory);
-      const isOther = files.ca !== this.files.ca;
+  async token(onCaChange: () => void): Promise<string> {
+    if (this.isStale || performance.now() - this.files.readAt >= RELOAD_INTERVAL_MS) {
+      const files = await readCredentialFiles(this.directory);
+      const hasCaChanged = files.ca !== this.files.ca;
       this.files = files;
-      this.isDoubtful = false;
-      if (isOther) renewed();
+      this.isStale = false;
+      if (hasCaChanged) onCaChange();
     }
     return this.files.token;
   }
@@ -52,12 +52,12 @@ export class Credentials {
    * Forces a reload on the next use. Call this when the API server rejects the token or presents an untrusted
    * certificate.
    */
-  doubt(): void {
-    this.isDoubtful = true;
+  invalidate(): void {
+    this.isStale = true;
   }
 }
 
-async function read(directory: string): Promise<Files> {
+async function readCredentialFiles(directory: string): Promise<CredentialFiles> {
   const [token, ca] = await Promise.all(
     ["token", "ca.crt"].map((name) => readFile(path.join(directory, name), "utf8")),
   );

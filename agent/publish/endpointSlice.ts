@@ -3,12 +3,12 @@
  */
 import { isIPv6 } from "node:net";
 import { MYSQL_PORT } from "../../api/wire/agent";
-import type { PublishRequest, PublishedEndpoint } from "../../api/wire/publish";
+import type { PublishEndpointsRequest, PublishedEndpoint } from "../../api/wire/publish";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { API_VERSION, names } from "../../api/kinds/names";
-import { notOursText } from "../../api/kinds/foreign";
-import type { Service, StoredSlice } from "./conditionalWrite";
-import { sliceOf } from "./secondFamily";
+import { API_VERSION, resourceNames } from "../../api/kinds/names";
+import { describeNameConflict } from "../../api/kinds/foreign";
+import type { PublishedServiceName, StoredEndpointSlice } from "./conditionalWrite";
+import { parseSliceKey } from "./secondFamily";
 
 const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
 /**
@@ -17,19 +17,19 @@ const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
  */
 const MANAGER = "porpoise-agent";
 
-export interface Owner {
+export interface SliceOwnerReference {
   readonly kind: string;
   readonly name: string;
   readonly uid?: string;
 }
 
-export interface SlicePlace {
+export interface EndpointSliceContext {
   readonly cluster: string;
   readonly namespace: string;
   /** UID of the MySQLCluster that owns the slice, or undefined if it has not been read yet. */
   readonly clusterUid?: string;
   /** Owners of the slice that is being replaced. */
-  readonly owners?: readonly Owner[];
+  readonly owners?: readonly SliceOwnerReference[];
   /**
    * The address of the writing pod. It determines the IP family of a slice without endpoints, which cannot be
    * changed later.
@@ -38,25 +38,27 @@ export interface SlicePlace {
 }
 
 /** A slice is named after its Service. The slice for the second IP family has a derived name. */
-export function sliceName(cluster: string, service: Service): string {
-  const { of, isSecond } = sliceOf(service);
-  return isSecond ? names.secondSlice(serviceName(cluster, of)) : serviceName(cluster, of);
+export function getEndpointSliceName(cluster: string, service: PublishedServiceName): string {
+  const { of, isSecond } = parseSliceKey(service);
+  return isSecond ? resourceNames.secondSlice(getServiceName(cluster, of)) : getServiceName(cluster, of);
 }
 
-function serviceName(cluster: string, service: Service): string {
-  if (service === "primary") return names.primarySlice(cluster);
-  return service === "replicas" ? names.replicasSlice(cluster) : names.poolService(cluster, service);
+function getServiceName(cluster: string, service: PublishedServiceName): string {
+  if (service === "primary") return resourceNames.primarySlice(cluster);
+  return service === "replicas"
+    ? resourceNames.replicasSlice(cluster)
+    : resourceNames.poolService(cluster, service);
 }
 
 /** `version` is the resourceVersion to replace, or undefined for a new slice. */
-export function endpointSlice(
-  request: PublishRequest,
-  place: SlicePlace,
+export function buildEndpointSlice(
+  request: PublishEndpointsRequest,
+  context: EndpointSliceContext,
   version: string | undefined,
 ): object {
-  const { cluster, namespace, podIp } = place;
-  const name = sliceName(cluster, request.service);
-  const { of, isSecond } = sliceOf(request.service);
+  const { cluster, namespace, podIp } = context;
+  const name = getEndpointSliceName(cluster, request.service);
+  const { of, isSecond } = parseSliceKey(request.service);
   const [first] = request.endpoints;
   const isOfIPv6 = first === undefined ? isIPv6(podIp) !== isSecond : isIPv6(first.ip);
   return {
@@ -67,17 +69,17 @@ export function endpointSlice(
       namespace,
       resourceVersion: version,
       labels: {
-        "kubernetes.io/service-name": serviceName(cluster, of),
+        "kubernetes.io/service-name": getServiceName(cluster, of),
         [MANAGED_BY]: MANAGER,
         [LABEL.cluster]: cluster,
       },
       annotations: { [ANNOTATION.term]: String(request.term), [ANNOTATION.clusterId]: request.clusterId },
-      ownerReferences: owned(place),
+      ownerReferences: buildOwnerReferences(context),
     },
     addressType: isOfIPv6 ? "IPv6" : "IPv4",
     // The name must be that of the Service's port, or kube-proxy finds no endpoint for it.
     ports: [{ name: "mysql", port: MYSQL_PORT, protocol: "TCP" }],
-    endpoints: request.endpoints.map((endpoint) => endpointObject(endpoint, namespace)),
+    endpoints: request.endpoints.map((endpoint) => buildEndpoint(endpoint, namespace)),
   };
 }
 
@@ -86,15 +88,15 @@ interface Metadata {
   readonly resourceVersion?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  readonly ownerReferences?: readonly Owner[];
+  readonly ownerReferences?: readonly SliceOwnerReference[];
 }
 
-export function ownersOf(object: unknown): readonly Owner[] {
+export function getSliceOwners(object: unknown): readonly SliceOwnerReference[] {
   return (object as { metadata?: Metadata }).metadata?.ownerReferences ?? [];
 }
 
 /** Extracts the fields that the conditional write needs. */
-export function storedSlice(object: unknown, cluster: string): StoredSlice {
+export function parseEndpointSlice(object: unknown, cluster: string): StoredEndpointSlice {
   const { metadata, endpoints } = object as {
     metadata?: Metadata;
     endpoints?: { addresses?: string[] }[] | null;
@@ -105,7 +107,7 @@ export function storedSlice(object: unknown, cluster: string): StoredSlice {
     clusterId: metadata?.annotations?.[ANNOTATION.clusterId],
     version: metadata?.resourceVersion ?? "",
     ips: (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
-    foreign: foreignText(metadata ?? {}, cluster),
+    foreign: describeOwnershipConflict(metadata ?? {}, cluster),
   };
 }
 
@@ -114,19 +116,22 @@ export function storedSlice(object: unknown, cluster: string): StoredSlice {
  * has the cluster's label, as every slice written by an agent does. Without the label, any other marker that
  * only Porpoise writes is enough, so that a removed label cannot block a failover.
  */
-function foreignText(metadata: Metadata, cluster: string): string | undefined {
+function describeOwnershipConflict(metadata: Metadata, cluster: string): string | undefined {
   const { name = "", labels = {} } = metadata;
   const owner = labels[LABEL.cluster];
-  if (owner === cluster || (owner === undefined && isMarked(metadata, cluster))) return undefined;
-  return notOursText(`EndpointSlice ${name}`, owner, cluster);
+  if (owner === cluster || (owner === undefined && hasOwnershipMarker(metadata, cluster))) return undefined;
+  return describeNameConflict(`EndpointSlice ${name}`, owner, cluster);
 }
 
-const isMarked = ({ labels, annotations, ownerReferences = [] }: Metadata, cluster: string): boolean =>
+const hasOwnershipMarker = (
+  { labels, annotations, ownerReferences = [] }: Metadata,
+  cluster: string,
+): boolean =>
   labels?.[MANAGED_BY] === MANAGER ||
   annotations?.[ANNOTATION.term] !== undefined ||
   ownerReferences.some(({ kind, name }) => kind === "MySQLCluster" && name === cluster);
 
-function endpointObject({ pod, ip, node }: PublishedEndpoint, namespace: string): object {
+function buildEndpoint({ pod, ip, node }: PublishedEndpoint, namespace: string): object {
   return {
     addresses: [ip],
     conditions: { ready: true, serving: true, terminating: false },
@@ -139,7 +144,11 @@ function endpointObject({ pod, ip, node }: PublishedEndpoint, namespace: string)
  * Leaves the stored owners unchanged if they include this cluster, because some API servers require
  * additional permissions to change owners.
  */
-function owned({ cluster: name, clusterUid: uid, owners = [] }: SlicePlace): readonly object[] | undefined {
+function buildOwnerReferences({
+  cluster: name,
+  clusterUid: uid,
+  owners = [],
+}: EndpointSliceContext): readonly object[] | undefined {
   if (uid === undefined || owners.some((owner) => owner.uid === uid))
     return owners.length === 0 ? undefined : owners;
   return [{ apiVersion: API_VERSION, kind: "MySQLCluster", name, uid }];

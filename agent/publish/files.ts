@@ -5,13 +5,13 @@
  */
 import { appendFile, mkdir, open, readFile, rm, stat } from "node:fs/promises";
 import * as path from "node:path";
-import { replaceFile } from "../../api/wire/replaceFile";
-import type { PublishRequest } from "../../api/wire/publish";
+import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
 import { sleep } from "../sleep";
-import type { PublishTarget } from "./target";
-import type { Service, SlicePort, StoredSlice } from "./conditionalWrite";
+import type { EndpointPublishTarget } from "./target";
+import type { PublishedServiceName, EndpointSliceStore, StoredEndpointSlice } from "./conditionalWrite";
 
-export interface SliceFile extends PublishRequest {
+export interface EndpointSliceFile extends PublishEndpointsRequest {
   readonly version: number;
 }
 
@@ -19,17 +19,20 @@ export interface SliceFile extends PublishRequest {
 const LOCK_STALE_MS = 1_000;
 
 /** Creates `directory` if it is missing. */
-export async function createFileTarget(directory: string, instance: string): Promise<PublishTarget> {
+export async function createFilePublishTarget(
+  directory: string,
+  instance: string,
+): Promise<EndpointPublishTarget> {
   await mkdir(directory, { recursive: true });
   return {
     syncMs: 0,
     lateMs: 1_500, // As on Kubernetes, clients see a change late.
-    slices: fileSlices(directory),
+    slices: createFileSliceStore(directory),
     secondAddress: () => Promise.resolve(undefined),
     drainGraceMs: () => Promise.resolve(0),
-    setRole: (role) => replace(path.join(directory, `role-${instance}.json`), { instance, role }),
-    async recordEvent(note) {
-      const line = JSON.stringify({ at: new Date().toISOString(), instance, ...note });
+    setRole: (role) => writeJsonFile(path.join(directory, `role-${instance}.json`), { instance, role }),
+    async recordEvent(event) {
+      const line = JSON.stringify({ at: new Date().toISOString(), instance, ...event });
       await appendFile(path.join(directory, "events.jsonl"), `${line}\n`);
     },
     close: () => undefined,
@@ -37,43 +40,46 @@ export async function createFileTarget(directory: string, instance: string): Pro
 }
 
 /** Returns undefined if the slice does not exist. */
-export async function readSliceFile(directory: string, service: Service): Promise<SliceFile | undefined> {
+export async function readEndpointSliceFile(
+  directory: string,
+  service: PublishedServiceName,
+): Promise<EndpointSliceFile | undefined> {
   const text = await readFile(path.join(directory, `${service}.json`), "utf8").catch(() => undefined);
-  return text === undefined ? undefined : (JSON.parse(text) as SliceFile);
+  return text === undefined ? undefined : (JSON.parse(text) as EndpointSliceFile);
 }
 
-function fileSlices(directory: string): SlicePort {
+function createFileSliceStore(directory: string): EndpointSliceStore {
   return {
     async read(service) {
-      const slice = await readSliceFile(directory, service);
-      return slice && stored(slice);
+      const slice = await readEndpointSliceFile(directory, service);
+      return slice && toStoredSlice(slice);
     },
     async write(request, version) {
-      return locked(path.join(directory, `${request.service}.lock`), async () => {
-        const current = await readSliceFile(directory, request.service);
+      return withLock(path.join(directory, `${request.service}.lock`), async () => {
+        const current = await readEndpointSliceFile(directory, request.service);
         if (current?.version.toString() !== version) return "conflict";
-        const next: SliceFile = { ...request, version: (current?.version ?? 0) + 1 };
-        await replace(path.join(directory, `${request.service}.json`), next);
-        return stored(next);
+        const next: EndpointSliceFile = { ...request, version: (current?.version ?? 0) + 1 };
+        await writeJsonFile(path.join(directory, `${request.service}.json`), next);
+        return toStoredSlice(next);
       });
     },
   };
 }
 
-function stored({ term, clusterId, version, endpoints }: SliceFile): StoredSlice {
+function toStoredSlice({ term, clusterId, version, endpoints }: EndpointSliceFile): StoredEndpointSlice {
   return { term, clusterId, version: String(version), ips: endpoints.map(({ ip }) => ip) };
 }
 
-const replace = (file: string, content: object): Promise<void> =>
-  replaceFile(file, JSON.stringify(content), {
+const writeJsonFile = (file: string, content: object): Promise<void> =>
+  replaceFileAtomically(file, JSON.stringify(content), {
     synced: "nothing",
     mode: 0o644,
     temporary: `${file}.${process.pid}.tmp`, // Members share the folder.
   });
 
-async function locked<T>(file: string, work: () => Promise<T>): Promise<T> {
+async function withLock<T>(file: string, work: () => Promise<T>): Promise<T> {
   const endsAt = performance.now() + 3 * LOCK_STALE_MS;
-  while (!(await take(file))) {
+  while (!(await tryLock(file))) {
     if (performance.now() > endsAt) throw new Error(`timed out waiting for the lock file ${file}`);
     await sleep(5);
   }
@@ -84,7 +90,7 @@ async function locked<T>(file: string, work: () => Promise<T>): Promise<T> {
   }
 }
 
-async function take(file: string): Promise<boolean> {
+async function tryLock(file: string): Promise<boolean> {
   try {
     await (await open(file, "wx")).close();
     return true;

@@ -1,30 +1,38 @@
 /** An EndpointSlice with the cluster's name but another owner is never overwritten, and is reported once. */
 import { afterEach, expect, test, vi } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import type { PublishRequest } from "../../api/wire/publish";
-import { leader } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
-import type { Log } from "../log";
-import type { EventText } from "../topology/surroundings";
-import type { PublishTarget } from "./target";
-import type { StoredSlice } from "./conditionalWrite";
-import { createPublisher } from "./publisher";
-import { endpointSlice, storedSlice } from "./endpointSlice";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { sampleLeaderState } from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
+import type { AgentLogger } from "../log";
+import type { KubernetesEventText } from "../topology/surroundings";
+import type { EndpointPublishTarget } from "./target";
+import type { StoredEndpointSlice } from "./conditionalWrite";
+import { createEndpointPublisher } from "./publisher";
+import { buildEndpointSlice, parseEndpointSlice } from "./endpointSlice";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
-const request: PublishRequest = { service: "primary", term: 3, leader: "shop-0.a", endpoints: [self] };
+const request: PublishEndpointsRequest = {
+  service: "primary",
+  term: 3,
+  leader: "shop-0.a",
+  endpoints: [self],
+};
 const place = { cluster: "shop", namespace: "retail", podIp: self.ip };
 /** Long enough for a slow machine. */
-const PATIENT = { timeout: 10_000 };
+const WAIT_OPTIONS = { timeout: 10_000 };
 
-const foreignOf = (metadata: object): string | undefined =>
-  storedSlice({ metadata: { name: "shop-primary", resourceVersion: "1", ...metadata } }, "shop").foreign;
+const findConflict = (metadata: object): string | undefined =>
+  parseEndpointSlice({ metadata: { name: "shop-primary", resourceVersion: "1", ...metadata } }, "shop")
+    .foreign;
 const cluster = (name: string) => ({ "porpoise.dev/cluster": name });
 const owned = (name: string) => [{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name, uid: "u" }];
 
 test("a slice written by one of the cluster's agents belongs to the cluster, whatever its cluster ID", () => {
   for (const clusterId of [undefined, "before", "after"])
-    expect(storedSlice(endpointSlice({ ...request, clusterId }, place, "1"), "shop").foreign).toBeUndefined();
+    expect(
+      parseEndpointSlice(buildEndpointSlice({ ...request, clusterId }, place, "1"), "shop").foreign,
+    ).toBeUndefined();
 });
 
 test.each([
@@ -39,7 +47,7 @@ test.each([
   },
   { name: "no cluster label, but an owner reference", metadata: { ownerReferences: owned("shop") } },
 ])("adopts a slice with any ownership marker: $name", ({ metadata }) => {
-  expect(foreignOf(metadata)).toBeUndefined();
+  expect(findConflict(metadata)).toBeUndefined();
 });
 
 test.each([
@@ -59,18 +67,23 @@ test.each([
     says: /is not managed by Porpoise/,
   },
 ])("reports an ownership conflict for a slice: $name", ({ metadata, says }) => {
-  expect(foreignOf(metadata)).toMatch(says);
+  expect(findConflict(metadata)).toMatch(says);
 });
 
 afterEach(() => void vi.useRealTimers());
 
 test("leaves a foreign slice unchanged, reports it once and publishes as soon as it is deleted", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  let stored: StoredSlice | undefined = { term: 0, version: "1", ips: ["10.9.9.9"], foreign: "not ours" };
-  const written: PublishRequest[] = [];
-  const notes: EventText[] = [];
+  let stored: StoredEndpointSlice | undefined = {
+    term: 0,
+    version: "1",
+    ips: ["10.9.9.9"],
+    foreign: "not ours",
+  };
+  const written: PublishEndpointsRequest[] = [];
+  const events: KubernetesEventText[] = [];
   const logged: object[] = [];
-  const target: PublishTarget = {
+  const target: EndpointPublishTarget = {
     syncMs: 0,
     lateMs: 0,
     slices: {
@@ -81,31 +94,36 @@ test("leaves a foreign slice unchanged, reports it once and publishes as soon as
       },
     },
     setRole: () => Promise.resolve(),
-    recordEvent: (note) => Promise.resolve(void notes.push(note)),
+    recordEvent: (note) => Promise.resolve(void events.push(note)),
     close: () => undefined,
   };
   const quiet = (): void => undefined;
-  const log: Log = { debug: quiet, info: quiet, error: quiet, warn: (fields) => void logged.push(fields) };
-  const state = leader();
-  const publisher = createPublisher({
+  const log: AgentLogger = {
+    debug: quiet,
+    info: quiet,
+    error: quiet,
+    warn: (fields) => void logged.push(fields),
+  };
+  const state = sampleLeaderState();
+  const publisher = createEndpointPublisher({
     self,
     target,
     log,
     now: () => 0,
     refreshEveryMs: 1_000,
-    topology: topologyOf(() => state, { now: () => 0 }),
-    intent: () => ({ members: [{ name: "shop-1", role: "voter" }] }) as unknown as Intent,
-    askPeer: () => Promise.reject(new Error("nobody else may write it either")),
+    topology: createFakeRaftTopology(() => state, { now: () => 0 }),
+    intent: () => ({ members: [{ name: "shop-1", role: "voter" }] }) as unknown as ClusterIntent,
+    publishViaPeer: () => Promise.reject(new Error("nobody else may write it either")),
   });
   publisher.follow();
   publisher.publishPrimary(state.durable.term);
-  await vi.waitFor(() => expect(logged).toEqual([{ term: 7, reason: "not ours" }]), PATIENT);
+  await vi.waitFor(() => expect(logged).toEqual([{ term: 7, reason: "not ours" }]), WAIT_OPTIONS);
   await vi.advanceTimersByTimeAsync(1_000);
-  await vi.waitFor(() => expect(logged).toHaveLength(2), PATIENT);
-  expect(notes).toEqual([{ type: "Warning", reason: "Refused", message: "not ours" }]);
+  await vi.waitFor(() => expect(logged).toHaveLength(2), WAIT_OPTIONS);
+  expect(events).toEqual([{ type: "Warning", reason: "Refused", message: "not ours" }]);
   expect(written).toEqual([]);
   stored = undefined;
   await vi.advanceTimersByTimeAsync(1_000);
-  await vi.waitFor(() => expect(written).toMatchObject([{ service: "primary", term: 7 }]), PATIENT);
+  await vi.waitFor(() => expect(written).toMatchObject([{ service: "primary", term: 7 }]), WAIT_OPTIONS);
   publisher.close();
 });

@@ -3,70 +3,71 @@
  * before a switchover, and mysqld stops accepting writes only once they have paused, so their clients see no
  * errors. A proxy confirms that it has applied a route by sending the route's tag with its next poll.
  */
-import type { Route } from "../../api/wire/route";
-import { ROUTE_HOLD_MS } from "../../api/wire/route";
+import type { AgentRoute } from "../../api/wire/route";
+import { ROUTE_LONG_POLL_MS } from "../../api/wire/route";
 
 /** A proxy that has not polled for this long is forgotten. */
-const GONE_MS = 2 * ROUTE_HOLD_MS;
+const PROXY_EXPIRY_MS = 2 * ROUTE_LONG_POLL_MS;
 /** Bounds memory, because the endpoint is unauthenticated. */
-const HOLDERS_MAX = 100;
+const MAX_PROXIES = 100;
 
-interface Holder {
+interface ProxyState {
   /** Time of the last poll, in monotonic milliseconds. */
   readonly askedAt: number;
   /** The last route sent to the proxy. */
-  readonly told?: Pick<Route, "tag" | "leads">;
+  readonly told?: Pick<AgentRoute, "tag" | "leads">;
   /** True if the proxy may still be sending writes to this member. */
   readonly isOpen: boolean;
 }
 
-export class Holders {
-  private readonly known = new Map<string, Holder>();
+export class ProxyPauseTracker {
+  private readonly proxies = new Map<string, ProxyState>();
   private readonly waiting = new Set<() => void>();
 
   /** `now` returns monotonic milliseconds. */
   constructor(private readonly now: () => number) {}
 
-  asked(name: string, after: string | undefined): void {
-    this.forget();
-    if (!this.known.has(name) && this.known.size >= HOLDERS_MAX) return;
-    const { told, isOpen = true } = this.known.get(name) ?? {};
-    const hasDone = told !== undefined && told.tag === after;
-    this.known.set(name, {
+  recordPoll(name: string, after: string | undefined): void {
+    this.removeExpired();
+    if (!this.proxies.has(name) && this.proxies.size >= MAX_PROXIES) return;
+    const { told, isOpen = true } = this.proxies.get(name) ?? {};
+    const hasApplied = told !== undefined && told.tag === after;
+    this.proxies.set(name, {
       askedAt: this.now(),
-      isOpen: hasDone ? told.leads : isOpen,
+      isOpen: hasApplied ? told.leads : isOpen,
       ...(told && { told }),
     });
-    for (const look of this.waiting) look();
+    for (const check of this.waiting) check();
   }
 
-  answered(name: string, { tag, leads }: Route): void {
-    const holder = this.known.get(name);
-    if (holder) this.known.set(name, { ...holder, told: { tag, leads } });
+  recordResponse(name: string, { tag, leads }: AgentRoute): void {
+    const proxy = this.proxies.get(name);
+    if (proxy) this.proxies.set(name, { ...proxy, told: { tag, leads } });
   }
 
-  private forget(): void {
-    for (const [name, { askedAt }] of this.known) if (askedAt < this.now() - GONE_MS) this.known.delete(name);
+  private removeExpired(): void {
+    for (const [name, { askedAt }] of this.proxies)
+      if (askedAt < this.now() - PROXY_EXPIRY_MS) this.proxies.delete(name);
   }
 
   /**
    * Waits up to `limitMs` for all proxies to pause their clients. Returns false if there are no such proxies.
    */
-  async hold(limitMs: number): Promise<boolean> {
-    this.forget();
-    if (this.known.size === 0) return false;
+  async waitUntilPaused(limitMs: number): Promise<boolean> {
+    this.removeExpired();
+    if (this.proxies.size === 0) return false;
     await new Promise<void>((resolve) => {
       const end = (): void => {
         clearTimeout(timer);
-        this.waiting.delete(look);
+        this.waiting.delete(check);
         resolve();
       };
-      const look = (): void => {
-        if ([...this.known.values()].every(({ isOpen }) => !isOpen)) end();
+      const check = (): void => {
+        if ([...this.proxies.values()].every(({ isOpen }) => !isOpen)) end();
       };
       const timer = setTimeout(end, limitMs);
-      this.waiting.add(look);
-      look();
+      this.waiting.add(check);
+      check();
     });
     return true;
   }

@@ -1,8 +1,8 @@
 /** Publishes EndpointSlices, the pod's role label and events. */
-export type { PublishTarget } from "./target";
-export type { PublishOutcome } from "./conditionalWrite";
-export { createFileTarget, readSliceFile, type SliceFile } from "./files";
-export { createKubeTarget, SERVICE_ACCOUNT } from "./kube";
-export { createPublisher, type Publisher } from "./publisher";
-export { Holders } from "./holders";
-export { RouteTeller, tellingProxies } from "./route";
+export type { EndpointPublishTarget } from "./target";
+export type { EndpointPublishOutcome } from "./conditionalWrite";
+export { createFilePublishTarget, readEndpointSliceFile, type EndpointSliceFile } from "./files";
+export { createKubePublishTarget, SERVICE_ACCOUNT_DIRECTORY } from "./kube";
+export { createEndpointPublisher, type EndpointPublisher } from "./publisher";
+export { ProxyPauseTracker } from "./holders";
+export { ProxyRouteNotifier, withProxyNotifications } from "./route";

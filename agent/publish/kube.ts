@@ -10,18 +10,24 @@ import { isIPv6 } from "node:net";
 import type { MemberRole } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
 import { LABEL } from "../../api/kinds/labels";
-import { API_VERSION, GROUP } from "../../api/kinds/names";
-import type { Reply } from "../../api/wire/exchange";
-import { createHttpsClient, type HttpsClient, type RequestOptions } from "../https";
-import type { EventText } from "../topology/surroundings";
+import { API_VERSION, API_GROUP } from "../../api/kinds/names";
+import type { HttpsResponse } from "../../api/wire/exchange";
+import { createHttpsClient, type HttpsClient, type HttpsRequestOptions } from "../https";
+import type { KubernetesEventText } from "../topology/surroundings";
 import { withTimeout } from "../timeout";
-import { drainGraceMs, type StoredPod } from "./storedPod";
-import type { PublishTarget } from "./target";
-import type { Service, SlicePort } from "./conditionalWrite";
-import { Credentials } from "./credentials";
-import { endpointSlice, ownersOf, sliceName, storedSlice, type Owner } from "./endpointSlice";
+import { getEvictionGraceMs, type AgentPodFields } from "./storedPod";
+import type { EndpointPublishTarget } from "./target";
+import type { PublishedServiceName, EndpointSliceStore } from "./conditionalWrite";
+import { ServiceAccountCredentials } from "./credentials";
+import {
+  buildEndpointSlice,
+  getSliceOwners,
+  getEndpointSliceName,
+  parseEndpointSlice,
+  type SliceOwnerReference,
+} from "./endpointSlice";
 
-export interface KubeOptions {
+export interface KubePublishTargetOptions {
   readonly cluster: string;
   readonly namespace: string;
   readonly pod: string;
@@ -38,38 +44,40 @@ export interface KubeOptions {
 }
 
 /** The timeout grows by up to this factor for a slow API server. Otherwise no request would ever finish. */
-const PATIENCE_MAX = 8;
+const MAX_TIMEOUT_FACTOR = 8;
 
-export const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
+export const SERVICE_ACCOUNT_DIRECTORY = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** kube-proxy's default. A change that follows another within this time is applied that much later. */
 const PROXY_SYNC_MS = 1_000;
 /** The time that kube-proxy needs to apply a change after its sync delay. */
 const PROXY_WORK_MS = 500;
 /** Kept short because a force-deleted pod has only two seconds to shut down. */
-const ENDING_MS = 500;
+const SHUTDOWN_REQUEST_TIMEOUT_MS = 500;
 
 /** Creates the target for the pod's own namespace. @throws if the service account's files cannot be read. */
-export async function createKubeTarget(options: KubeOptions): Promise<PublishTarget> {
-  const credentials = await Credentials.open(options.serviceAccount);
+export async function createKubePublishTarget(
+  options: KubePublishTargetOptions,
+): Promise<EndpointPublishTarget> {
+  const credentials = await ServiceAccountCredentials.open(options.serviceAccount);
   const newAgent = (): https.Agent =>
     new https.Agent({ keepAlive: true, ca: credentials.ca, maxSockets: 4, scheduling: "lifo" });
   const client = createHttpsClient({ port: options.port, newAgent, resetOnFailure: true });
   return new KubeTarget(options, credentials, client);
 }
 
-class KubeTarget implements PublishTarget {
+class KubeTarget implements EndpointPublishTarget {
   readonly syncMs = PROXY_SYNC_MS;
   readonly lateMs = PROXY_SYNC_MS + PROXY_WORK_MS;
-  readonly slices: SlicePort;
+  readonly slices: EndpointSliceStore;
   private clusterUid: string | undefined;
   /** The stored owner references of each slice. */
-  private readonly owners = new Map<Service, readonly Owner[]>();
+  private readonly owners = new Map<PublishedServiceName, readonly SliceOwnerReference[]>();
   private limitMs: number;
 
   constructor(
-    private readonly options: KubeOptions,
-    private readonly credentials: Credentials,
+    private readonly options: KubePublishTargetOptions,
+    private readonly credentials: ServiceAccountCredentials,
     private readonly client: HttpsClient,
   ) {
     this.limitMs = options.timeoutMs;
@@ -91,16 +99,16 @@ class KubeTarget implements PublishTarget {
   drainGraceMs(): Promise<number | undefined> {
     const reading = withTimeout(
       this.readPod(this.options.pod),
-      ENDING_MS,
+      SHUTDOWN_REQUEST_TIMEOUT_MS,
       () => new Error("the API server did not respond"),
     );
-    return reading.then(drainGraceMs, () => undefined);
+    return reading.then(getEvictionGraceMs, () => undefined);
   }
 
   /** Returns an empty object if the pod does not exist. */
-  private async readPod(pod: string): Promise<StoredPod> {
+  private async readPod(pod: string): Promise<AgentPodFields> {
     const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
-    return reply.status === 404 ? {} : (JSON.parse(expectOk(reply, `pod ${pod}`)) as StoredPod);
+    return reply.status === 404 ? {} : (JSON.parse(expectOk(reply, `pod ${pod}`)) as AgentPodFields);
   }
 
   async setRole(role: MemberRole): Promise<void> {
@@ -112,7 +120,7 @@ class KubeTarget implements PublishTarget {
     expectOk(reply, `label of pod ${pod}`);
   }
 
-  async recordEvent(note: EventText, id: string): Promise<void> {
+  async recordEvent(eventText: KubernetesEventText, id: string): Promise<void> {
     const { cluster, namespace, instance } = this.options;
     const uid = await this.readClusterUid();
     const at = new Date().toISOString();
@@ -121,9 +129,9 @@ class KubeTarget implements PublishTarget {
       kind: "Event",
       metadata: { name: `${cluster}.${id}`, namespace },
       involvedObject: { apiVersion: API_VERSION, kind: "MySQLCluster", name: cluster, namespace, uid },
-      reason: note.reason,
-      message: note.message.slice(0, 1024),
-      type: note.type,
+      reason: eventText.reason,
+      message: eventText.message.slice(0, 1024),
+      type: eventText.type,
       count: 1,
       firstTimestamp: at,
       lastTimestamp: at,
@@ -133,37 +141,42 @@ class KubeTarget implements PublishTarget {
     };
     const reply = await this.call("POST", `/api/v1/namespaces/${namespace}/events`, event);
     if (reply.status === 409) return; // An earlier attempt succeeded after it had timed out.
-    expectOk(reply, `event ${note.reason}`);
+    expectOk(reply, `event ${eventText.reason}`);
   }
 
-  private async read(service: Service): ReturnType<SlicePort["read"]> {
+  private async read(service: PublishedServiceName): ReturnType<EndpointSliceStore["read"]> {
     if (this.clusterUid === undefined) await this.readClusterUid(); // Read it now to save time in a failover.
     const reply = await this.call("GET", this.slicePath(service));
     if (reply.status === 404) return undefined;
-    return this.known(service, reply);
+    return this.parseSliceResponse(service, reply);
   }
 
   /** Also remembers the slice's owners. @throws if the API server rejected the request. */
-  private known(service: Service, reply: Reply): ReturnType<typeof storedSlice> {
+  private parseSliceResponse(
+    service: PublishedServiceName,
+    reply: HttpsResponse,
+  ): ReturnType<typeof parseEndpointSlice> {
     const object: unknown = JSON.parse(expectOk(reply, `${service} EndpointSlice`));
-    this.owners.set(service, ownersOf(object));
-    return storedSlice(object, this.options.cluster);
+    this.owners.set(service, getSliceOwners(object));
+    return parseEndpointSlice(object, this.options.cluster);
   }
 
-  private async write(...[request, version]: Parameters<SlicePort["write"]>): ReturnType<SlicePort["write"]> {
+  private async write(
+    ...[request, version]: Parameters<EndpointSliceStore["write"]>
+  ): ReturnType<EndpointSliceStore["write"]> {
     const { cluster, namespace, podIp } = this.options;
     // A slice without an owner would never be garbage-collected, and adding an owner later requires
     // permission to delete the slice.
-    if (version === undefined) await this.needClusterUid();
+    if (version === undefined) await this.requireClusterUid();
     const owners = version === undefined ? [] : this.owners.get(request.service);
-    const place = { cluster, namespace, podIp, clusterUid: this.clusterUid, owners };
-    const object = endpointSlice(request, place, version);
+    const context = { cluster, namespace, podIp, clusterUid: this.clusterUid, owners };
+    const object = buildEndpointSlice(request, context, version);
     const path = version === undefined ? this.slicesPath() : this.slicePath(request.service);
     const reply = await this.call(version === undefined ? "POST" : "PUT", path, object);
     // 409 means that the slice has changed or been created, and 404 that it has been deleted. Both require a
     // reread.
     if (reply.status === 409 || (reply.status === 404 && version !== undefined)) return "conflict";
-    return this.known(request.service, reply);
+    return this.parseSliceResponse(request.service, reply);
   }
 
   /** Returns the UID for owner references and events, or undefined if the API server denies the read. */
@@ -173,23 +186,27 @@ class KubeTarget implements PublishTarget {
   }
 
   /** @throws with the API server's message if the UID cannot be read. */
-  private async needClusterUid(): Promise<void> {
+  private async requireClusterUid(): Promise<void> {
     if (this.clusterUid === undefined)
       expectOk(await this.readCluster(), `MySQLCluster ${this.options.cluster}`);
   }
 
-  private async readCluster(): Promise<Reply> {
+  private async readCluster(): Promise<HttpsResponse> {
     const { cluster, namespace } = this.options;
     const reply = await this.call(
       "GET",
-      `/apis/${GROUP}/v1/namespaces/${namespace}/mysqlclusters/${cluster}`,
+      `/apis/${API_GROUP}/v1/namespaces/${namespace}/mysqlclusters/${cluster}`,
     );
     if (reply.status === 200)
       this.clusterUid = (JSON.parse(reply.body) as { metadata?: { uid?: string } }).metadata?.uid;
     return reply;
   }
 
-  private async call(method: RequestOptions["method"], path: string, body?: object): Promise<Reply> {
+  private async call(
+    method: HttpsRequestOptions["method"],
+    path: string,
+    body?: object,
+  ): Promise<HttpsResponse> {
     const token = await this.credentials.token(() => this.client.reset());
     const authorization = { authorization: `Bearer ${token}` };
     const patch: Record<string, string> =
@@ -199,16 +216,16 @@ class KubeTarget implements PublishTarget {
     const request = { method, path, body: body && JSON.stringify(body), timeoutMs: this.limitMs, headers };
     try {
       const reply = await this.client.request(this.options.host, request);
-      if (reply.status === 401) this.credentials.doubt();
+      if (reply.status === 401) this.credentials.invalidate();
       return reply;
     } catch (error) {
-      this.credentials.doubt();
+      this.credentials.invalidate();
       throw error;
     } finally {
       // The next timeout is twice the duration of this request, whether or not it succeeded.
       const { timeoutMs } = this.options;
       const took = performance.now() - since;
-      this.limitMs = Math.min(Math.max(timeoutMs, 2 * took), PATIENCE_MAX * timeoutMs);
+      this.limitMs = Math.min(Math.max(timeoutMs, 2 * took), MAX_TIMEOUT_FACTOR * timeoutMs);
     }
   }
 
@@ -216,18 +233,18 @@ class KubeTarget implements PublishTarget {
     return `/apis/discovery.k8s.io/v1/namespaces/${this.options.namespace}/endpointslices`;
   }
 
-  private slicePath(service: Service): string {
-    return `${this.slicesPath()}/${sliceName(this.options.cluster, service)}`;
+  private slicePath(service: PublishedServiceName): string {
+    return `${this.slicesPath()}/${getEndpointSliceName(this.options.cluster, service)}`;
   }
 }
 
 /** Returns the body of a successful response. @throws with the API server's message. */
-function expectOk({ status, body }: Reply, what: string): string {
+function expectOk({ status, body }: HttpsResponse, what: string): string {
   if (status >= 200 && status < 300) return body;
-  throw new Error(`${what}: the API server returned HTTP ${status}: ${messageOf(body)}`);
+  throw new Error(`${what}: the API server returned HTTP ${status}: ${parseErrorMessage(body)}`);
 }
 
-function messageOf(body: string): string {
+function parseErrorMessage(body: string): string {
   try {
     return String((JSON.parse(body) as { message?: unknown }).message).slice(0, 300);
   } catch {

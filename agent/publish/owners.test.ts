@@ -4,14 +4,14 @@
  */
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { PublishRequest } from "../../api/wire/publish";
-import { fakeApiServerFor, type FakeApiServer } from "../../test/samples/apiServer";
-import type { PublishTarget } from "./target";
-import { ConditionalWriter } from "./conditionalWrite";
-import { createKubeTarget } from "./kube";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { startFakeApiServer, type FakeApiServer } from "../../test/samples/apiServer";
+import type { EndpointPublishTarget } from "./target";
+import { ConditionalSliceWriter } from "./conditionalWrite";
+import { createKubePublishTarget } from "./kube";
 
 const endpoints = [{ instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" }];
-const request = (term: number): PublishRequest => ({
+const request = (term: number): PublishEndpointsRequest => ({
   service: "primary",
   term,
   leader: "shop-0.a",
@@ -20,12 +20,12 @@ const request = (term: number): PublishRequest => ({
 
 let api: FakeApiServer;
 let directory: string;
-let target: PublishTarget;
-let writer: ConditionalWriter;
+let target: EndpointPublishTarget;
+let writer: ConditionalSliceWriter;
 
 beforeEach(async () => {
-  ({ api, directory } = await fakeApiServerFor("owners"));
-  target = await createKubeTarget({
+  ({ api, directory } = await startFakeApiServer("owners"));
+  target = await createKubePublishTarget({
     cluster: "shop",
     namespace: "retail",
     pod: "shop-0-0",
@@ -36,7 +36,7 @@ beforeEach(async () => {
     serviceAccount: directory,
     timeoutMs: 5_000,
   });
-  writer = new ConditionalWriter(target.slices);
+  writer = new ConditionalSliceWriter(target.slices);
 });
 afterEach(async () => {
   target.close();

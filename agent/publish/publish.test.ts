@@ -1,57 +1,63 @@
 import { readFile, rm } from "node:fs/promises";
 import * as path from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import type { PublishRequest } from "../../api/wire/publish";
-import { fakeApiServerFor, type FakeApiServer } from "../../test/samples/apiServer";
-import { leading as sampleLeader, peer as samplePeer } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
-import type { Log } from "../log";
-import { freshDurable, initialState, tuningOf } from "../raft";
-import type { Leader, Peer, State } from "../raft/types";
-import type { PublishTarget } from "./target";
-import { ConditionalWriter, type PublishOutcome } from "./conditionalWrite";
-import { createFileTarget, createKubeTarget, createPublisher, readSliceFile, type Publisher } from ".";
-import { createReconciler } from "../reconciler";
-import { endpointSlice } from "./endpointSlice";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { startFakeApiServer, type FakeApiServer } from "../../test/samples/apiServer";
+import { sampleLeaderRole as sampleLeader, samplePeerState as samplePeer } from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
+import type { AgentLogger } from "../log";
+import { createDurableRaftState, createInitialRaftState, computeElectionTuning } from "../raft";
+import type { LeaderRole, PeerProgress, RaftState } from "../raft/types";
+import type { EndpointPublishTarget } from "./target";
+import { ConditionalSliceWriter, type EndpointPublishOutcome } from "./conditionalWrite";
+import {
+  createFilePublishTarget,
+  createKubePublishTarget,
+  createEndpointPublisher,
+  readEndpointSliceFile,
+  type EndpointPublisher,
+} from ".";
+import { createValueReconciler } from "../reconciler";
+import { buildEndpointSlice } from "./endpointSlice";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1", node: "node-a" };
-const request = (term: number, ip = self.ip): PublishRequest => ({
+const request = (term: number, ip = self.ip): PublishEndpointsRequest => ({
   service: "primary",
   term,
   leader: "shop-0.a",
   endpoints: [{ ...self, ip }],
 });
-const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
+const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
 const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
 /** Long enough for a slow machine. */
-const PATIENT = { timeout: 10_000 };
+const WAIT_OPTIONS = { timeout: 10_000 };
 
-const peer = (id: string, change: Partial<Peer["health"]> = {}, answeredAt = 1000): Peer =>
+const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, answeredAt = 1000): PeerProgress =>
   samplePeer(id, {
     answeredAt,
     receiving: 3,
     health: { serving: true, lagMs: 0, address: `10.0.0.${id.charCodeAt(5) - 46}`, ...change },
   });
-const leader = (peers: readonly Peer[], phase: Leader["phase"] = "open"): Leader =>
+const leader = (peers: readonly PeerProgress[], phase: LeaderRole["phase"] = "open"): LeaderRole =>
   sampleLeader({
     phase,
     leaseUntil: Infinity,
     peers: Object.fromEntries(peers.map((each) => [each.id, each])),
   });
-function leading(term: number, role: State["role"] = leader([])): State {
+function leading(term: number, role: RaftState["role"] = leader([])): RaftState {
   const config = { term, version: 1, voters, witnesses: [], k: 1 };
-  return { ...initialState({ ...freshDurable("shop-0.a"), term, config }, tuning), role };
+  return { ...createInitialRaftState({ ...createDurableRaftState("shop-0.a"), term, config }, tuning), role };
 }
 
 let directory: string;
 let api: FakeApiServer;
-let target: PublishTarget;
-const publishers: Publisher[] = [];
+let target: EndpointPublishTarget;
+const publishers: EndpointPublisher[] = [];
 
 beforeEach(async () => {
-  ({ api, directory } = await fakeApiServerFor("publish"));
-  target = await createKubeTarget({
+  ({ api, directory } = await startFakeApiServer("publish"));
+  target = await createKubePublishTarget({
     cluster: "shop",
     namespace: "retail",
     pod: "shop-0-0",
@@ -72,7 +78,7 @@ afterEach(async () => {
 
 describe("conditional EndpointSlice writes", () => {
   test("creates the first slice with its labels, owner, port and endpoint", async () => {
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     expect(await writer.write(request(3))).toEqual({ result: "written" });
     expect(api.slices.get("shop-primary")).toMatchObject({
       metadata: {
@@ -94,7 +100,7 @@ describe("conditional EndpointSlice writes", () => {
 
   test("needs one request for a failover after a recent read", async () => {
     api.touch("shop-primary", 2, "10.0.0.9");
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
     api.requests.length = 0;
     expect(await writer.write(request(3))).toEqual({ result: "written" });
@@ -103,7 +109,7 @@ describe("conditional EndpointSlice writes", () => {
 
   test("rereads after a conflict and overwrites a lower term", async () => {
     api.touch("shop-primary", 1, "10.0.0.9");
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
     api.touch("shop-primary", 2, "10.0.0.8");
     api.requests.length = 0;
@@ -113,7 +119,7 @@ describe("conditional EndpointSlice writes", () => {
 
   test("never overwrites a higher term, even one written after the read", async () => {
     api.touch("shop-primary", 2, "10.0.0.9");
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
     api.touch("shop-primary", 4, "10.0.0.2");
     expect(await writer.write(request(3))).toEqual({ result: "superseded", term: 4 });
@@ -121,7 +127,7 @@ describe("conditional EndpointSlice writes", () => {
   });
 
   test("rereads the slice before skipping a write", async () => {
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     await writer.write(request(3));
     api.touch("shop-primary", 3, "10.0.0.7"); // A third party edits the slice but keeps the term.
     expect(await writer.write(request(3))).toEqual({ result: "written" });
@@ -130,7 +136,7 @@ describe("conditional EndpointSlice writes", () => {
   });
 
   test("recreates a deleted slice", async () => {
-    const writer = new ConditionalWriter(target.slices);
+    const writer = new ConditionalSliceWriter(target.slices);
     await writer.write(request(3));
     api.slices.delete("shop-primary");
     expect(await writer.write(request(4))).toEqual({ result: "written" });
@@ -139,78 +145,78 @@ describe("conditional EndpointSlice writes", () => {
 
   test.each([0, 500, 403])("reports the API server as unreachable on status %d", async (fault) => {
     api.fault = fault;
-    expect(await new ConditionalWriter(target.slices).write(request(3))).toMatchObject({
+    expect(await new ConditionalSliceWriter(target.slices).write(request(3))).toMatchObject({
       result: "unreachable",
     });
   });
 });
 
-interface Setting {
-  state: State;
+interface Fixture {
+  state: RaftState;
   /** How many milliseconds the publisher's clock is ahead of the real one. */
   ahead: number;
   readonly logged: string[];
   readonly asked: string[];
-  readonly publisher: Publisher;
+  readonly publisher: EndpointPublisher;
 }
 
-function publisher(
-  start: State,
-  askPeer: (instance: string) => Promise<PublishOutcome>,
-  intent?: Intent,
-): Setting {
+function startPublisher(
+  start: RaftState,
+  askPeer: (instance: string) => Promise<EndpointPublishOutcome>,
+  intent?: ClusterIntent,
+): Fixture {
   const fields = { state: start, ahead: 0, asked: [], logged: [] };
-  const setting = fields as unknown as Setting & { publisher: Publisher };
-  const note = (_fields: object, message: string): void => void setting.logged.push(message);
-  const log: Log = { debug: note, info: note, warn: note, error: note };
-  const now = (): number => performance.now() + setting.ahead;
-  setting.publisher = createPublisher({
+  const fixture = fields as unknown as Fixture & { publisher: EndpointPublisher };
+  const note = (_fields: object, message: string): void => void fixture.logged.push(message);
+  const log: AgentLogger = { debug: note, info: note, warn: note, error: note };
+  const now = (): number => performance.now() + fixture.ahead;
+  fixture.publisher = createEndpointPublisher({
     self,
     target,
     log,
-    topology: topologyOf(() => setting.state, { now }),
+    topology: createFakeRaftTopology(() => fixture.state, { now }),
     now,
     intent: () =>
       intent ??
       ({
         members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name, role: "voter" })),
-      } as unknown as Intent),
-    askPeer: (instance) => {
-      setting.asked.push(instance);
+      } as unknown as ClusterIntent),
+    publishViaPeer: (instance) => {
+      fixture.asked.push(instance);
       return askPeer(instance);
     },
     refreshEveryMs: 60_000,
   });
-  publishers.push(setting.publisher);
-  return setting;
+  publishers.push(fixture.publisher);
+  return fixture;
 }
-const noPeer = (): Promise<PublishOutcome> => Promise.reject(new Error("no route"));
+const noPeer = (): Promise<EndpointPublishOutcome> => Promise.reject(new Error("no route"));
 
 describe("the publisher", () => {
   test("reports kube-proxy as busy for a second after a change", async () => {
-    const setting = publisher(leading(3), noPeer);
-    expect(setting.publisher.busyMs()).toBe(0);
-    setting.publisher.publishPrimary(3);
-    await vi.waitFor(() => expect(setting.publisher.busyMs()).toBeGreaterThan(0), PATIENT);
-    expect(setting.publisher.busyMs()).toBeLessThanOrEqual(1000);
-    setting.ahead += 1000;
-    expect(setting.publisher.busyMs()).toBe(0);
+    const fixture = startPublisher(leading(3), noPeer);
+    expect(fixture.publisher.busyMs()).toBe(0);
+    fixture.publisher.publishPrimary(3);
+    await vi.waitFor(() => expect(fixture.publisher.busyMs()).toBeGreaterThan(0), WAIT_OPTIONS);
+    expect(fixture.publisher.busyMs()).toBeLessThanOrEqual(1000);
+    fixture.ahead += 1000;
+    expect(fixture.publisher.busyMs()).toBe(0);
   });
 
   test("writes through another member if the leader cannot reach the API server", async () => {
     api.fault = 0;
-    const { publisher: one, asked } = publisher(leading(3), async (instance) =>
+    const { publisher: one, asked } = startPublisher(leading(3), async (instance) =>
       instance === "shop-1" ? { result: "unreachable", reason: "no" } : { result: "written" },
     );
     one.publishPrimary(3);
-    await vi.waitFor(() => expect(asked).toEqual(["shop-1", "shop-2"]), PATIENT);
+    await vi.waitFor(() => expect(asked).toEqual(["shop-1", "shop-2"]), WAIT_OPTIONS);
   });
 
   test("keeps retrying as leader until the API server is available", async () => {
     api.fault = 503;
-    const { publisher: one } = publisher(leading(3), noPeer);
+    const { publisher: one } = startPublisher(leading(3), noPeer);
     one.publishPrimary(3);
-    await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), PATIENT);
+    await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), WAIT_OPTIONS);
     expect(api.slices.size).toBe(0);
     api.fault = undefined;
     await vi.waitFor(
@@ -218,7 +224,7 @@ describe("the publisher", () => {
         expect(api.slices.get("shop-primary")?.metadata.annotations).toMatchObject({
           "porpoise.dev/term": "3",
         }),
-      PATIENT,
+      WAIT_OPTIONS,
     );
   });
 
@@ -226,10 +232,10 @@ describe("the publisher", () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     try {
       api.fault = 503;
-      const setting = publisher(leading(3), noPeer);
-      setting.publisher.publishPrimary(3);
-      await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), PATIENT);
-      setting.state = leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" });
+      const fixture = startPublisher(leading(3), noPeer);
+      fixture.publisher.publishPrimary(3);
+      await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), WAIT_OPTIONS);
+      fixture.state = leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" });
       api.fault = undefined;
       // Let each backoff expire, and give the request that follows time to complete.
       for (let trip = 0; trip < 40; trip += 1) {
@@ -244,26 +250,26 @@ describe("the publisher", () => {
 
   test("does not reclaim the Service for a deposed leader", async () => {
     api.touch("shop-primary", 5, "10.0.0.2");
-    const { publisher: one, logged } = publisher(leading(3), noPeer); // It does not yet know that it was deposed.
+    const { publisher: one, logged } = startPublisher(leading(3), noPeer); // It does not yet know that it was deposed.
     one.publishPrimary(3);
     const given = "not publishing as primary: the EndpointSlice belongs to a later term or another cluster";
-    await vi.waitFor(() => expect(logged).toContain(given), PATIENT);
+    await vi.waitFor(() => expect(logged).toContain(given), WAIT_OPTIONS);
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });
 
   test("sets, updates and removes the role label despite API errors", async () => {
-    const setting = publisher(leading(3), noPeer);
-    const follow = (state: State): void => {
-      setting.state = state;
-      setting.publisher.follow();
+    const fixture = startPublisher(leading(3), noPeer);
+    const follow = (state: RaftState): void => {
+      fixture.state = state;
+      fixture.publisher.follow();
     };
     api.fault = 500;
     follow(leading(3));
     const patched = (): number => api.requests.filter((request) => request === "PATCH shop-0-0").length;
-    await vi.waitFor(() => expect(patched()).toBeGreaterThan(0), PATIENT);
+    await vi.waitFor(() => expect(patched()).toBeGreaterThan(0), WAIT_OPTIONS);
     api.fault = undefined;
     const labelled = (role: string | null): Promise<void> =>
-      vi.waitFor(() => expect(api.labels).toEqual({ "porpoise.dev/role": role }), PATIENT);
+      vi.waitFor(() => expect(api.labels).toEqual({ "porpoise.dev/role": role }), WAIT_OPTIONS);
     await labelled("primary");
     const before = patched();
     follow(leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" }));
@@ -277,20 +283,20 @@ describe("the publisher", () => {
 
   test("adds and removes replicas by health, with at most one write per second", async () => {
     const members = ["shop-0", "shop-1", "shop-2"].map((name) => ({ name, role: "voter" }));
-    const intent = { members, maxLagMs: 1000, usePrimary: "fallback" } as unknown as Intent;
+    const intent = { members, maxLagMs: 1000, usePrimary: "fallback" } as unknown as ClusterIntent;
     const at = (): number => performance.now() + 1_050;
     const both = () => leading(3, leader([peer("shop-1.b", {}, at()), peer("shop-2.c", {}, at())]));
-    const setting = publisher(both(), noPeer, intent);
-    setting.publisher.publishPrimary(3);
-    const follow = (state: State): void => {
-      setting.state = state;
-      setting.publisher.follow();
+    const fixture = startPublisher(both(), noPeer, intent);
+    fixture.publisher.publishPrimary(3);
+    const follow = (state: RaftState): void => {
+      fixture.state = state;
+      fixture.publisher.follow();
     };
     follow(both());
-    setting.ahead = 1_050; // The replicas have had time to repoint to the new leader.
+    fixture.ahead = 1_050; // The replicas have had time to repoint to the new leader.
     const ips = () => api.slices.get("shop-replicas")?.endpoints.flatMap(({ addresses }) => addresses);
     follow(both());
-    await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.3", "10.0.0.4"]), PATIENT);
+    await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.3", "10.0.0.4"]), WAIT_OPTIONS);
     api.requests.length = 0;
     for (let round = 0; round < 20; round += 1)
       follow(
@@ -302,15 +308,15 @@ describe("the publisher", () => {
           ]),
         ),
       );
-    await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.1"]), PATIENT);
+    await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.1"]), WAIT_OPTIONS);
     expect(api.requests.filter((line) => line.startsWith("PUT"))).toEqual(["PUT shop-replicas"]);
   });
 
   test("attaches events to the MySQLCluster", async () => {
-    const { publisher: one } = publisher(leading(3), noPeer);
+    const { publisher: one } = startPublisher(leading(3), noPeer);
     const message = "shop-0 took over as primary in term 3 (the leader was silent)";
     one.announce({ type: "Warning", reason: "FailedOver", message });
-    await vi.waitFor(() => expect(api.events).toHaveLength(1), PATIENT);
+    await vi.waitFor(() => expect(api.events).toHaveLength(1), WAIT_OPTIONS);
     expect(api.events[0]).toMatchObject({
       reason: "FailedOver",
       type: "Warning",
@@ -324,7 +330,7 @@ test("a reconciler applies only the latest value, one at a time, and retries fai
   vi.useFakeTimers();
   const applied: number[] = [];
   let fail = true;
-  const reconciler = createReconciler<number>({
+  const reconciler = createValueReconciler<number>({
     apply: async (value) => {
       applied.push(value);
       if (fail) throw new Error("no");
@@ -333,15 +339,15 @@ test("a reconciler applies only the latest value, one at a time, and retries fai
     everyMs: 0,
     onError: () => undefined,
   });
-  reconciler.want(1);
+  reconciler.setDesired(1);
   await vi.advanceTimersByTimeAsync(0);
   expect(applied).toEqual([1]);
-  reconciler.want(2);
-  reconciler.want(3);
+  reconciler.setDesired(2);
+  reconciler.setDesired(3);
   fail = false;
   await vi.advanceTimersByTimeAsync(1_000);
   expect(applied).toEqual([1, 3]);
-  reconciler.want(3);
+  reconciler.setDesired(3);
   await vi.advanceTimersByTimeAsync(60_000);
   expect(applied).toEqual([1, 3]);
   reconciler.close();
@@ -350,13 +356,19 @@ test("a reconciler applies only the latest value, one at a time, and retries fai
 
 test("the file target enforces conditional writes between agents that share it", async () => {
   const shared = path.join(directory, "board");
-  const [a, b] = await Promise.all([createFileTarget(shared, "shop-0"), createFileTarget(shared, "shop-1")]);
-  const [first, second] = [new ConditionalWriter(a.slices), new ConditionalWriter(b.slices)];
+  const [a, b] = await Promise.all([
+    createFilePublishTarget(shared, "shop-0"),
+    createFilePublishTarget(shared, "shop-1"),
+  ]);
+  const [first, second] = [new ConditionalSliceWriter(a.slices), new ConditionalSliceWriter(b.slices)];
   await Promise.all([first.refresh("primary"), second.refresh("primary")]);
   expect(await first.write(request(3))).toEqual({ result: "written" });
   expect(await second.write(request(4, "10.0.0.2"))).toEqual({ result: "written" });
   expect(await first.write(request(3, "10.0.0.3"))).toEqual({ result: "superseded", term: 4 });
-  expect(await readSliceFile(shared, "primary")).toMatchObject({ term: 4, endpoints: [{ ip: "10.0.0.2" }] });
+  expect(await readEndpointSliceFile(shared, "primary")).toMatchObject({
+    term: 4,
+    endpoints: [{ ip: "10.0.0.2" }],
+  });
   await a.setRole("primary");
   expect(JSON.parse(await readFile(path.join(shared, "role-shop-0.json"), "utf8"))).toEqual({
     instance: "shop-0",
@@ -367,5 +379,5 @@ test("the file target enforces conditional writes between agents that share it",
 test("an IPv6 pod gets an IPv6 slice", () => {
   const place = { cluster: "shop", namespace: "retail", podIp: "fd00::1" };
   const none = { ...request(1), endpoints: [] }; // An IPv4 slice could not take IPv6 endpoints later.
-  expect(endpointSlice(none, place, undefined)).toMatchObject({ addressType: "IPv6" });
+  expect(buildEndpointSlice(none, place, undefined)).toMatchObject({ addressType: "IPv6" });
 });

@@ -2,39 +2,39 @@
  * The leader repairs its slices after they are deleted or changed, or after etcd is restored from a backup.
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import type { PublishRequest } from "../../api/wire/publish";
-import { a, b, leader, peer } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { MEMBER_A, MEMBER_B, sampleLeaderState, samplePeerState } from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../log";
-import type { PublishTarget } from "./target";
-import type { StoredSlice } from "./conditionalWrite";
-import { createPublisher, type Publisher } from "./publisher";
+import type { EndpointPublishTarget } from "./target";
+import type { StoredEndpointSlice } from "./conditionalWrite";
+import { createEndpointPublisher, type EndpointPublisher } from "./publisher";
 
 const self = { instance: "x-0", pod: "x-0-0", ip: "10.0.0.1" };
-const LOOK_MS = 15_000;
+const REFRESH_INTERVAL_MS = 15_000;
 const members = [
   { name: "x-0", role: "voter" },
   { name: "x-1", role: "voter" },
   { name: "x-eu-0", role: "learner", pool: "eu" },
 ];
 
-let stored: Map<string, StoredSlice>;
+let stored: Map<string, StoredEndpointSlice>;
 let written: string[];
-let wanted: object[];
-let publisher: Publisher;
+let desiredMembers: object[];
+let publisher: EndpointPublisher;
 /** Simulates a heartbeat response. */
 let follow: () => void;
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
-  [stored, written, wanted] = [new Map(), [], members];
-  const target: PublishTarget = {
+  [stored, written, desiredMembers] = [new Map(), [], members];
+  const target: EndpointPublishTarget = {
     syncMs: 0,
     lateMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
-      write(request: PublishRequest) {
+      write(request: PublishEndpointsRequest) {
         written.push(request.service);
         const { term, endpoints, clusterId } = request;
         const slice = {
@@ -51,24 +51,25 @@ beforeEach(async () => {
     recordEvent: () => Promise.resolve(),
     close: () => undefined,
   };
-  const state = leader({
+  const state = sampleLeaderState({
     peers: Object.fromEntries(
-      [a, b, "x-eu-0.e"].map((id, n) => {
+      [MEMBER_A, MEMBER_B, "x-eu-0.e"].map((id, n) => {
         const health = { serving: true, lagMs: 0, address: `10.0.0.${n + 1}` };
-        return [id, peer(id, { answeredAt: Infinity, health })];
+        return [id, samplePeerState(id, { answeredAt: Infinity, health })];
       }),
     ),
   });
   const now = (): number => performance.now();
-  publisher = createPublisher({
+  publisher = createEndpointPublisher({
     self,
     target,
     log: silentLog,
-    refreshEveryMs: LOOK_MS,
+    refreshEveryMs: REFRESH_INTERVAL_MS,
     now,
-    topology: topologyOf(() => state, { now }),
-    intent: () => ({ members: wanted, maxLagMs: 1_000, usePrimary: "never" }) as unknown as Intent,
-    askPeer: () => Promise.reject(new Error("not expected")),
+    topology: createFakeRaftTopology(() => state, { now }),
+    intent: () =>
+      ({ members: desiredMembers, maxLagMs: 1_000, usePrimary: "never" }) as unknown as ClusterIntent,
+    publishViaPeer: () => Promise.reject(new Error("not expected")),
   });
   follow = () => publisher.follow();
   publisher.publishPrimary(state.durable.term);
@@ -83,46 +84,46 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const look = (): Promise<unknown> => vi.advanceTimersByTimeAsync(LOOK_MS);
-const ipsOf = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
+const awaitRefresh = (): Promise<unknown> => vi.advanceTimersByTimeAsync(REFRESH_INTERVAL_MS);
+const getIps = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
 
-const changes: { what: string; change: (slice: StoredSlice) => StoredSlice | undefined }[] = [
+const changes: { what: string; change: (slice: StoredEndpointSlice) => StoredEndpointSlice | undefined }[] = [
   { what: "deleted", change: () => undefined },
   { what: "changed", change: (slice) => ({ ...slice, version: "90", ips: ["10.9.9.9"] }) },
   { what: "reverted to an earlier term", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
 ];
 describe.each(["primary", "replicas", "eu"])("the %s EndpointSlice", (service) => {
   test.each(changes)("is rewritten after it was $what", async ({ change }) => {
-    const before = ipsOf(service);
-    const found = change(stored.get(service) as StoredSlice);
+    const before = getIps(service);
+    const found = change(stored.get(service) as StoredEndpointSlice);
     if (found) stored.set(service, found);
     else stored.delete(service);
-    await look();
+    await awaitRefresh();
     follow(); // The desired endpoints are unchanged.
     await vi.advanceTimersByTimeAsync(6_000);
     expect(written).toEqual([service]);
-    expect(ipsOf(service)).toEqual(before);
-    await look();
-    await look();
+    expect(getIps(service)).toEqual(before);
+    await awaitRefresh();
+    await awaitRefresh();
     expect(written).toEqual([service]);
   });
 });
 
 test("does not recreate the slice of a removed pool, which is deleted before the agents are notified", async () => {
   stored.delete("eu");
-  await look();
-  wanted = members.slice(0, 2);
+  await awaitRefresh();
+  desiredMembers = members.slice(0, 2);
   follow();
-  await look();
-  await look();
+  await awaitRefresh();
+  await awaitRefresh();
   expect(written).not.toContain("eu");
 });
 
 test("does not overwrite the slice of a later leader", async () => {
   const theirs = { term: 99, version: "90", ips: ["10.0.0.2"] };
   stored.set("replicas", theirs);
-  await look();
-  await look();
-  expect(ipsOf("replicas")).toEqual(theirs.ips);
+  await awaitRefresh();
+  await awaitRefresh();
+  expect(getIps("replicas")).toEqual(theirs.ips);
   expect(written).toEqual([]);
 });

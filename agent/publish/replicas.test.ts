@@ -1,14 +1,19 @@
 import { describe, expect, test } from "vitest";
-import type { Intent, WantedMember } from "../../api/wire/intent";
-import { leader, peer as samplePeer } from "../../test/samples/raft";
-import type { Peer } from "../raft/types";
-import { readersOf } from "../raftTopology/readers";
-import type { Reader } from "../topology/member";
-import { poolsEndpoints, primaryEndpoints, replicasEndpoints, type ReplicasInput } from "./replicas";
-import { endpointSlice } from "./endpointSlice";
+import type { ClusterIntent, DesiredMember } from "../../api/wire/intent";
+import { sampleLeaderState, samplePeerState as samplePeer } from "../../test/samples/raft";
+import type { PeerProgress } from "../raft/types";
+import { listRaftReaders } from "../raftTopology/readers";
+import type { ReadEndpointCandidate } from "../topology/member";
+import {
+  selectPoolEndpoints,
+  selectPrimaryEndpoints,
+  selectReplicaEndpoints,
+  type ReplicaEndpointsInput,
+} from "./replicas";
+import { buildEndpointSlice } from "./endpointSlice";
 
 const TERM = 3;
-const peer = (id: string, change: Partial<Peer["health"]> = {}, answeredAt = 1000): Peer =>
+const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, answeredAt = 1000): PeerProgress =>
   samplePeer(id, {
     answeredAt,
     receiving: TERM,
@@ -16,14 +21,17 @@ const peer = (id: string, change: Partial<Peer["health"]> = {}, answeredAt = 100
   });
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
-const heardBy = (peers: readonly Peer[], term = TERM): readonly Reader[] =>
-  readersOf(
-    leader({ peers: Object.fromEntries(peers.map((one) => [one.id, one])) }, { durable: { term } }),
+const buildReaders = (peers: readonly PeerProgress[], term = TERM): readonly ReadEndpointCandidate[] =>
+  listRaftReaders(
+    sampleLeaderState(
+      { peers: Object.fromEntries(peers.map((one) => [one.id, one])) },
+      { durable: { term } },
+    ),
     1000,
   );
 
 describe("the replicas Service", () => {
-  type Case = Partial<ReplicasInput> & { name: string; peers: Peer[]; serve: string[] };
+  type Case = Partial<ReplicaEndpointsInput> & { name: string; peers: PeerProgress[]; serve: string[] };
   const cases: Case[] = [
     {
       name: "excludes an instance that is being removed",
@@ -85,13 +93,18 @@ describe("the replicas Service", () => {
     },
   ];
   test.each(cases)("$name", ({ peers, usePrimary = "fallback", wanted, serve }) => {
-    const input = { readers: heardBy(peers), self, maxLagMs: 10_000, usePrimary };
-    expect(replicasEndpoints({ ...input, wanted }).map(({ instance }) => instance)).toEqual(serve);
+    const input = { readers: buildReaders(peers), self, maxLagMs: 10_000, usePrimary };
+    expect(selectReplicaEndpoints({ ...input, wanted }).map(({ instance }) => instance)).toEqual(serve);
   });
 });
 
 describe("a read replica pool's Service", () => {
-  const cases: { name: string; members: WantedMember[]; peers: Peer[]; serve: Record<string, string[]> }[] = [
+  const cases: {
+    name: string;
+    members: DesiredMember[];
+    peers: PeerProgress[];
+    serve: Record<string, string[]>;
+  }[] = [
     {
       name: "includes only the pool's own healthy members",
       members: [
@@ -117,7 +130,7 @@ describe("a read replica pool's Service", () => {
   ];
   test.each(cases)("$name", ({ members, peers, serve }) => {
     const poolsIn = (term: number) =>
-      poolsEndpoints({ readers: heardBy(peers, term), members, maxLagMs: 10_000 });
+      selectPoolEndpoints({ readers: buildReaders(peers, term), members, maxLagMs: 10_000 });
     const named = [...poolsIn(TERM)].map(([pool, list]) => [pool, list.map((one) => one.instance)]);
     expect(Object.fromEntries(named)).toEqual(serve);
     const elsewhere = poolsIn(TERM + 1);
@@ -128,7 +141,7 @@ describe("a read replica pool's Service", () => {
 test("a pool's slice has the name of its Service", () => {
   const request = { service: "reports", term: TERM, leader: "shop-0.a", endpoints: [] };
   const place = { cluster: "shop", namespace: "retail", podIp: "10.0.0.1" };
-  const slice = endpointSlice(request, place, undefined);
+  const slice = buildEndpointSlice(request, place, undefined);
   expect(slice).toMatchObject({
     metadata: { name: "shop-reports", labels: { "kubernetes.io/service-name": "shop-reports" } },
   });
@@ -140,7 +153,7 @@ test.each([
   ["all", ["shop-0", "shop-1"]],
 ])(
   "with writers: %s, the primary Service excludes lagging, read-only and removed members",
-  (writers, led) => {
+  (writers, expected) => {
     const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9" };
     const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
       ...reader,
@@ -148,7 +161,11 @@ test.each([
       ...more,
     }));
     const members = [0, 1, 2, 3].map((at) => ({ name: `shop-${at}` }));
-    const found = primaryEndpoints(self, { writers, members, maxLagMs: 1_000 } as Intent, () => readers);
-    expect(found.map(({ instance }) => instance)).toEqual(led);
+    const found = selectPrimaryEndpoints(
+      self,
+      { writers, members, maxLagMs: 1_000 } as ClusterIntent,
+      () => readers,
+    );
+    expect(found.map(({ instance }) => instance)).toEqual(expected);
   },
 );

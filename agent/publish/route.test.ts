@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import { messageIn } from "../../api/wire/schema";
-import { ROUTE } from "../../api/wire/route";
-import type { Member, Reader } from "../topology/member";
-import { RouteTeller } from "./route";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { parseWireMessage } from "../../api/wire/schema";
+import { AGENT_ROUTE_SCHEMA } from "../../api/wire/route";
+import type { MemberSummary, ReadEndpointCandidate } from "../topology/member";
+import { ProxyRouteNotifier } from "./route";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
-const reader = (instance: string, lagMs = 0): Reader => ({
+const reader = (instance: string, lagMs = 0): ReadEndpointCandidate => ({
   instance,
   lagMs,
   serving: true,
@@ -14,64 +14,64 @@ const reader = (instance: string, lagMs = 0): Reader => ({
   ip: `10.0.0.${Number(instance.at(-1)) + 1}`,
 });
 
-let world: { now: number; leads: boolean; serves: boolean; epoch: number; isEnding: boolean };
-let proxies: RouteTeller;
+let state: { now: number; leads: boolean; serves: boolean; epoch: number; isEnding: boolean };
+let proxies: ProxyRouteNotifier;
 
 beforeEach(() => {
-  world = { now: 0, leads: false, serves: true, epoch: 3, isEnding: false };
+  state = { now: 0, leads: false, serves: true, epoch: 3, isEnding: false };
   const names = ["shop-0", "shop-1", "shop-2"];
   const intent = { maxLagMs: 10_000, usePrimary: "fallback", members: names.map((name) => ({ name })) };
-  proxies = new RouteTeller({
+  proxies = new ProxyRouteNotifier({
     self,
     topology: {
-      member: () => ({ ...world, clusterId: "a", formerClusterIds: [] }) as unknown as Member,
-      canCommit: () => world.leads,
+      member: () => ({ ...state, clusterId: "a", formerClusterIds: [] }) as unknown as MemberSummary,
+      canCommit: () => state.leads,
       readers: () => [reader("shop-2"), reader("shop-1", 60_000)],
     },
-    intent: () => intent as unknown as Intent,
-    serves: () => world.serves,
+    intent: () => intent as unknown as ClusterIntent,
+    serves: () => state.serves,
     others: () => ["10.0.0.3", "10.0.0.2"],
-    now: () => world.now,
+    now: () => state.now,
   });
 });
 
-const then = (change: Partial<typeof world>): void => {
-  Object.assign(world, change);
+const changeState = (change: Partial<typeof state>): void => {
+  Object.assign(state, change);
   proxies.follow();
 };
 
 test("a replica reports that it serves reads, and the addresses of the other members", async () => {
-  const route = await proxies.answer(undefined);
-  expect(messageIn(ROUTE, route)).toEqual(route);
+  const route = await proxies.poll(undefined);
+  expect(parseWireMessage(AGENT_ROUTE_SCHEMA, route)).toEqual(route);
   expect(route).toMatchObject({ leads: false, serves: true, term: 3, others: ["10.0.0.2", "10.0.0.3"] });
   expect(route.readers).toBeUndefined();
 });
 
 test("a pending route poll resolves as soon as the member is elected", async () => {
-  const { tag } = await proxies.answer(undefined);
-  const next = proxies.answer(tag, { holdMs: 60_000 });
-  then({}); // Nothing is new.
-  then({ leads: true, epoch: 4 });
+  const { tag } = await proxies.poll(undefined);
+  const next = proxies.poll(tag, { holdMs: 60_000 });
+  changeState({}); // Nothing is new.
+  changeState({ leads: true, epoch: 4 });
   expect(await next).toMatchObject({ leads: true, term: 4, ip: "10.0.0.1" });
 });
 
 test("the leader lists the replicas only after they have had time to repoint", async () => {
-  then({ leads: true });
-  const first = await proxies.answer(undefined);
+  changeState({ leads: true });
+  const first = await proxies.poll(undefined);
   expect(first.readers).toBeUndefined();
-  const next = proxies.answer(first.tag, { holdMs: 60_000 });
-  then({ now: 1_000 });
+  const next = proxies.poll(first.tag, { holdMs: 60_000 });
+  changeState({ now: 1_000 });
   expect((await next).readers).toEqual([{ instance: "shop-2", ip: "10.0.0.3" }]);
 });
 
 test("a terminating member reports that it no longer serves reads", async () => {
-  const { tag } = await proxies.answer(undefined);
-  const next = proxies.answer(tag, { holdMs: 60_000 });
-  then({ isEnding: true });
+  const { tag } = await proxies.poll(undefined);
+  const next = proxies.poll(tag, { holdMs: 60_000 });
+  changeState({ isEnding: true });
   expect((await next).serves).toBe(false);
 });
 
 test("a route poll resolves after a timeout, so that proxies can detect an unresponsive agent", async () => {
-  const { tag } = await proxies.answer(undefined);
-  expect((await proxies.answer(tag, { holdMs: 1 })).tag).toBe(tag);
+  const { tag } = await proxies.poll(undefined);
+  expect((await proxies.poll(tag, { holdMs: 1 })).tag).toBe(tag);
 });

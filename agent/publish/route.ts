@@ -3,28 +3,28 @@
  * other members do (api/wire/route.ts). Changes are reported immediately. This module makes no decisions.
  */
 import { createHash } from "node:crypto";
-import type { Intent } from "../../api/wire/intent";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import { ROUTE_HOLD_MS, type Route } from "../../api/wire/route";
-import type { Publications } from "../topology/surroundings";
-import type { Topology } from "../topology/topology";
-import type { Holders } from "./holders";
-import { replicasEndpoints } from "./replicas";
+import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../api/wire/route";
+import type { TopologyPublisher } from "../topology/surroundings";
+import type { ReplicationTopology } from "../topology/topology";
+import type { ProxyPauseTracker } from "./holders";
+import { selectReplicaEndpoints } from "./replicas";
 
-export interface RouteOptions {
+export interface ProxyRouteNotifierOptions {
   readonly self: PublishedEndpoint;
-  readonly topology: Pick<Topology, "member" | "canCommit" | "readers">;
-  readonly intent: () => Intent | undefined;
+  readonly topology: Pick<ReplicationTopology, "member" | "canCommit" | "readers">;
+  readonly intent: () => ClusterIntent | undefined;
   /** True if clients may read from this member: it is replicating and within the lag limit. */
   readonly serves: () => boolean;
   /** Returns the addresses of the other agents. */
   readonly others: () => readonly string[];
   /** Monotonic ms. */
   readonly now: () => number;
-  readonly holders?: Pick<Holders, "asked" | "answered">;
+  readonly holders?: Pick<ProxyPauseTracker, "recordPoll" | "recordResponse">;
 }
 
-export interface Asking {
+export interface RoutePollOptions {
   /** The name of a proxy that can pause its clients (pauseProxies.ts). */
   readonly holder?: string | undefined;
   readonly holdMs?: number;
@@ -35,15 +35,15 @@ export interface Asking {
  */
 const SETTLE_MS = 1_000;
 
-const tagOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
+const computeTag = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
-export class RouteTeller {
+export class ProxyRouteNotifier {
   /** The term in which this member is writable, and since when. */
   private opened: { readonly term: number; readonly at: number } | undefined;
-  private readonly waiting = new Set<(route: Route) => void>();
+  private readonly waiting = new Set<(route: AgentRoute) => void>();
   private last: { readonly text: string; readonly tag: string } | undefined;
 
-  constructor(private readonly options: RouteOptions) {}
+  constructor(private readonly options: ProxyRouteNotifierOptions) {}
 
   /** Call this whenever the member's state may have changed. It is cheap while no proxy is polling. */
   follow(): void {
@@ -52,44 +52,47 @@ export class RouteTeller {
     if (!leads) this.opened = undefined;
     else if (this.opened?.term !== term) this.opened = { term, at: this.options.now() };
     if (this.waiting.size === 0) return;
-    const route = this.now();
-    for (const tell of this.waiting) tell(route);
+    const route = this.buildRoute();
+    for (const notify of this.waiting) notify(route);
   }
 
   /**
    * Resolves as soon as the route's tag differs from `after`, or after `holdMs` to show that the agent is
    * alive.
    */
-  async answer(after: string | undefined, { holder, holdMs = ROUTE_HOLD_MS }: Asking = {}): Promise<Route> {
+  async poll(
+    after: string | undefined,
+    { holder, holdMs = ROUTE_LONG_POLL_MS }: RoutePollOptions = {},
+  ): Promise<AgentRoute> {
     const { holders } = this.options;
-    if (holder === undefined || !holders) return this.next(after, holdMs);
-    holders.asked(holder, after);
-    const route = await this.next(after, holdMs);
-    holders.answered(holder, route);
+    if (holder === undefined || !holders) return this.waitForChange(after, holdMs);
+    holders.recordPoll(holder, after);
+    const route = await this.waitForChange(after, holdMs);
+    holders.recordResponse(holder, route);
     return route;
   }
 
-  private next(after: string | undefined, holdMs: number): Promise<Route> {
-    const first = this.now();
+  private waitForChange(after: string | undefined, holdMs: number): Promise<AgentRoute> {
+    const first = this.buildRoute();
     if (first.tag !== after) return Promise.resolve(first);
     return new Promise((resolve) => {
-      const end = (route: Route): void => {
+      const end = (route: AgentRoute): void => {
         clearTimeout(timer);
-        this.waiting.delete(tell);
+        this.waiting.delete(notify);
         resolve(route);
       };
-      const tell = (route: Route): void => void (route.tag !== after && end(route));
-      const timer = setTimeout(() => end(this.now()), holdMs);
-      this.waiting.add(tell);
+      const notify = (route: AgentRoute): void => void (route.tag !== after && end(route));
+      const timer = setTimeout(() => end(this.buildRoute()), holdMs);
+      this.waiting.add(notify);
     });
   }
 
-  private now(): Route {
+  private buildRoute(): AgentRoute {
     const { topology, self, serves, others } = this.options;
     const { clusterId, formerClusterIds, epoch: term, isEnding } = topology.member();
     const leads = topology.canCommit();
     const readers = leads ? this.readers() : undefined;
-    const told = {
+    const fields = {
       instance: self.instance,
       clusterId,
       formerClusterIds,
@@ -100,25 +103,28 @@ export class RouteTeller {
       ...(readers && { readers }),
       others: [...others()].sort(),
     };
-    const text = JSON.stringify(told);
-    if (this.last?.text !== text) this.last = { text, tag: tagOf(text) };
-    return { tag: this.last.tag, ...told };
+    const text = JSON.stringify(fields);
+    if (this.last?.text !== text) this.last = { text, tag: computeTag(text) };
+    return { tag: this.last.tag, ...fields };
   }
 
   /** Returns the members behind `<cluster>-replicas`. */
-  private readers(): Route["readers"] {
+  private readers(): AgentRoute["readers"] {
     const { intent, self, topology, now } = this.options;
     const policy = intent();
     if (!policy || !this.opened || now() - this.opened.at < SETTLE_MS) return undefined;
     const { maxLagMs, usePrimary, members } = policy;
     const wanted = members.map(({ name }) => name);
     const input = { readers: topology.readers(), self, maxLagMs, usePrimary, wanted };
-    return replicasEndpoints(input).map(({ instance, ip }) => ({ instance, ip }));
+    return selectReplicaEndpoints(input).map(({ instance, ip }) => ({ instance, ip }));
   }
 }
 
 /** Wraps `publications` so that proxies are notified before the slices are updated. */
-export const tellingProxies = (publications: Publications, proxies: RouteTeller): Publications => ({
+export const withProxyNotifications = (
+  publications: TopologyPublisher,
+  proxies: ProxyRouteNotifier,
+): TopologyPublisher => ({
   publishPrimary: (epoch) => publications.publishPrimary(epoch),
   publishAhead: (epoch) => publications.publishAhead(epoch),
   announce: (event) => publications.announce(event),

@@ -3,27 +3,27 @@
  */
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import type { PublishRequest } from "../../api/wire/publish";
-import { fakeApiServerFor, type FakeApiServer } from "../../test/samples/apiServer";
-import { leader } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { startFakeApiServer, type FakeApiServer } from "../../test/samples/apiServer";
+import { sampleLeaderState } from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../log";
-import type { PublishTarget } from "./target";
-import { ConditionalWriter, type PublishOutcome } from "./conditionalWrite";
-import { createKubeTarget, createPublisher, type Publisher } from ".";
+import type { EndpointPublishTarget } from "./target";
+import { ConditionalSliceWriter, type EndpointPublishOutcome } from "./conditionalWrite";
+import { createKubePublishTarget, createEndpointPublisher, type EndpointPublisher } from ".";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
 const TIMEOUT_MS = 250;
 
 let directory: string;
 let api: FakeApiServer;
-let target: PublishTarget;
-let publisher: Publisher | undefined;
+let target: EndpointPublishTarget;
+let publisher: EndpointPublisher | undefined;
 
 beforeEach(async () => {
-  ({ api, directory } = await fakeApiServerFor("publish"));
-  target = await createKubeTarget({
+  ({ api, directory } = await startFakeApiServer("publish"));
+  target = await createKubePublishTarget({
     cluster: "shop",
     namespace: "retail",
     pod: self.pod,
@@ -44,8 +44,13 @@ afterEach(async () => {
 
 test("raises the timeout for a slow API server until the slice is written", async () => {
   api.delayMs = 3 * TIMEOUT_MS;
-  const request: PublishRequest = { service: "primary", term: 3, leader: "shop-0.a", endpoints: [self] };
-  const writer = new ConditionalWriter(target.slices);
+  const request: PublishEndpointsRequest = {
+    service: "primary",
+    term: 3,
+    leader: "shop-0.a",
+    endpoints: [self],
+  };
+  const writer = new ConditionalSliceWriter(target.slices);
   const results: string[] = [];
   while (results.length < 6 && results.at(-1) !== "written" && results.at(-1) !== "same")
     results.push((await writer.write(request)).result);
@@ -65,26 +70,26 @@ test("does not duplicate an event that is retried after a timeout", async () => 
 });
 
 /** Publishes, and waits until it is done. */
-async function publish(askPeer: (instance: string) => Promise<PublishOutcome>): Promise<void> {
-  const state = leader();
+async function publish(askPeer: (instance: string) => Promise<EndpointPublishOutcome>): Promise<void> {
+  const state = sampleLeaderState();
   const published: string[] = [];
   const info = (_fields: object, text: string): void => void published.push(text);
   const now = (): number => performance.now();
-  publisher = createPublisher({
+  publisher = createEndpointPublisher({
     self,
     target,
     log: { ...silentLog, info },
     now,
     refreshEveryMs: 60_000,
-    topology: topologyOf(() => state, { now }),
+    topology: createFakeRaftTopology(() => state, { now }),
     intent: () =>
-      ({ members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name })) }) as unknown as Intent,
-    askPeer,
+      ({ members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name })) }) as unknown as ClusterIntent,
+    publishViaPeer: askPeer,
   });
   publisher.publishPrimary(state.durable.term);
   await vi.waitFor(() => expect(published).toEqual(["published as primary"]), 10_000);
 }
-const never = new Promise<PublishOutcome>(() => undefined);
+const never = new Promise<EndpointPublishOutcome>(() => undefined);
 
 test("publishes through a peer that reaches the API server, without waiting for dead members", async () => {
   api.fault = 0;

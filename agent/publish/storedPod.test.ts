@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { drainGraceMs } from "./storedPod";
+import { getEvictionGraceMs } from "./storedPod";
 
 const pod = (reason: string, status = "True") => ({
   metadata: { deletionGracePeriodSeconds: 120 },
@@ -22,5 +22,5 @@ test.each([
   ["deleted", { ...evicted, status: {} }, 0],
   ["not deleted", { ...evicted, metadata: {} }, 0],
 ])("computes the drain grace period of a pod that is %s", (_what, stored, expected) => {
-  expect(drainGraceMs(stored)).toBe(expected);
+  expect(getEvictionGraceMs(stored)).toBe(expected);
 });

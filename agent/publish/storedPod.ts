@@ -1,6 +1,6 @@
 /** The pod fields that the agent reads. */
 
-export interface StoredPod {
+export interface AgentPodFields {
   readonly metadata?: { readonly deletionGracePeriodSeconds?: number };
   readonly spec?: { readonly containers?: readonly unknown[] };
   readonly status?: {
@@ -14,7 +14,7 @@ export interface StoredPod {
  * shutdown or memory pressure has a different reason and leaves no time. It is also 0 for a pod with
  * sidecars, which are already terminating and may be carrying client connections.
  */
-export function drainGraceMs({ metadata, spec, status }: StoredPod): number {
+export function getEvictionGraceMs({ metadata, spec, status }: AgentPodFields): number {
   const disruption = status?.conditions?.find(({ type }) => type === "DisruptionTarget");
   const isEvicted = disruption?.status === "True" && disruption.reason === "EvictionByEvictionAPI";
   return isEvicted && spec?.containers?.length === 1

@@ -1,15 +1,15 @@
 /** Where a member publishes: Kubernetes, or a directory in process tests. */
 import type { MemberRole } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import type { EventText } from "../topology/surroundings";
-import type { SlicePort } from "./conditionalWrite";
+import type { KubernetesEventText } from "../topology/surroundings";
+import type { EndpointSliceStore } from "./conditionalWrite";
 
-export interface PublishTarget {
+export interface EndpointPublishTarget {
   /** How long kube-proxy may delay a Service change that closely follows another (`minSyncPeriod`). */
   readonly syncMs: number;
   /** For how long, in ms, clients may still reach the previous leader after a Service has changed. */
   readonly lateMs: number;
-  readonly slices: SlicePort;
+  readonly slices: EndpointSliceStore;
   /** Returns the pod's address in the second IP family, if it has one. @throws if that is not known yet. */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;
   /**
@@ -20,6 +20,6 @@ export interface PublishTarget {
   /** Sets this pod's role label; "unknown" removes it. @throws on failure. */
   setRole(role: MemberRole): Promise<void>;
   /** `id` (a-z and 0-9) identifies the event, so that a retry does not duplicate it. @throws on failure. */
-  recordEvent(note: EventText, id: string): Promise<void>;
+  recordEvent(event: KubernetesEventText, id: string): Promise<void>;
   close(): void;
 }

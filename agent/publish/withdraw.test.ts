@@ -1,33 +1,35 @@
 /** How a leader withdraws from its Services, and how it reports that it cannot publish them. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Intent } from "../../api/wire/intent";
-import type { PublishRequest } from "../../api/wire/publish";
-import { leader, peer, a, b } from "../../test/samples/raft";
-import { topologyOf } from "../../test/samples/topology";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
+import { sampleLeaderState, samplePeerState, MEMBER_A, MEMBER_B } from "../../test/samples/raft";
+import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../log";
-import type { PublishTarget } from "./target";
-import type { StoredSlice } from "./conditionalWrite";
-import { createPublisher, type Publisher } from "./publisher";
+import type { EndpointPublishTarget } from "./target";
+import type { StoredEndpointSlice } from "./conditionalWrite";
+import { createEndpointPublisher, type EndpointPublisher } from "./publisher";
 
 const self = { instance: "x-0", pod: "x-0-0", ip: "10.0.0.1" };
-const PATIENT = { timeout: 10_000 };
+const WAIT_OPTIONS = { timeout: 10_000 };
 
-let stored: Map<string, StoredSlice>;
-let refusal: string | undefined;
-let publisher: Publisher;
-const state = leader({ peers: { [a]: peer(a), [b]: peer(b) } });
+let stored: Map<string, StoredEndpointSlice>;
+let writeError: string | undefined;
+let publisher: EndpointPublisher;
+const state = sampleLeaderState({
+  peers: { [MEMBER_A]: samplePeerState(MEMBER_A), [MEMBER_B]: samplePeerState(MEMBER_B) },
+});
 const { term } = state.durable;
 
 beforeEach(() => {
-  [stored, refusal] = [new Map(), undefined];
+  [stored, writeError] = [new Map(), undefined];
   let version = 0;
-  const target: PublishTarget = {
+  const target: EndpointPublishTarget = {
     syncMs: 0,
     lateMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
-      write(request: PublishRequest, before) {
-        if (refusal !== undefined) return Promise.reject(new Error(refusal));
+      write(request: PublishEndpointsRequest, before) {
+        if (writeError !== undefined) return Promise.reject(new Error(writeError));
         if (stored.get(request.service)?.version !== before) return Promise.resolve("conflict" as const);
         const ips = request.endpoints.map(({ ip }) => ip);
         const slice = {
@@ -45,26 +47,27 @@ beforeEach(() => {
     close: () => undefined,
   };
   const now = (): number => performance.now();
-  publisher = createPublisher({
+  publisher = createEndpointPublisher({
     self,
     target,
     log: silentLog,
     refreshEveryMs: 60_000,
     now,
-    topology: topologyOf(() => state, { now }),
-    intent: () => ({ members: [{ name: "x-0", role: "voter" }] }) as unknown as Intent,
-    askPeer: () => Promise.reject(new Error("not expected")),
+    topology: createFakeRaftTopology(() => state, { now }),
+    intent: () => ({ members: [{ name: "x-0", role: "voter" }] }) as unknown as ClusterIntent,
+    publishViaPeer: () => Promise.reject(new Error("not expected")),
   });
 });
 afterEach(() => publisher.close());
 
-const ipsOf = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
-const published = (): Promise<void> => vi.waitFor(() => expect(ipsOf("primary")).toEqual([self.ip]), PATIENT);
+const getIps = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
+const published = (): Promise<void> =>
+  vi.waitFor(() => expect(getIps("primary")).toEqual([self.ip]), WAIT_OPTIONS);
 
 test("a leader that terminates without a replacement empties its slices and keeps their term", async () => {
   publisher.publishPrimary(term);
   await published();
-  await vi.waitFor(() => expect(publisher.unpublished()).toBeUndefined(), PATIENT);
+  await vi.waitFor(() => expect(publisher.getPublishError()).toBeUndefined(), WAIT_OPTIONS);
   stored.set("replicas", { term, version: "80", ips: [self.ip] });
   await publisher.withdraw();
   expect(stored.get("primary")).toMatchObject({ term, ips: [] });
@@ -77,29 +80,29 @@ test("withdrawing leaves slices that list other members unchanged", async () => 
   stored.set("primary", { term: term + 1, version: "90", ips: ["10.0.0.2"] });
   stored.set("replicas", { term, version: "91", ips: [self.ip, "10.0.0.3"] });
   await publisher.withdraw();
-  expect(ipsOf("primary")).toEqual(["10.0.0.2"]);
-  expect(ipsOf("replicas")).toEqual([self.ip, "10.0.0.3"]);
+  expect(getIps("primary")).toEqual(["10.0.0.2"]);
+  expect(getIps("replicas")).toEqual([self.ip, "10.0.0.3"]);
 });
 
 test("a member that was never the leader withdraws nothing", async () => {
   stored.set("replicas", { term, version: "91", ips: [self.ip] });
   await publisher.withdraw();
-  expect(ipsOf("replicas")).toEqual([self.ip]);
+  expect(getIps("replicas")).toEqual([self.ip]);
 });
 
 test("an unavailable API server does not block pod termination", async () => {
   publisher.publishPrimary(term);
   await published();
-  refusal = "no answer";
+  writeError = "no answer";
   await publisher.withdraw();
-  expect(ipsOf("primary")).toEqual([self.ip]);
+  expect(getIps("primary")).toEqual([self.ip]);
 });
 
 test("a leader reports the API server's error until its slice is published", async () => {
-  refusal = "403: endpoint address 10.0.0.1 is not allowed";
+  writeError = "403: endpoint address 10.0.0.1 is not allowed";
   publisher.publishPrimary(term);
-  await vi.waitFor(() => expect(publisher.unpublished()).toBe(refusal), PATIENT);
-  refusal = undefined;
+  await vi.waitFor(() => expect(publisher.getPublishError()).toBe(writeError), WAIT_OPTIONS);
+  writeError = undefined;
   await published();
-  await vi.waitFor(() => expect(publisher.unpublished()).toBeUndefined(), PATIENT);
+  await vi.waitFor(() => expect(publisher.getPublishError()).toBeUndefined(), WAIT_OPTIONS);
 });

@@ -4,50 +4,54 @@
  */
 import { computeBackoffMs } from "../../lib/backoff";
 import { sleep } from "../sleep";
-import type { PublishOutcome } from "./conditionalWrite";
+import type { EndpointPublishOutcome } from "./conditionalWrite";
 
-export interface WriteOptions {
+export interface PeerAssistedWriteOptions {
   /** Writes directly. */
-  readonly own: () => Promise<PublishOutcome>;
+  readonly own: () => Promise<EndpointPublishOutcome>;
   /**
    * Sends the request to all peers concurrently, so that a dead one causes no delay. The promises may reject.
    */
-  readonly others: () => readonly Promise<PublishOutcome>[];
+  readonly others: () => readonly Promise<EndpointPublishOutcome>[];
   /** Returns false once the write is no longer needed. */
   readonly isWanted: () => boolean;
 }
 
 /** How long the direct write may take before the peers are used. */
-const OWN_WRITE_MS = 500;
-const AGAIN_MS = { initialMs: 100, maxMs: 500 };
+const PEER_FALLBACK_DELAY_MS = 500;
+const RETRY_BACKOFF = { initialMs: 100, maxMs: 500 };
 
 /**
  * Returns the first outcome from the API server, or "unreachable" if no member reached it. Peers are
  * contacted once, when the direct write fails or is slow. While a peer's response is pending, the direct
  * write is retried, one attempt at a time.
  */
-export async function writeWithPeers({ own, others, isWanted }: WriteOptions): Promise<PublishOutcome> {
+export async function writeSliceWithPeerFallback({
+  own,
+  others,
+  isWanted,
+}: PeerAssistedWriteOptions): Promise<EndpointPublishOutcome> {
   const first = own();
-  const early = await Promise.race([first, sleep(OWN_WRITE_MS)]);
+  const early = await Promise.race([first, sleep(PEER_FALLBACK_DELAY_MS)]);
   if (early !== undefined && early.result !== "unreachable") return early;
   let isAwaited = true;
   const end = (): void => void (isAwaited = false);
-  const theirs = Promise.any(others().map(reached));
-  theirs.then(end, end);
-  const goesOn = (): boolean => isAwaited && isWanted();
-  const again = async (): Promise<PublishOutcome> => {
+  const peerWrite = Promise.any(others().map(rejectIfUnreachable));
+  peerWrite.then(end, end);
+  const shouldRetry = (): boolean => isAwaited && isWanted();
+  const retryDirectWrite = async (): Promise<EndpointPublishOutcome> => {
     let outcome = await first;
-    for (let retries = 0; outcome.result === "unreachable" && goesOn(); retries += 1) {
-      await sleep(computeBackoffMs(AGAIN_MS, retries));
-      if (goesOn()) outcome = await own();
+    for (let retries = 0; outcome.result === "unreachable" && shouldRetry(); retries += 1) {
+      await sleep(computeBackoffMs(RETRY_BACKOFF, retries));
+      if (shouldRetry()) outcome = await own();
     }
     return outcome;
   };
-  const ours = again();
-  return Promise.any([reached(ours), theirs]).catch(() => ours);
+  const directWrite = retryDirectWrite();
+  return Promise.any([rejectIfUnreachable(directWrite), peerWrite]).catch(() => directWrite);
 }
 
-async function reached(answer: Promise<PublishOutcome>): Promise<PublishOutcome> {
+async function rejectIfUnreachable(answer: Promise<EndpointPublishOutcome>): Promise<EndpointPublishOutcome> {
   const outcome = await answer;
   if (outcome.result === "unreachable") throw new Error(outcome.reason);
   return outcome;

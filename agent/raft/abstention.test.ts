@@ -3,31 +3,51 @@
  * until it has a marker that was written after its request.
  */
 import { expect, test } from "vitest";
-import { B, K, b, following, input, leader, member, persisted, words } from "../../test/samples/raft";
-import { step, type Event } from "./index";
+import {
+  SERVER_UUID_B,
+  RAFT_CLUSTER_ID,
+  MEMBER_B,
+  sampleFollowerRole,
+  RAFT_STEP_INPUT,
+  sampleLeaderState,
+  sampleRaftState,
+  listPersistedStates,
+  summariseRaftActions,
+} from "../../test/samples/raft";
+import { step, type RaftEvent } from "./index";
 
 const abstainer = () =>
-  member({ durable: { abstain: true, receivedTerm: 7 }, state: { role: following(b) } });
-const observed = (received: string): Event => ({
+  sampleRaftState({
+    durable: { abstain: true, receivedTerm: 7 },
+    state: { role: sampleFollowerRole(MEMBER_B) },
+  });
+const observed = (received: string): RaftEvent => ({
   type: "observed",
   received,
   health: { serving: true, lagMs: 0, address: "" },
 });
 
 test("a cloned member abstains until it has a marker that it requested after the clone", () => {
-  const [asking, first] = step(abstainer(), observed(""), input);
-  expect(words(first)).toEqual([`send markerRequest ${b}`]);
+  const [asking, first] = step(abstainer(), observed(""), RAFT_STEP_INPUT);
+  expect(summariseRaftActions(first)).toEqual([`send markerRequest ${MEMBER_B}`]);
   const [waiting, second] = step(
     asking,
     {
       type: "message",
-      message: { type: "markerReply", clusterId: K, from: b, term: 7, marker: `${B}:5`, asked: input.now },
+      message: {
+        type: "markerReply",
+        clusterId: RAFT_CLUSTER_ID,
+        from: MEMBER_B,
+        term: 7,
+        marker: `${SERVER_UUID_B}:5`,
+        asked: RAFT_STEP_INPUT.now,
+      },
     },
-    input,
+    RAFT_STEP_INPUT,
   );
-  expect(persisted(second)).toEqual([]);
-  expect(step(waiting, observed(`${B}:1-4`), input)[0].durable.abstain).toBe(true);
-  expect(step(waiting, observed(`${B}:1-5`), input)[0].durable.abstain).toBe(false);
+  expect(listPersistedStates(second)).toEqual([]);
+  expect(step(waiting, observed(`${SERVER_UUID_B}:1-4`), RAFT_STEP_INPUT)[0].durable.abstain).toBe(true);
+  expect(step(waiting, observed(`${SERVER_UUID_B}:1-5`), RAFT_STEP_INPUT)[0].durable.abstain).toBe(false);
 });
 
 test("an unsolicited marker does not end abstention", () => {
@@ -35,31 +55,49 @@ test("an unsolicited marker does not end abstention", () => {
     abstainer(),
     {
       type: "message",
-      message: { type: "markerReply", clusterId: K, from: b, term: 7, marker: "", asked: input.now },
+      message: {
+        type: "markerReply",
+        clusterId: RAFT_CLUSTER_ID,
+        from: MEMBER_B,
+        term: 7,
+        marker: "",
+        asked: RAFT_STEP_INPUT.now,
+      },
     },
-    input,
+    RAFT_STEP_INPUT,
   );
   expect(after.durable.abstain).toBe(true);
 });
 
 test("a late reply to an earlier marker request does not end abstention", () => {
-  const role = { ...following(b), markerAskedAt: input.now };
-  const asked = member({
+  const role = { ...sampleFollowerRole(MEMBER_B), markerAskedAt: RAFT_STEP_INPUT.now };
+  const asked = sampleRaftState({
     durable: { abstain: true, receivedTerm: 7 },
-    state: { role, received: `${B}:1-5` },
+    state: { role, received: `${SERVER_UUID_B}:1-5` },
   });
-  const reply = { type: "markerReply", clusterId: K, from: b, term: 7, marker: `${B}:5` } as const;
+  const reply = {
+    type: "markerReply",
+    clusterId: RAFT_CLUSTER_ID,
+    from: MEMBER_B,
+    term: 7,
+    marker: `${SERVER_UUID_B}:5`,
+  } as const;
   const after = (at: number) =>
-    step(asked, { type: "message", message: { ...reply, asked: at } }, input)[0].durable;
-  expect(after(input.now - 5_000).abstain).toBe(true);
-  expect(after(input.now).abstain).toBe(false);
+    step(asked, { type: "message", message: { ...reply, asked: at } }, RAFT_STEP_INPUT)[0].durable;
+  expect(after(RAFT_STEP_INPUT.now - 5_000).abstain).toBe(true);
+  expect(after(RAFT_STEP_INPUT.now).abstain).toBe(false);
 });
 
 test("the leader writes a requested marker only when it is open", () => {
-  const request: Event = {
+  const request: RaftEvent = {
     type: "message",
-    message: { type: "markerRequest", clusterId: K, from: b, term: 7, asked: 1 },
+    message: { type: "markerRequest", clusterId: RAFT_CLUSTER_ID, from: MEMBER_B, term: 7, asked: 1 },
   };
-  expect(words(step(leader(), request, input)[1])).toEqual(["verb mark", `send markerReply ${b}`]);
-  expect(words(step(leader({ phase: "draining" }), request, input)[1])).toEqual([]);
+  expect(summariseRaftActions(step(sampleLeaderState(), request, RAFT_STEP_INPUT)[1])).toEqual([
+    "verb mark",
+    `send markerReply ${MEMBER_B}`,
+  ]);
+  expect(
+    summariseRaftActions(step(sampleLeaderState({ phase: "draining" }), request, RAFT_STEP_INPUT)[1]),
+  ).toEqual([]);
 });

@@ -1,12 +1,12 @@
 /** The events that the core consumes and the actions that it produces. types.ts has the caller's contract. */
 import type { GtidText } from "../../api/mysql/gtid";
-import type { Health, MemberId, Message, Term } from "../../api/wire/raft";
-import type { Durable, Tuning, IntendedMember, ZoneRule } from "./basicTypes";
+import type { FollowerHealth, MemberId, RaftMessage, RaftTerm } from "../../api/wire/raft";
+import type { DurableRaftState, ElectionTuning, IntendedMember, ZoneDurabilityPolicy } from "./basicTypes";
 
 // ---------------------------------------------------------------- events
 
 /** The time and randomness for one step. */
-export interface Input {
+export interface RaftStepInput {
   /** Monotonic time in milliseconds. */
   readonly now: number;
   /** A random number in [0, 1). */
@@ -14,37 +14,37 @@ export interface Input {
 }
 
 /** The results of mysqld actions. `term` is the term that the action was started with. */
-export type VerbEvent =
+export type MysqldActionEvent =
   /** mysqld is running with super_read_only and offline_mode on, and replication has not been started. */
   | { readonly type: "mysqldReady"; readonly received: GtidText; readonly serverUuid: string }
   /** The receiver has stopped or was not running. `received` (retrieved ∪ executed) was read afterwards. */
-  | { readonly type: "receiverStopped"; readonly term: Term; readonly received: GtidText }
+  | { readonly type: "receiverStopped"; readonly term: RaftTerm; readonly received: GtidText }
   /** The current received set, read without stopping the receiver. */
-  | { readonly type: "receivedRead"; readonly term: Term; readonly received: GtidText }
+  | { readonly type: "receivedRead"; readonly term: RaftTerm; readonly received: GtidText }
   /**
    * Fencing is confirmed. If mysqld was `killed`, `mysqldExited` also arrives, before or after this event.
    */
-  | { readonly type: "fenced"; readonly term: Term; readonly killed: boolean }
-  | { readonly type: "closedAhead"; readonly term: Term }
-  | { readonly type: "drained"; readonly term: Term }
-  | { readonly type: "armed"; readonly term: Term }
-  | { readonly type: "barrierAcked"; readonly term: Term }
-  | { readonly type: "opened"; readonly term: Term }
+  | { readonly type: "fenced"; readonly term: RaftTerm; readonly killed: boolean }
+  | { readonly type: "closedAhead"; readonly term: RaftTerm }
+  | { readonly type: "drained"; readonly term: RaftTerm }
+  | { readonly type: "armed"; readonly term: RaftTerm }
+  | { readonly type: "barrierAcked"; readonly term: RaftTerm }
+  | { readonly type: "opened"; readonly term: RaftTerm }
   /** The gate is closed and no commit is waiting. */
-  | { readonly type: "quiesced"; readonly term: Term; readonly executed: GtidText }
+  | { readonly type: "quiesced"; readonly term: RaftTerm; readonly executed: GtidText }
   /** The receiver is connected to the leader of `term`. */
-  | { readonly type: "followed"; readonly term: Term }
+  | { readonly type: "followed"; readonly term: RaftTerm }
   /**
    * The member did not follow, because it has GTIDs outside the leader's electedSet. mysqld is offline (I9).
    */
-  | { readonly type: "diverged"; readonly term: Term; readonly errant: GtidText }
+  | { readonly type: "diverged"; readonly term: RaftTerm; readonly errant: GtidText }
   /**
    * Either the tail was truncated and mysqld is running (`mysqldReady` also arrives), or `result` gives the
    * reason why a clone is needed.
    */
   | {
       readonly type: "rewound";
-      readonly term: Term;
+      readonly term: RaftTerm;
       readonly result: "ok" | "impossible" | "committed";
       readonly errant: GtidText;
       /** A message for users about what happened to the truncated tail. */
@@ -55,43 +55,48 @@ export type VerbEvent =
    * if they cannot be determined. The event repeats if the clone is retried. `kept` tells users where a copy
    * was saved, or why none was.
    */
-  | { readonly type: "discarded"; readonly term: Term; readonly gtids: GtidText; readonly kept: string }
+  | { readonly type: "discarded"; readonly term: RaftTerm; readonly gtids: GtidText; readonly kept: string }
   /**
    * mysqld is running on the donor's data with a new server UUID (`mysqldReady` also arrives). `complete`
    * means that the data includes everything the member had received, except transactions that no leader has.
    */
-  | { readonly type: "cloned"; readonly term: Term; readonly complete: boolean }
+  | { readonly type: "cloned"; readonly term: RaftTerm; readonly complete: boolean }
   /**
    * The clone failed before it removed anything, and mysqld is running on the member's own data
    * (`mysqldReady` also arrives). `busy` means that the donor, which serves one clone at a time, is serving
    * another member.
    */
-  | { readonly type: "cloneAborted"; readonly term: Term; readonly reason: string; readonly busy?: boolean }
+  | {
+      readonly type: "cloneAborted";
+      readonly term: RaftTerm;
+      readonly reason: string;
+      readonly busy?: boolean;
+    }
   /** The marker is committed. */
-  | { readonly type: "marked"; readonly term: Term; readonly marker: GtidText; readonly to: MemberId }
+  | { readonly type: "marked"; readonly term: RaftTerm; readonly marker: GtidText; readonly to: MemberId }
   /** Commits now wait for k acknowledgements. If k is 0, semi-sync is disabled. */
-  | { readonly type: "acksSet"; readonly term: Term; readonly k: number }
+  | { readonly type: "acksSet"; readonly term: RaftTerm; readonly k: number }
   /**
    * The member can no longer acknowledge: the replication account is locked for its address and its dump
    * thread is gone.
    */
-  | { readonly type: "excluded"; readonly term: Term; readonly member: MemberId }
+  | { readonly type: "excluded"; readonly term: RaftTerm; readonly member: MemberId }
   /** The member may replicate from this mysqld again. */
-  | { readonly type: "admitted"; readonly term: Term; readonly member: MemberId }
+  | { readonly type: "admitted"; readonly term: RaftTerm; readonly member: MemberId }
   /**
    * The action failed, and `reason` is a message for users. `dataLost` means that `startMysqld` or `rewind`
    * found no data although the member has had some, and did not start mysqld.
    */
   | {
       readonly type: "failed";
-      readonly term: Term;
-      readonly verb: VerbName;
+      readonly term: RaftTerm;
+      readonly verb: MysqldActionName;
       readonly reason: string;
       readonly dataLost?: true;
     };
 
-export type Event =
-  | VerbEvent
+export type RaftEvent =
+  | MysqldActionEvent
   /**
    * The first event of a process. `mysqld` is the state according to the supervisor, and `writable` means
    * that mysqld may be open for writes.
@@ -103,7 +108,7 @@ export type Event =
       readonly unsafeData: boolean;
     }
   | { readonly type: "timer" }
-  | { readonly type: "message"; readonly message: Message }
+  | { readonly type: "message"; readonly message: RaftMessage }
   /**
    * mysqld exited. This is not sent during `startMysqld`, `rewind` or `clone`, where an exit is part of the
    * action.
@@ -126,10 +131,10 @@ export type Event =
       /** The cluster may be bootstrapped only from the data of a backup. Defaults to false. */
       readonly restored?: boolean;
       /** If absent, every data voter acknowledges. */
-      readonly zones?: ZoneRule;
+      readonly zones?: ZoneDurabilityPolicy;
       /** If absent, commits wait for acknowledgements. */
       readonly lossy?: { readonly waitMs: number };
-      readonly tuning: Tuning;
+      readonly tuning: ElectionTuning;
     }
   /**
    * Step one of quorum loss recovery, for a member that is still waiting for the others before it starts
@@ -150,24 +155,24 @@ export type Event =
    * The leader's commits have waited too long and are not being sent to replicas, because of a hung disk or a
    * dead connection.
    */
-  | { readonly type: "stalled"; readonly term: Term }
+  | { readonly type: "stalled"; readonly term: RaftTerm }
   /** All of the leader's writers are waiting for one that is making progress. `by` describes it for users. */
-  | { readonly type: "blocked"; readonly term: Term; readonly by: string }
+  | { readonly type: "blocked"; readonly term: RaftTerm; readonly by: string }
   /**
    * A follower's receiver stopped unexpectedly. With `purged`, which can also be the result of `follow`, it
    * cannot continue: the leader has purged the logs that it needs, or has too much history for an empty
    * member.
    */
-  | { readonly type: "receiverLost"; readonly term: Term; readonly purged: boolean }
+  | { readonly type: "receiverLost"; readonly term: RaftTerm; readonly purged: boolean }
   /** A periodic poll of the local mysqld. The values are hints, and safety never depends on them. */
-  | { readonly type: "observed"; readonly received: GtidText; readonly health: Health }
+  | { readonly type: "observed"; readonly received: GtidText; readonly health: FollowerHealth }
   /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
   | { readonly type: "rebuild" };
 
 // ---------------------------------------------------------------- actions
 
 /** The information that a member needs to determine which of its transactions the leader does not have. */
-export interface Elected {
+export interface ElectedLeaderInfo {
   readonly leader: MemberId;
   readonly electedSet: GtidText;
   readonly leaderUuid: string;
@@ -179,7 +184,7 @@ export interface Elected {
 }
 
 /** An operation on mysqld. Each is started with the term that it belongs to. */
-export type Verb =
+export type MysqldAction =
   /**
    * Starts mysqld with super_read_only and offline_mode on and replication stopped. An empty data directory
    * is initialised first, unless the member must have data (`dataLost`). If mysqld is already running after
@@ -219,7 +224,7 @@ export type Verb =
    * - `via`: the receiver points to this member instead, once it has executed all local transactions.
    * - `isConnected`: a receiver that is already connected to the leader is left running.
    */
-  | (Elected & {
+  | (ElectedLeaderInfo & {
       readonly verb: "follow";
       readonly acknowledge: boolean;
       readonly replay?: true;
@@ -237,7 +242,7 @@ export type Verb =
    * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
    * `urgent` means that no client can write in the meantime.
    */
-  | (Elected & {
+  | (ElectedLeaderInfo & {
       readonly verb: "clone";
       readonly donor: MemberId;
       readonly onlyIfKept?: true;
@@ -262,18 +267,18 @@ export type Verb =
   | { readonly verb: "exclude"; readonly member: MemberId; readonly address: string }
   /** Removes the account lock that `exclude` created. */
   | { readonly verb: "admit"; readonly member: MemberId; readonly address: string };
-export type VerbName = Verb["verb"];
+export type MysqldActionName = MysqldAction["verb"];
 
-export type Action =
+export type RaftAction =
   /**
    * Points the primary Service to this follower, which is closed and about to succeed the leader of `term`.
    */
-  | { readonly do: "publishAhead"; readonly term: Term }
-  | { readonly do: "persist"; readonly durable: Durable }
-  | { readonly do: "send"; readonly to: MemberId; readonly message: Message }
+  | { readonly do: "publishAhead"; readonly term: RaftTerm }
+  | { readonly do: "persist"; readonly durable: DurableRaftState }
+  | { readonly do: "send"; readonly to: MemberId; readonly message: RaftMessage }
   /** Sends to an instance in the intent by name, for use when its member ID is not known yet. */
-  | { readonly do: "sendByName"; readonly to: string; readonly message: Message }
-  | { readonly do: "verb"; readonly term: Term; readonly verb: Verb }
+  | { readonly do: "sendByName"; readonly to: string; readonly message: RaftMessage }
+  | { readonly do: "verb"; readonly term: RaftTerm; readonly verb: MysqldAction }
   /**
    * Tells the supervisor the monotonic time at which the lease expires. Used only while mysqld may be
    * writable. Infinity suspends the watchdog until the next finite value.
@@ -287,24 +292,24 @@ export type Action =
    * Writes the primary's EndpointSlice, conditional on the term: after the drain at the latest, and again
    * when open.
    */
-  | { readonly do: "publish"; readonly term: Term }
+  | { readonly do: "publish"; readonly term: RaftTerm }
   /** Makes proxies and readiness checks stop routing clients here. The core does not wait for them. */
   | { readonly do: "closeGate" }
   /** Emits a Kubernetes event and a log line. */
-  | { readonly do: "announce"; readonly event: Announcement }
+  | { readonly do: "announce"; readonly event: RaftAnnouncement }
   /**
    * Any switchover is finished: stop mysqld (cleanly if `clean`), then exit. This is not awaited, so the
    * member responds to heartbeats in the meantime.
    */
   | { readonly do: "exit"; readonly clean: boolean };
 
-export type Announcement =
+export type RaftAnnouncement =
   | {
       readonly what: "PrimaryElected" | "SwitchedOver" | "FailedOver";
-      readonly term: Term;
+      readonly term: RaftTerm;
       readonly reason: string;
     }
-  | { readonly what: "Fenced"; readonly term: Term; readonly reason: string }
+  | { readonly what: "Fenced"; readonly term: RaftTerm; readonly reason: string }
   /**
    * Transactions were truncated, or a clone is about to remove them. `kept` says where a copy is, or why
    * there is none.
@@ -322,11 +327,16 @@ export type Announcement =
    * A member reports MemberJoined when it first follows, and the leader reports it when the member becomes a
    * voter.
    */
-  | { readonly what: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: Term }
+  | { readonly what: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: RaftTerm }
   /** An administrator gave up the transactions that only the lost majority had. */
-  | { readonly what: "Recovered"; readonly clusterId: string; readonly former: string; readonly term: Term }
+  | {
+      readonly what: "Recovered";
+      readonly clusterId: string;
+      readonly former: string;
+      readonly term: RaftTerm;
+    }
   /** A switchover was accepted, but was no longer possible when it was due to start. */
   | { readonly what: "SwitchoverDropped"; readonly reason: string }
   /** `by` describes what the writes are waiting for. */
   | { readonly what: "WritesBlocked"; readonly by: string }
-  | { readonly what: "VerbFailed"; readonly verb: VerbName; readonly reason: string };
+  | { readonly what: "VerbFailed"; readonly verb: MysqldActionName; readonly reason: string };

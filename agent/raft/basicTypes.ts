@@ -1,7 +1,7 @@
 /** Types shared by the actions and the state: members, and the state that must survive a crash. */
 import type { GtidText } from "../../api/mysql/gtid";
-import type { WantedRole } from "../../api/wire/intent";
-import type { Configuration, MemberId, Term } from "../../api/wire/raft";
+import type { DesiredMemberRole } from "../../api/wire/intent";
+import type { RaftConfiguration, MemberId, RaftTerm } from "../../api/wire/raft";
 
 /**
  * `name` is an instance name. A member ID belongs to the volume, so an instance with a wiped volume is a new
@@ -9,13 +9,13 @@ import type { Configuration, MemberId, Term } from "../../api/wire/raft";
  */
 export interface IntendedMember {
   readonly name: string;
-  readonly role: WantedRole;
+  readonly role: DesiredMemberRole;
 }
 
 /**
  * `spec.failover.zones`: whether writes wait when no other zone is available, and the zone of each instance.
  */
-export interface ZoneRule {
+export interface ZoneDurabilityPolicy {
   readonly rule: "preferred" | "required";
   /** Maps instance names to zones. */
   readonly of: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export interface RemovedVoter {
 }
 
 /** The state that must survive an agent crash. It is stored in `state.json`. */
-export interface Durable {
+export interface DurableRaftState {
   readonly memberId: MemberId;
   /**
    * The cluster's UUID, which is the source of the barriers' GTIDs. It is "" until the member joins a
@@ -38,11 +38,11 @@ export interface Durable {
   readonly clusterId: string;
   /** The cluster's IDs before quorum loss recoveries, oldest first. */
   readonly former: readonly string[];
-  readonly term: Term;
+  readonly term: RaftTerm;
   readonly vote?: MemberId;
-  readonly config?: Configuration;
+  readonly config?: RaftConfiguration;
   /** The last term this member won. */
-  readonly ledTerm: Term;
+  readonly ledTerm: RaftTerm;
   /**
    * The member has not followed a leader since it last won, so its binary log may end in unacknowledged
    * commits. If mysqld dies, it is restarted only after an elected leader makes contact or an election
@@ -60,7 +60,7 @@ export interface Durable {
    */
   readonly lossy?: boolean;
   /** The last term whose leader this member received from. */
-  readonly receivedTerm: Term;
+  readonly receivedTerm: RaftTerm;
   /**
    * The member cannot be a candidate, and votes only by the rules for abstaining members (protocol.md,
    * Abstaining).
@@ -92,7 +92,7 @@ export interface Durable {
 }
 
 /** The timing settings for elections. timing.ts shows how they are derived. */
-export interface Tuning {
+export interface ElectionTuning {
   readonly heartbeatMs: number;
   readonly electionMinMs: number;
   readonly electionMaxMs: number;

@@ -1,122 +1,152 @@
 import { describe, expect, test } from "vitest";
 import {
-  A,
-  K,
-  NOW,
-  a,
-  b,
-  c,
-  heartbeat,
-  input,
-  leader,
-  member,
-  sent,
-  tuning,
-  words,
+  SERVER_UUID_A,
+  RAFT_CLUSTER_ID,
+  SAMPLE_NOW_MS,
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  sampleHeartbeat,
+  RAFT_STEP_INPUT,
+  sampleLeaderState,
+  sampleRaftState,
+  listSentMessages,
+  SAMPLE_RAFT_TUNING,
+  summariseRaftActions,
 } from "../../test/samples/raft";
-import { freshDurable, initialState, step } from "./index";
-import type { Event, Heartbeat, State } from "./index";
+import { createDurableRaftState, createInitialRaftState, step } from "./index";
+import type { RaftEvent, HeartbeatMessage, RaftState } from "./index";
 
-const hear = (state: State, more: Partial<Heartbeat> = {}) =>
-  step(state, { type: "message", message: heartbeat(more) }, input);
+const receiveHeartbeat = (state: RaftState, more: Partial<HeartbeatMessage> = {}) =>
+  step(state, { type: "message", message: sampleHeartbeat(more) }, RAFT_STEP_INPUT);
 
 describe("cluster bootstrap", () => {
-  const newborn = (id: string): State => ({
-    ...initialState(freshDurable(id), tuning),
+  const emptyMember = (id: string): RaftState => ({
+    ...createInitialRaftState(createDurableRaftState(id), SAMPLE_RAFT_TUNING),
     mysqld: "running",
-    startedAt: NOW - 5_000,
+    startedAt: SAMPLE_NOW_MS - 5_000,
   });
   const wanted = ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const }));
-  const intent: Extract<Event, { type: "intent" }> = {
+  const intent: Extract<RaftEvent, { type: "intent" }> = {
     type: "intent",
-    clusterId: K,
+    clusterId: RAFT_CLUSTER_ID,
     former: [],
     members: wanted,
     initialised: false,
-    tuning,
+    tuning: SAMPLE_RAFT_TUNING,
   };
-  const hello = (from: string, empty = true): Event => ({
+  const hello = (from: string, empty = true): RaftEvent => ({
     type: "message",
-    message: { type: "hello", clusterId: K, from, empty, dataless: false },
+    message: { type: "hello", clusterId: RAFT_CLUSTER_ID, from, empty, dataless: false },
   });
-  const told = (state: State, ...events: Event[]) =>
+  const applyEvents = (state: RaftState, ...events: RaftEvent[]) =>
     events.reduce(
       ([current, all], event) => {
-        const [next, actions] = step(current, event, input);
+        const [next, actions] = step(current, event, RAFT_STEP_INPUT);
         return [next, [...all, ...actions]] as const;
       },
-      [state, []] as readonly [State, readonly ReturnType<typeof step>[1][number][]],
+      [state, []] as readonly [RaftState, readonly ReturnType<typeof step>[1][number][]],
     );
 
   test("the first voter bootstraps the cluster once all members are present and empty", () => {
-    const [some] = told(newborn(a), intent, hello(b));
+    const [some] = applyEvents(emptyMember(MEMBER_A), intent, hello(MEMBER_B));
     expect(some.durable.config).toBeUndefined();
-    const [all, actions] = told(some, hello(c));
+    const [all, actions] = applyEvents(some, hello(MEMBER_C));
     expect(all.durable).toMatchObject({
-      clusterId: K,
-      config: { voters: [a, b, c], k: 1, term: 1, version: 1 },
+      clusterId: RAFT_CLUSTER_ID,
+      config: { voters: [MEMBER_A, MEMBER_B, MEMBER_C], k: 1, term: 1, version: 1 },
     });
-    expect(words(actions)).toEqual(["persist", `send bootstrap ${b}`, `send bootstrap ${c}`]);
+    expect(summariseRaftActions(actions)).toEqual([
+      "persist",
+      `send bootstrap ${MEMBER_B}`,
+      `send bootstrap ${MEMBER_C}`,
+    ]);
   });
 
   test("does not happen if a member has data, if the cluster was initialised, or on any member but the first", () => {
-    expect(told(newborn(a), intent, hello(b), hello(c, false))[0].durable.config).toBeUndefined();
     expect(
-      told(newborn(a), { ...intent, initialised: true }, hello(b), hello(c))[0].durable.config,
+      applyEvents(emptyMember(MEMBER_A), intent, hello(MEMBER_B), hello(MEMBER_C, false))[0].durable.config,
     ).toBeUndefined();
-    expect(told(newborn(b), intent, hello(a), hello(c))[0].durable.config).toBeUndefined();
+    expect(
+      applyEvents(
+        emptyMember(MEMBER_A),
+        { ...intent, initialised: true },
+        hello(MEMBER_B),
+        hello(MEMBER_C),
+      )[0].durable.config,
+    ).toBeUndefined();
+    expect(
+      applyEvents(emptyMember(MEMBER_B), intent, hello(MEMBER_A), hello(MEMBER_C))[0].durable.config,
+    ).toBeUndefined();
   });
 
   describe("from a backup", () => {
-    const restored = (id: string, received = `${A}:1-9`): State => ({
-      ...newborn(id),
+    const restored = (id: string, received = `${SERVER_UUID_A}:1-9`): RaftState => ({
+      ...emptyMember(id),
       restored: true,
       received,
     });
 
     test("the first voter forms the cluster alone, because two empty voters could outvote it", () => {
-      const [state, actions] = told(restored(a), { ...intent, restored: true }, hello(b), hello(c));
-      expect(state.durable.config).toEqual({ term: 1, version: 1, voters: [a], witnesses: [], k: 0 });
-      expect(words(actions)).toContain("persist");
+      const [state, actions] = applyEvents(
+        restored(MEMBER_A),
+        { ...intent, restored: true },
+        hello(MEMBER_B),
+        hello(MEMBER_C),
+      );
+      expect(state.durable.config).toEqual({ term: 1, version: 1, voters: [MEMBER_A], witnesses: [], k: 0 });
+      expect(summariseRaftActions(actions)).toContain("persist");
       // The other members have no configuration until the leader adds them.
       expect(
-        told(newborn(b), { ...intent, restored: true }, hello(a, false), hello(c))[0].durable.config,
+        applyEvents(
+          emptyMember(MEMBER_B),
+          { ...intent, restored: true },
+          hello(MEMBER_A, false),
+          hello(MEMBER_C),
+        )[0].durable.config,
       ).toBe(undefined);
     });
 
     test("no cluster is formed if the restored data is missing", () =>
       expect(
-        told(newborn(a), { ...intent, restored: true }, hello(b), hello(c))[0].durable.config,
+        applyEvents(emptyMember(MEMBER_A), { ...intent, restored: true }, hello(MEMBER_B), hello(MEMBER_C))[0]
+          .durable.config,
       ).toBeUndefined());
 
     test("no cluster is formed before mysqld runs, a second time, or with the backup's cluster ID", () => {
-      const founded = (state: State, more = {}) => told(state, { ...intent, ...more })[0].durable.config;
-      expect(founded({ ...restored(a), mysqld: "starting" })).toBeUndefined();
-      expect(founded(restored(a), { initialised: true })).toBeUndefined();
-      expect(founded(restored(a, `${A}:1-9,${K}:1-3`))).toBeUndefined();
+      const founded = (state: RaftState, more = {}) =>
+        applyEvents(state, { ...intent, ...more })[0].durable.config;
+      expect(founded({ ...restored(MEMBER_A), mysqld: "starting" })).toBeUndefined();
+      expect(founded(restored(MEMBER_A), { initialised: true })).toBeUndefined();
+      expect(founded(restored(MEMBER_A, `${SERVER_UUID_A}:1-9,${RAFT_CLUSTER_ID}:1-3`))).toBeUndefined();
     });
   });
 
   test("a voter that missed the bootstrap message receives it in response to its hello", () => {
-    const [founder] = told(newborn(a), intent, hello(b), hello(c));
-    const [, actions] = step(founder, hello(b), input);
-    const [joined] = told(newborn(b), intent, { type: "message", message: sent(actions)[0] as never });
-    expect(joined.durable.config?.voters).toEqual([a, b, c]);
+    const [founder] = applyEvents(emptyMember(MEMBER_A), intent, hello(MEMBER_B), hello(MEMBER_C));
+    const [, actions] = step(founder, hello(MEMBER_B), RAFT_STEP_INPUT);
+    const [joined] = applyEvents(emptyMember(MEMBER_B), intent, {
+      type: "message",
+      message: listSentMessages(actions)[0] as never,
+    });
+    expect(joined.durable.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C]);
   });
 
   test("a member with a wiped volume becomes a learner of the leader that receives its hello", () => {
-    const [state] = step(leader(), hello("x-1.new"), input);
+    const [state] = step(sampleLeaderState(), hello("x-1.new"), RAFT_STEP_INPUT);
     expect(state.observers).toEqual([{ id: "x-1.new", dataless: false }]);
-    const [learner, actions] = hear({
-      ...newborn("x-1.new"),
-      intent: { clusterId: K, members: wanted, initialised: true },
+    const [learner, actions] = receiveHeartbeat({
+      ...emptyMember("x-1.new"),
+      intent: { clusterId: RAFT_CLUSTER_ID, members: wanted, initialised: true },
     });
-    expect(learner.durable.clusterId).toBe(K);
-    expect(sent(actions)).toMatchObject([{ type: "heartbeatReply", abstain: false, receiving: 0 }]);
+    expect(learner.durable.clusterId).toBe(RAFT_CLUSTER_ID);
+    expect(listSentMessages(actions)).toMatchObject([
+      { type: "heartbeatReply", abstain: false, receiving: 0 },
+    ]);
   });
 
   test("messages from another cluster are ignored", () => {
-    const state = member();
-    expect(hear(state, { clusterId: A })).toEqual([state, []]);
+    const state = sampleRaftState();
+    expect(receiveHeartbeat(state, { clusterId: SERVER_UUID_A })).toEqual([state, []]);
   });
 });

@@ -3,28 +3,51 @@
  * they are removed.
  */
 import { computeBackoffMs } from "../../lib/backoff";
-import { kindOf } from "./electionBackOff";
-import { giveMysqldTo, chain, deadline, persist, unchanged, announce, verb } from "./state";
-import { markersOf } from "./logComparison";
-import { NO_TAIL } from "./startWithTail";
-import type { Elected, Event, Follower, Heartbeat, Input, RefusedClones, State, Step } from "./types";
+import { normaliseFailureReason } from "./electionBackOff";
+import {
+  startExclusiveMysqldAction,
+  chainSteps,
+  withDeadlines,
+  persistState,
+  withoutActions,
+  announceEvent,
+  startMysqldAction,
+} from "./state";
+import { buildMarkerGtidRange } from "./logComparison";
+import { NO_UNACKNOWLEDGED_TAIL } from "./startWithTail";
+import type {
+  ElectedLeaderInfo,
+  RaftEvent,
+  FollowerRole,
+  HeartbeatMessage,
+  RaftStepInput,
+  AbortedClones,
+  RaftState,
+  RaftStepResult,
+} from "./types";
 
 /**
  * The delay after an aborted clone. Aborted clones are counted separately from other failures: a member whose
  * missing transactions have been purged everywhere follows briefly before each attempt, which resets the
  * other count.
  */
-const PAUSE_MS = { first: 1_000, max: 15_000, maxWhileBusy: 10_000 } as const;
+const CLONE_BACKOFF_MS = { first: 1_000, max: 15_000, maxWhileBusy: 10_000 } as const;
 /** Aborted clones older than this are not counted. */
-const FORGOTTEN_MS = 60_000;
+const BACKOFF_RESET_MS = 60_000;
 
 /** Extracts what a follower needs in order to compare its data with the leader's. */
-export const elected = ({ from, electedSet, serverUuid, clusterId, term }: Heartbeat): Elected => ({
+export const getElectedLeaderInfo = ({
+  from,
+  electedSet,
+  serverUuid,
+  clusterId,
+  term,
+}: HeartbeatMessage): ElectedLeaderInfo => ({
   leader: from,
   electedSet,
   leaderUuid: serverUuid,
   clusterId,
-  markers: markersOf(clusterId, term),
+  markers: buildMarkerGtidRange(clusterId, term),
 });
 
 /**
@@ -32,23 +55,23 @@ export const elected = ({ from, electedSet, serverUuid, clusterId, term }: Heart
  * that the member acknowledged are removed with it. So are any that no leader has: the action always looks
  * for those, and `onTransactionsDiscarded` reports them.
  */
-export function clone(state: State, how: { readonly onlyIfKept?: true } = {}): Step {
-  if (state.role.role !== "follower" || state.role.heard === undefined) return unchanged(state);
+export function startClone(state: RaftState, options: { readonly onlyIfKept?: true } = {}): RaftStepResult {
+  if (state.role.role !== "follower" || state.role.heard === undefined) return withoutActions(state);
   const { heard } = state.role;
   const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
-  const role: Follower = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
+  const role: FollowerRole = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
   const { abstain, cloning } = state.durable;
-  return chain(persist(state, { abstain: true, cloning: true }), (current) =>
-    giveMysqldTo(
+  return chainSteps(persistState(state, { abstain: true, cloning: true }), (current) =>
+    startExclusiveMysqldAction(
       { ...current, role, beforeClone: { abstain, cloning } },
       "cloning",
       // A leader that cannot open yet may be waiting for this clone. After a power loss, all replicas are
       // cloned.
-      verb(current, {
+      startMysqldAction(current, {
         verb: "clone",
-        ...elected(heard),
+        ...getElectedLeaderInfo(heard),
         donor,
-        ...how,
+        ...options,
         ...(heard.open ? {} : { urgent: true }),
       }),
     ),
@@ -59,8 +82,8 @@ export function clone(state: State, how: { readonly onlyIfKept?: true } = {}): S
  * Resumes an interrupted clone, which may already have removed all data. Any errant transactions have either
  * been saved completely or are still present.
  */
-export const resumeClone = (state: State): Step =>
-  clone(state, state.durable.quarantined === "" ? {} : { onlyIfKept: true });
+export const resumeClone = (state: RaftState): RaftStepResult =>
+  startClone(state, state.durable.quarantined === "" ? {} : { onlyIfKept: true });
 
 /**
  * No donor responded. The member still has everything that it acknowledged, and the others may need its vote
@@ -68,23 +91,23 @@ export const resumeClone = (state: State): Step =>
  * mysqld.
  */
 export function onCloneAborted(
-  state: State,
-  { reason, busy = false }: Extract<Event, { type: "cloneAborted" }>,
-  input: Input,
-): Step {
-  if (state.mysqld !== "cloning") return unchanged(state);
+  state: RaftState,
+  { reason, busy = false }: Extract<RaftEvent, { type: "cloneAborted" }>,
+  input: RaftStepInput,
+): RaftStepResult {
+  if (state.mysqld !== "cloning") return withoutActions(state);
   const failures = state.failures + 1;
   const replays = state.replays === true || !busy;
-  const before = lately(state, input);
+  const before = getRecentAbortedClones(state, input);
   // A donor that is busy with another member is not an error and will soon be free.
-  const isNews = !busy && !before.causes.includes(kindOf(reason));
-  const maxMs = busy ? PAUSE_MS.maxWhileBusy : PAUSE_MS.max;
-  const refusedClones: RefusedClones = {
+  const isNewCause = !busy && !before.causes.includes(normaliseFailureReason(reason));
+  const maxMs = busy ? CLONE_BACKOFF_MS.maxWhileBusy : CLONE_BACKOFF_MS.max;
+  const refusedClones: AbortedClones = {
     times: before.times + 1,
-    until: input.now + computeBackoffMs({ initialMs: PAUSE_MS.first, maxMs }, before.times),
-    causes: isNews ? [...before.causes, kindOf(reason)] : before.causes,
+    until: input.now + computeBackoffMs({ initialMs: CLONE_BACKOFF_MS.first, maxMs }, before.times),
+    causes: isNewCause ? [...before.causes, normaliseFailureReason(reason)] : before.causes,
   };
-  const running: State = {
+  const running: RaftState = {
     ...state,
     mysqld: "running",
     acknowledging: false,
@@ -92,34 +115,40 @@ export function onCloneAborted(
     replays,
     refusedClones,
   };
-  const next = deadline(running, { retry: refusedClones.until });
-  return chain(persist(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
+  const next = withDeadlines(running, { retry: refusedClones.until });
+  return chainSteps(persistState(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
     current,
     [
-      ...announce({ what: "VerbFailed", verb: "clone", reason }),
-      ...(isNews ? announce({ what: "CloneFailed", reason }) : []),
+      ...announceEvent({ what: "VerbFailed", verb: "clone", reason }),
+      ...(isNewCause ? announceEvent({ what: "CloneFailed", reason }) : []),
     ],
   ]);
 }
 
-const lately = ({ refusedClones }: State, { now }: Input): Omit<RefusedClones, "until"> =>
-  refusedClones !== undefined && now - refusedClones.until < FORGOTTEN_MS
+const getRecentAbortedClones = (
+  { refusedClones }: RaftState,
+  { now }: RaftStepInput,
+): Omit<AbortedClones, "until"> =>
+  refusedClones !== undefined && now - refusedClones.until < BACKOFF_RESET_MS
     ? refusedClones
     : { times: 0, causes: [] };
 
 /** A new leader may have what the previous one did not, so the member retries immediately. */
-export function askNextLeader(state: State): State {
+export function resetCloneBackoff(state: RaftState): RaftState {
   const { refusedClones } = state;
   if (refusedClones === undefined) return state;
-  return deadline({ ...state, refusedClones: { ...refusedClones, times: 0 } }, { retry: undefined });
+  return withDeadlines({ ...state, refusedClones: { ...refusedClones, times: 0 } }, { retry: undefined });
 }
 
-export function onDiscarded(state: State, { gtids, kept }: Extract<Event, { type: "discarded" }>): Step {
+export function onTransactionsDiscarded(
+  state: RaftState,
+  { gtids, kept }: Extract<RaftEvent, { type: "discarded" }>,
+): RaftStepResult {
   const before = state.discarded ?? [];
-  if (before.includes(gtids)) return unchanged(state);
+  if (before.includes(gtids)) return withoutActions(state);
   return [
     { ...state, discarded: [...before, gtids] },
-    announce({ what: "TransactionsDiscarded", gtids, kept }),
+    announceEvent({ what: "TransactionsDiscarded", gtids, kept }),
   ];
 }
 
@@ -127,15 +156,15 @@ export function onDiscarded(state: State, { gtids, kept }: Extract<Event, { type
  * A member that again has everything it acknowledged stops abstaining immediately, because its leader may
  * have failed in the meantime.
  */
-export function onCloned(state: State, complete: boolean): Step {
-  if (state.mysqld !== "cloning") return unchanged(state);
+export function onCloneFinished(state: RaftState, complete: boolean): RaftStepResult {
+  if (state.mysqld !== "cloning") return withoutActions(state);
   const abstain = !complete || state.beforeClone?.abstain !== false;
   const donor = state.role.role === "follower" ? (state.role.heard?.donor ?? "") : "";
-  return chain(
-    persist(
+  return chainSteps(
+    persistState(
       {
         // The backoff from earlier aborted clones must not delay following.
-        ...deadline(state, { retry: undefined }),
+        ...withDeadlines(state, { retry: undefined }),
         mysqld: "running",
         copied: true,
         failures: 0,
@@ -144,17 +173,17 @@ export function onCloned(state: State, complete: boolean): Step {
         joined: false,
         refusedClones: undefined,
       },
-      { ...NO_TAIL, abstain, cloning: false, quarantined: "" },
+      { ...NO_UNACKNOWLEDGED_TAIL, abstain, cloning: false, quarantined: "" },
     ),
-    (current) => [current, announce({ what: "Cloned", donor })],
+    (current) => [current, announceEvent({ what: "Cloned", donor })],
   );
 }
 
 /** An administrator or a policy has requested that the member's data be replaced. */
-export function onRebuild(state: State): Step {
+export function onRebuildRequested(state: RaftState): RaftStepResult {
   // The clone must not overlap a start, a rewind or another clone.
   const idle = state.mysqld === "running" || state.mysqld === "down";
   if (state.dataless || state.role.role !== "follower" || state.role.heard === undefined || !idle)
-    return unchanged(state);
-  return clone(state);
+    return withoutActions(state);
+  return startClone(state);
 }

@@ -3,21 +3,36 @@
  * (`async`). See protocol.md, Asynchronous clusters. The mode is part of the configuration, so every leader
  * uses the same mode, whichever intent it has received.
  */
-import { done, enter, giveUp, holdersOf, install, mark, raise } from "./changeSteps";
-import { isAlive, safeK } from "./eligibleMembers";
-import { countMissing } from "./logComparison";
-import { chain, dataVoters, persist, unchanged } from "./state";
-import type { Change, Configuration, Input, MemberId, State, Step } from "./types";
+import {
+  finishConfigChange,
+  enterChangeStage,
+  abandonConfigChange,
+  countMarkerHolders,
+  installConfiguration,
+  writeChangeMarker,
+  raiseRequiredAcks,
+} from "./changeSteps";
+import { isMemberResponsive, computeLosslessAcks } from "./eligibleMembers";
+import { countMissingGtids } from "./logComparison";
+import { chainSteps, listDataVoters, persistState, withoutActions } from "./state";
+import type {
+  ConfigurationChange,
+  RaftConfiguration,
+  RaftStepInput,
+  MemberId,
+  RaftState,
+  RaftStepResult,
+} from "./types";
 
 /** Commits are blocked while semi-sync is being enabled. */
-const GUARD_LIMIT_MS = 1_500;
+const ENABLE_SEMI_SYNC_TIMEOUT_MS = 1_500;
 /** A replica that is further behind would block writers for longer than the timeout. */
-const LACKS_MAX = 10_000;
+const MAX_MISSING_TRANSACTIONS = 10_000;
 
 /**
  * Returns an open leader's next step, or undefined if the mode matches the intent or cannot be changed yet.
  */
-export function changeMode(state: State, input: Input): Step | undefined {
+export function reconcileCommitMode(state: RaftState, input: RaftStepInput): RaftStepResult | undefined {
   const { role, intent, durable } = state;
   const { config } = durable;
   if (role.role !== "leader" || config === undefined) return undefined;
@@ -25,53 +40,67 @@ export function changeMode(state: State, input: Input): Step | undefined {
   if (isWantedLossy === (config.lossy === true)) return undefined;
   if (isWantedLossy) {
     // The flag must be on disk before the first commit that only this member has.
-    return chain(persist(state, { lossy: true }), (current) =>
-      install(current, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
+    return chainSteps(persistState(state, { lossy: true }), (current) =>
+      installConfiguration(current, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
     );
   }
-  if (safeK(config) === 0) return guarded(state, config, input);
+  if (computeLosslessAcks(config) === 0) return installSemiSyncConfig(state, config, input);
   const { now: since } = input;
-  const change: Change = { kind: "guard", member: durable.memberId, stage: "raising", since };
-  return canGuard(state, config, since) ? enter(state, change) : undefined;
+  const change: ConfigurationChange = { kind: "guard", member: durable.memberId, stage: "raising", since };
+  return canEnableSemiSync(state, config, since) ? enterChangeStage(state, change) : undefined;
 }
 
 /** Checks whether commits would be acknowledged promptly if they started to wait now. */
-function canGuard(state: State, config: Configuration, now: number): boolean {
+function canEnableSemiSync(state: RaftState, config: RaftConfiguration, now: number): boolean {
   const { role, durable, received } = state;
   if (role.role !== "leader") return false;
   const follows = (id: MemberId): boolean => {
     const peer = role.peers[id];
-    if (peer?.receiving !== durable.term || !isAlive(state, id, now)) return false;
-    return countMissing(received, peer.received) <= LACKS_MAX;
+    if (peer?.receiving !== durable.term || !isMemberResponsive(state, id, now)) return false;
+    return countMissingGtids(received, peer.received) <= MAX_MISSING_TRANSACTIONS;
   };
-  return othersWithData(state, config).filter(follows).length >= safeK(config);
+  return listOtherDataVoters(state, config).filter(follows).length >= computeLosslessAcks(config);
 }
 
-const othersWithData = ({ durable }: State, config: Configuration): readonly MemberId[] =>
-  dataVoters(config).filter((id) => id !== durable.memberId);
+const listOtherDataVoters = ({ durable }: RaftState, config: RaftConfiguration): readonly MemberId[] =>
+  listDataVoters(config).filter((id) => id !== durable.memberId);
 
 /**
  * First commits start to wait. Then enough replicas must have a marker, and therefore every earlier commit.
  * Only then does the configuration guarantee durability.
  */
-export function continueGuarding(state: State, change: Change, input: Input): Step {
+export function continueEnablingSemiSync(
+  state: RaftState,
+  change: ConfigurationChange,
+  input: RaftStepInput,
+): RaftStepResult {
   const { role, durable, intent } = state;
   const { config } = durable;
-  if (role.role !== "leader" || config === undefined || change.stage === "spreading") return done(state);
-  if (intent?.lossy !== undefined || input.now - change.since >= GUARD_LIMIT_MS) return giveUp(state, input);
-  const k = safeK(config);
-  if (role.acks !== k) return raise(state, role, { change, k }, input);
+  if (role.role !== "leader" || config === undefined || change.stage === "spreading")
+    return finishConfigChange(state);
+  if (intent?.lossy !== undefined || input.now - change.since >= ENABLE_SEMI_SYNC_TIMEOUT_MS)
+    return abandonConfigChange(state, input);
+  const k = computeLosslessAcks(config);
+  if (role.acks !== k) return raiseRequiredAcks(state, role, { change, k }, input);
   if (change.stage === "raising")
-    return enter(state, { ...change, stage: "holding", marker: undefined, since: input.now });
-  if (change.marker === undefined) return mark(state, change, input);
-  return holdersOf(state, change, othersWithData(state, config)) < k
-    ? unchanged(state)
-    : chain(guarded(state, config, input), (current) =>
-        enter(current, { ...change, stage: "spreading", since: input.now }),
+    return enterChangeStage(state, { ...change, stage: "holding", marker: undefined, since: input.now });
+  if (change.marker === undefined) return writeChangeMarker(state, change, input);
+  return countMarkerHolders(state, change, listOtherDataVoters(state, config)) < k
+    ? withoutActions(state)
+    : chainSteps(installSemiSyncConfig(state, config, input), (current) =>
+        enterChangeStage(current, { ...change, stage: "spreading", since: input.now }),
       );
 }
 
-const guarded = (state: State, config: Configuration, input: Input): Step =>
-  chain(persist(state, { lossy: undefined }), (current) =>
-    install(current, { ...config, version: config.version + 1, lossy: undefined, k: safeK(config) }, input),
+const installSemiSyncConfig = (
+  state: RaftState,
+  config: RaftConfiguration,
+  input: RaftStepInput,
+): RaftStepResult =>
+  chainSteps(persistState(state, { lossy: undefined }), (current) =>
+    installConfiguration(
+      current,
+      { ...config, version: config.version + 1, lossy: undefined, k: computeLosslessAcks(config) },
+      input,
+    ),
   );

@@ -3,10 +3,20 @@
  * vote for a candidate that is missing transactions it had.
  */
 import { expect, test } from "vitest";
-import { a, b, config, heartbeat, input, member, NOW, voteRequest, words } from "../../test/samples/raft";
-import { step, type Event } from "./index";
+import {
+  MEMBER_A,
+  MEMBER_B,
+  THREE_VOTER_CONFIG,
+  sampleHeartbeat,
+  RAFT_STEP_INPUT,
+  sampleRaftState,
+  SAMPLE_NOW_MS,
+  sampleVoteRequest,
+  summariseRaftActions,
+} from "../../test/samples/raft";
+import { step, type RaftEvent } from "./index";
 
-const lost = (verb: "startMysqld" | "rewind"): Event => ({
+const lost = (verb: "startMysqld" | "rewind"): RaftEvent => ({
   type: "failed",
   term: 7,
   verb,
@@ -20,35 +30,46 @@ test.each([
 ] as const)(
   "when $verb finds the data missing, the member abstains and is cloned once a leader makes contact",
   ({ verb, mysqld }) => {
-    const ballot = { request: voteRequest(), stage: "waiting" } as const;
-    const [after, actions] = step(member({ state: { mysqld, ballot } }), lost(verb), input);
-    expect(words(actions)).toEqual(["tell VerbFailed", "persist"]);
+    const ballot = { request: sampleVoteRequest(), stage: "waiting" } as const;
+    const [after, actions] = step(
+      sampleRaftState({ state: { mysqld, ballot } }),
+      lost(verb),
+      RAFT_STEP_INPUT,
+    );
+    expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed", "persist"]);
     expect(after).toMatchObject({ mysqld: "down", durable: { abstain: true, cloning: true } });
     expect(after.ballot).toBeUndefined();
-    const [, next] = step(after, { type: "message", message: heartbeat() }, input);
-    expect(words(next)).toEqual(["verb clone", `send heartbeatReply ${b}`]);
+    const [, next] = step(after, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
+    expect(summariseRaftActions(next)).toEqual(["verb clone", `send heartbeatReply ${MEMBER_B}`]);
   },
 );
 
 test.each([
-  { name: "a single instance", only: { ...config, voters: [a], k: 0 } },
-  { name: "a single instance with a witness", only: { ...config, voters: [a, b], witnesses: [b], k: 0 } },
+  { name: "a single instance", only: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A], k: 0 } },
+  {
+    name: "a single instance with a witness",
+    only: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B], witnesses: [MEMBER_B], k: 0 },
+  },
 ])("$name has no donor, so it retries until its data is put back", ({ only }) => {
-  const starting = member({ durable: { config: only }, state: { mysqld: "starting" } });
-  const [waiting, actions] = step(starting, lost("startMysqld"), input);
-  expect(words(actions)).toEqual(["tell VerbFailed"]);
+  const starting = sampleRaftState({ durable: { config: only }, state: { mysqld: "starting" } });
+  const [waiting, actions] = step(starting, lost("startMysqld"), RAFT_STEP_INPUT);
+  expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed"]);
   expect(waiting).toMatchObject({
     mysqld: "down",
     dataLost: true,
     durable: { abstain: false, cloning: false },
   });
-  const [again, retry] = step(waiting, { type: "timer" }, { ...input, now: NOW + 10_000 });
-  expect(words(retry)).toContain("verb startMysqld");
-  const [back] = step(again, { type: "mysqldReady", received: "", serverUuid: "u" }, input);
+  const [again, retry] = step(
+    waiting,
+    { type: "timer" },
+    { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 10_000 },
+  );
+  expect(summariseRaftActions(retry)).toContain("verb startMysqld");
+  const [back] = step(again, { type: "mysqldReady", received: "", serverUuid: "u" }, RAFT_STEP_INPUT);
   expect(back).toMatchObject({ mysqld: "running", dataLost: false });
 });
 
 test("a data loss report from a superseded action is ignored", () => {
-  const cloning = member({ state: { mysqld: "cloning" } });
-  expect(step(cloning, lost("startMysqld"), input)[0]).toMatchObject({ mysqld: "cloning" });
+  const cloning = sampleRaftState({ state: { mysqld: "cloning" } });
+  expect(step(cloning, lost("startMysqld"), RAFT_STEP_INPUT)[0]).toMatchObject({ mysqld: "cloning" });
 });

@@ -6,10 +6,10 @@
  */
 import type { KeepAlive, KeepAliveReply } from "../../api/wire/raft";
 import { renewLease, startRound } from "./sendHeartbeats";
-import { chain, deadline, otherVoters, send, unchanged } from "./state";
-import { electionAt } from "./term";
-import type { Durable, Event, Input, State, Step } from "./types";
-import { computePromisedLease, promiseMs } from "./votePromise";
+import { chainSteps, withDeadlines, listOtherVoters, buildSendAction, withoutActions } from "./state";
+import { computeElectionDeadline } from "./term";
+import type { DurableRaftState, RaftEvent, RaftStepInput, RaftState, RaftStepResult } from "./types";
+import { computePromisedLease, computeVotePromiseMs } from "./votePromise";
 
 /** The interval at which the caller runs `stepWhileSaving`. A faster write causes no keep-alive message. */
 export const SAVE_POLL_MS = 25;
@@ -19,41 +19,41 @@ export const MAX_SAVE_WAIT_MS = 5_000;
 
 export interface PendingSave {
   /** The persistent state before the step that caused the write. */
-  readonly stored: Durable;
+  readonly stored: DurableRaftState;
   readonly startedAt: number;
   /** The events that wait for the write. The caller still passes each of them to `step` afterwards. */
-  readonly queue: readonly Event[];
+  readonly queue: readonly RaftEvent[];
   /** The number of queued events that earlier calls have already read. */
   readonly readCount: number;
 }
 
 /** These events may mean that the primary has failed, so keeping its lease would delay a failover. */
-const FAILURE_EVENTS: ReadonlySet<Event["type"]> = new Set(["mysqldExited", "stalled"]);
+const FAILURE_EVENTS: ReadonlySet<RaftEvent["type"]> = new Set(["mysqldExited", "stalled"]);
 
 /** Renews promises and the lease during a slow write. The only actions are `send` and `lease`. */
-export function stepWhileSaving(state: State, save: PendingSave, input: Input): Step {
-  if (!canKeepAlive(state, save, input)) return unchanged(state);
+export function stepWhileSaving(state: RaftState, save: PendingSave, input: RaftStepInput): RaftStepResult {
+  if (!canKeepAlive(state, save, input)) return withoutActions(state);
   const messages = save.queue
     .slice(save.readCount)
     .flatMap((event) => (event.type === "message" ? [event.message] : []))
     .filter(({ clusterId }) => clusterId === state.durable.clusterId);
-  return chain(
-    unchanged(state),
-    ...messages.map((message) => (current: State): Step => {
+  return chainSteps(
+    withoutActions(state),
+    ...messages.map((message) => (current: RaftState): RaftStepResult => {
       if (message.type === "heartbeat" || message.type === "keepAlive")
         return onKeepAlive(current, message, input, save.stored);
       if (message.type === "heartbeatReply" || message.type === "keepAliveReply")
         return onKeepAliveReply(current, message, input);
-      return unchanged(current);
+      return withoutActions(current);
     }),
     (current) => sendKeepAlives(current, input),
   );
 }
 
 function canKeepAlive(
-  { durable, role, ended }: State,
+  { durable, role, ended }: RaftState,
   { stored, startedAt, queue }: PendingSave,
-  { now }: Input,
+  { now }: RaftStepInput,
 ): boolean {
   if (ended || now - startedAt > MAX_SAVE_WAIT_MS) return false;
   // I3, I4: no message may name a term or follow a vote that is not on disk.
@@ -65,52 +65,58 @@ function canKeepAlive(
   );
 }
 
-function sendKeepAlives(state: State, input: Input): Step {
+function sendKeepAlives(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable, tuning } = state;
-  if (role.role !== "leader") return unchanged(state);
+  if (role.role !== "leader") return withoutActions(state);
   // The first round is sent immediately, because the previous round's heartbeats may be waiting for the write.
-  if (input.now - (role.keepAliveAt ?? -Infinity) < tuning.heartbeatMs) return unchanged(state);
+  if (input.now - (role.keepAliveAt ?? -Infinity) < tuning.heartbeatMs) return withoutActions(state);
   const { round, rounds } = startRound(role, input.now);
-  const next: State = { ...state, role: { ...role, round, rounds, keepAliveAt: input.now } };
+  const next: RaftState = { ...state, role: { ...role, round, rounds, keepAliveAt: input.now } };
   return [
     next,
-    otherVoters(next).map((to) => send(next, to, { type: "keepAlive", term: durable.term, round })),
+    listOtherVoters(next).map((to) =>
+      buildSendAction(next, to, { type: "keepAlive", term: durable.term, round }),
+    ),
   ];
 }
 
 /** Renews a follower's promise to its current leader (I7). */
 export function onKeepAlive(
-  state: State,
+  state: RaftState,
   { from, term, round }: Omit<KeepAlive, "type">,
-  input: Input,
+  input: RaftStepInput,
   stored = state.durable,
-): Step {
+): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "follower" || role.leader !== from || term !== durable.term) return unchanged(state);
-  if (role.heard === undefined || state.ballot !== undefined) return unchanged(state);
+  if (role.role !== "follower" || role.leader !== from || term !== durable.term) return withoutActions(state);
+  if (role.heard === undefined || state.ballot !== undefined) return withoutActions(state);
   // After a crash, the disk may hold either version of the state. Both must cover the promise.
   const patienceMs = Math.min(
-    promiseMs(state, from, input.now),
-    promiseMs({ ...state, durable: stored }, from, input.now),
+    computeVotePromiseMs(state, from, input.now),
+    computeVotePromiseMs({ ...state, durable: stored }, from, input.now),
   );
-  const next: State = {
+  const next: RaftState = {
     ...state,
     role: { ...role, answeredAt: input.now, patienceMs },
     heartbeats: state.heartbeats && { ...state.heartbeats, heardAt: input.now },
     preVotes: [],
   };
   return [
-    deadline(next, { election: electionAt(next, input) }),
-    [send(next, from, { type: "keepAliveReply", term, round, patienceMs })],
+    withDeadlines(next, { election: computeElectionDeadline(next, input) }),
+    [buildSendAction(next, from, { type: "keepAliveReply", term, round, patienceMs })],
   ];
 }
 
 /** Extends the lease. Everything else that the leader knows about the follower stays unchanged. */
-export function onKeepAliveReply(state: State, reply: Omit<KeepAliveReply, "type">, input: Input): Step {
+export function onKeepAliveReply(
+  state: RaftState,
+  reply: Omit<KeepAliveReply, "type">,
+  input: RaftStepInput,
+): RaftStepResult {
   const { role, durable, tuning } = state;
-  if (role.role !== "leader" || reply.term !== durable.term) return unchanged(state);
+  if (role.role !== "leader" || reply.term !== durable.term) return withoutActions(state);
   const peer = role.peers[reply.from];
-  if (peer === undefined) return unchanged(state);
+  if (peer === undefined) return withoutActions(state);
   const leaseUntil = Math.max(peer.leaseUntil, computePromisedLease(role, reply, tuning));
   return renewLease(
     { ...state, role: { ...role, peers: { ...role.peers, [peer.id]: { ...peer, leaseUntil } } } },

@@ -1,31 +1,43 @@
 /** The leader: winning an election, handling heartbeat replies, and lease expiry. */
-import { instanceOfMember } from "../../api/kinds/names";
-import { changeMembership } from "./membership";
-import { fullK } from "./eligibleMembers";
-import { advance } from "./promotion";
+import { getInstanceName } from "../../api/kinds/names";
+import { reconcileMembership } from "./membership";
+import { computeRequiredAcks } from "./eligibleMembers";
+import { advancePromotion } from "./promotion";
 import { computePromisedLease } from "./votePromise";
-import { isSoleVoter, sendHeartbeats, leaseEnd, renewLease } from "./sendHeartbeats";
-import { isLossy } from "./lossy";
-import { learnUuids } from "./serverUuids";
-import { chain, deadline, observe, persist, unchanged, verb, votersOf } from "./state";
+import { isSoleVoter, sendHeartbeats, computeStepDownDeadline, renewLease } from "./sendHeartbeats";
+import { isAsyncCluster } from "./lossy";
+import { recordServerUuids } from "./serverUuids";
+import {
+  chainSteps,
+  withDeadlines,
+  trackNonVoter,
+  persistState,
+  withoutActions,
+  startMysqldAction,
+  listVoters,
+} from "./state";
 import { enterTerm } from "./term";
-import { handOver, quiesceWhenTurned, retire } from "./transfer";
+import {
+  finishSwitchoverIfCaughtUp,
+  advanceSwitchoverPreparation,
+  stepDownAndTransferLeadership,
+} from "./transfer";
 import type {
-  Action,
-  Candidate,
+  RaftAction,
+  CandidateRole,
   ElectionCause,
   HeartbeatReply,
-  Input,
-  Leader,
+  RaftStepInput,
+  LeaderRole,
   MemberId,
-  Peer,
-  State,
-  Step,
-  Tuning,
+  PeerProgress,
+  RaftState,
+  RaftStepResult,
+  ElectionTuning,
 } from "./types";
 
 /** A winner with less lag finishes draining before the node proxies route clients to it. */
-const PROMPT_MS = 500;
+const MAX_LAG_FOR_EARLY_PUBLISH_MS = 500;
 
 const REASONS: Readonly<Record<ElectionCause, string>> = {
   "leader-silent": "the previous primary stopped responding",
@@ -38,9 +50,13 @@ const REASONS: Readonly<Record<ElectionCause, string>> = {
  * A majority has voted for this member. It drains its relay log and immediately sends heartbeats
  * (protocol.md, Promotion).
  */
-export function becomeLeader(state: State, { standing, cause, since }: Candidate, input: Input): Step {
+export function becomeLeader(
+  state: RaftState,
+  { standing, cause, since }: CandidateRole,
+  input: RaftStepInput,
+): RaftStepResult {
   const { term, config } = state.durable;
-  const role: Leader = {
+  const role: LeaderRole = {
     role: "leader",
     phase: "draining",
     electedSet: standing?.received ?? "",
@@ -61,19 +77,24 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
     reason: REASONS[cause],
     cause,
   };
-  const stamped = config === undefined ? undefined : { ...config, term, k: fullK(config) };
-  return chain(
-    [state, [verb(state, { verb: "drain" })]], // The drain creates no new transactions.
+  const stamped = config === undefined ? undefined : { ...config, term, k: computeRequiredAcks(config) };
+  return chainSteps(
+    [state, [startMysqldAction(state, { verb: "drain" })]], // The drain creates no new transactions.
     // The tail starts here: until this member follows another leader, its writes may exist on no other
     // member.
     (current) =>
-      persist(current, { ledTerm: term, tail: true, lossy: isLossy(current) || undefined, config: stamped }),
+      persistState(current, {
+        ledTerm: term,
+        tail: true,
+        lossy: isAsyncCluster(current) || undefined,
+        config: stamped,
+      }),
     (current) => [
       {
-        ...deadline(current, {
+        ...withDeadlines(current, {
           election: undefined,
           recover: undefined,
-          lease: leaseEnd(role, -Infinity, current),
+          lease: computeStepDownDeadline(role, -Infinity, current),
         }),
         role,
         preVotes: [],
@@ -82,7 +103,7 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
       [],
     ],
     (current) => sendHeartbeats(current, input),
-    (current) => [current, publishSoon(current)],
+    (current) => [current, publishEarlyIfCaughtUp(current)],
   );
 }
 
@@ -90,31 +111,37 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
  * The API server and the node proxies take about as long as the promotion, so they work in parallel with it.
  * This is skipped before a long drain, when rejected logins would use the CPU that the applier needs.
  */
-const publishSoon = ({ health, durable: { term } }: State): Action[] =>
-  health.lagMs <= PROMPT_MS ? [{ do: "publish", term }] : [];
+const publishEarlyIfCaughtUp = ({ health, durable: { term } }: RaftState): RaftAction[] =>
+  health.lagMs <= MAX_LAG_FOR_EARLY_PUBLISH_MS ? [{ do: "publish", term }] : [];
 
-export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Input): Step {
+export function onHeartbeatReply(
+  state: RaftState,
+  reply: HeartbeatReply,
+  input: RaftStepInput,
+): RaftStepResult {
   const { role, durable } = state;
   if (reply.term > durable.term) return onHigherTerm(state, reply, input);
-  if (role.role !== "leader" || reply.term < durable.term) return unchanged(state);
+  if (role.role !== "leader" || reply.term < durable.term) return withoutActions(state);
   // A later reply has already arrived.
-  if (reply.round < (role.peers[reply.from]?.round ?? 0)) return unchanged(state);
-  const peers = { ...role.peers, [reply.from]: peerOf(role, reply, state.tuning) };
-  const heard: State = { ...state, role: { ...role, peers } };
+  if (reply.round < (role.peers[reply.from]?.round ?? 0)) return withoutActions(state);
+  const peers = { ...role.peers, [reply.from]: buildPeerProgress(role, reply, state.tuning) };
+  const updated: RaftState = { ...state, role: { ...role, peers } };
   // A non-voter may be replying to a heartbeat that was addressed to its instance's previous volume.
-  const next = votersOf(state).includes(reply.from) ? heard : observe(heard, reply.from, reply.dataless);
-  return chain(
-    learnUuids(next, reply.serverUuids),
+  const next = listVoters(state).includes(reply.from)
+    ? updated
+    : trackNonVoter(updated, reply.from, reply.dataless);
+  return chainSteps(
+    recordServerUuids(next, reply.serverUuids),
     (current) => renewLease(current, input),
-    (current) => changeMembership(current, input),
-    (current) => advance(current, input),
-    (current) => quiesceWhenTurned(current, input),
-    (current) => handOver(current, input),
+    (current) => reconcileMembership(current, input),
+    (current) => advancePromotion(current, input),
+    (current) => advanceSwitchoverPreparation(current, input),
+    (current) => finishSwitchoverIfCaughtUp(current, input),
   );
 }
 
 /** Updates the leader's view of a member from its reply in this term. */
-function peerOf(leader: Leader, reply: HeartbeatReply, tuning: Tuning): Peer {
+function buildPeerProgress(leader: LeaderRole, reply: HeartbeatReply, tuning: ElectionTuning): PeerProgress {
   const { rounds, peers } = leader;
   const { from: id, round, receiving, term } = reply;
   const sentAt = rounds.find((one) => one.round === round)?.sentAt ?? -Infinity;
@@ -141,25 +168,25 @@ function peerOf(leader: Leader, reply: HeartbeatReply, tuning: Tuning): Peer {
  * A higher term counts only if it comes from a voter or from a member in the intent, which could not follow a
  * leader with a lower term. An unknown member must not depose a leader.
  */
-function onHigherTerm(state: State, reply: HeartbeatReply, input: Input): Step {
-  const known = votersOf(state).includes(reply.from) || isWanted(state, reply.from);
-  return state.role.role === "leader" && known ? enterTerm(state, reply.term, input) : unchanged(state);
+function onHigherTerm(state: RaftState, reply: HeartbeatReply, input: RaftStepInput): RaftStepResult {
+  const known = listVoters(state).includes(reply.from) || isIntendedNonVoter(state, reply.from);
+  return state.role.role === "leader" && known ? enterTerm(state, reply.term, input) : withoutActions(state);
 }
 
-const isWanted = ({ observers, intent }: State, id: MemberId): boolean =>
+const isIntendedNonVoter = ({ observers, intent }: RaftState, id: MemberId): boolean =>
   observers.some((one) => one.id === id) &&
-  (intent?.members.some(({ name }) => name === instanceOfMember(id)) ?? false);
+  (intent?.members.some(({ name }) => name === getInstanceName(id)) ?? false);
 
 /**
  * When the lease expires, the leader steps down, stops sending heartbeats and never leads in this term again.
  */
-export function onLeaseEnd(state: State, input: Input): Step {
+export function onLeaseDeadline(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
-  if (role.role !== "leader") return unchanged(deadline(state, { lease: undefined }));
-  const end = leaseEnd(role, role.leaseUntil, state);
-  if (input.now < end) return unchanged(deadline(state, { lease: end }));
+  if (role.role !== "leader") return withoutActions(withDeadlines(state, { lease: undefined }));
+  const end = computeStepDownDeadline(role, role.leaseUntil, state);
+  if (input.now < end) return withoutActions(withDeadlines(state, { lease: end }));
   if (isSoleVoter(state)) return renewLease(state, input);
-  return retire(
+  return stepDownAndTransferLeadership(
     state,
     { cause: "stalled", reason: "a majority of voters did not respond to heartbeats in time" },
     input,

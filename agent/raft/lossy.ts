@@ -4,31 +4,38 @@
  * or is abandoned, the replica with the most transactions is elected, and the replicas may wait for the
  * primary to return.
  */
-import { votersOf } from "./state";
-import type { Candidate, Input, State } from "./types";
+import { listVoters } from "./state";
+import type { CandidateRole, RaftStepInput, RaftState } from "./types";
 
-export const isLossy = ({ durable }: State): boolean => durable.config?.lossy === true;
+export const isAsyncCluster = ({ durable }: RaftState): boolean => durable.config?.lossy === true;
 
 /** Returns how long the replicas wait for a failed primary (`spec.failover.wait`). */
-const waitMsOf = (state: State): number => (isLossy(state) ? (state.intent?.lossy?.waitMs ?? 0) : 0);
+const getFailoverWaitMs = (state: RaftState): number =>
+  isAsyncCluster(state) ? (state.intent?.lossy?.waitMs ?? 0) : 0;
 
 /**
  * Returns the time before which this member must not be a candidate, because the primary may return with its
  * data (`spec.failover.wait`). The last leader does not wait, since it has that data.
  */
-export function awaitsPrimaryUntil(state: State): number {
+export function getFailoverWaitDeadline(state: RaftState): number {
   const { durable, role, startedAt } = state;
-  const waitMs = waitMsOf(state);
+  const waitMs = getFailoverWaitMs(state);
   if (waitMs === 0 || durable.tail || durable.term === 0) return -Infinity;
   return Math.max(startedAt, role.role === "follower" ? role.answeredAt : -Infinity) + waitMs;
 }
 
 /** If true, a leader whose mysqld died waits for its own data instead of transferring leadership. */
-export const awaitsOwnData = (state: State): boolean => waitMsOf(state) > 0;
+export const hasFailoverWait = (state: RaftState): boolean => getFailoverWaitMs(state) > 0;
 
 /**
  * A majority may not include the replica with the most transactions. The candidate therefore gives all voters
  * time to respond, and a voter that has more becomes a candidate itself.
  */
-export const awaitsFuller = (state: State, { votes, since }: Candidate, { now }: Input): boolean =>
-  isLossy(state) && votes.length < votersOf(state).length - 1 && now - since < 2 * state.tuning.heartbeatMs;
+export const shouldAwaitRemainingVoters = (
+  state: RaftState,
+  { votes, since }: CandidateRole,
+  { now }: RaftStepInput,
+): boolean =>
+  isAsyncCluster(state) &&
+  votes.length < listVoters(state).length - 1 &&
+  now - since < 2 * state.tuning.heartbeatMs;

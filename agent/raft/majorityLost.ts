@@ -4,64 +4,78 @@
  * if they return. They learn from the intent that their cluster was replaced, discard their data and are
  * cloned.
  */
-import { instanceOfMember } from "../../api/kinds/names";
-import { removedVotersAfter } from "./stopAcknowledging";
-import { chain, deadline, follower, persist, unchanged, verb } from "./state";
-import { NO_TAIL } from "./startWithTail";
-import { fence, leaderIsAlive, resign, standSoon } from "./term";
-import type { Configuration, Durable, Event, Input, State, Step } from "./types";
+import { getInstanceName } from "../../api/kinds/names";
+import { computeRemovedVoters } from "./stopAcknowledging";
+import {
+  chainSteps,
+  withDeadlines,
+  createFollowerRole,
+  persistState,
+  withoutActions,
+  startMysqldAction,
+} from "./state";
+import { NO_UNACKNOWLEDGED_TAIL } from "./startWithTail";
+import { fenceIfWritable, mayLeaderBeAlive, stepDownAndFence, scheduleImmediateElection } from "./term";
+import type {
+  RaftConfiguration,
+  DurableRaftState,
+  RaftEvent,
+  RaftStepInput,
+  RaftState,
+  RaftStepResult,
+} from "./types";
 
 /**
  * Returns a message that explains why this member cannot be the survivor, or undefined if it can. `now` is
  * monotonic time in milliseconds.
  */
-export function recoveryRefusal(state: State, now: number): string | undefined {
+export function findQuorumRecoveryBlocker(state: RaftState, now: number): string | undefined {
   const { durable, role } = state;
-  const name = instanceOfMember(durable.memberId);
+  const name = getInstanceName(durable.memberId);
   if (state.dataless) return `${name} is a witness and has no data`;
   if (durable.clusterId === "" || durable.config === undefined) return `${name} has not joined a cluster yet`;
   if (durable.cloning) return `${name} has no usable data because its clone is incomplete`;
   if (durable.quarantined !== "") return `${name} has diverged; choose another instance, or rebuild this one`;
   if (state.mysqld !== "running") return `mysqld is not running on ${name} (it is ${state.mysqld})`;
   if (role.role === "leader") return `${name} is the primary, so the cluster has not lost its quorum`;
-  const heard = role.role === "follower" && role.leader !== undefined;
-  return heard && leaderIsAlive(state, 0, { now, chance: 0 })
+  const knowsLeader = role.role === "follower" && role.leader !== undefined;
+  return knowsLeader && mayLeaderBeAlive(state, 0, { now, chance: 0 })
     ? `${name} is in contact with a primary, so the cluster has not lost its quorum`
     : undefined;
 }
 
 /** Returns the changes that make this the only member of a new cluster, which replaces its current one. */
-export function aloneAs(
-  durable: Durable,
+export function buildSoleMemberState(
+  durable: DurableRaftState,
   clusterId: string,
-): Pick<Durable, "clusterId" | "former" | "term" | "vote" | "config" | "abstain" | "left"> {
+): Pick<DurableRaftState, "clusterId" | "former" | "term" | "vote" | "config" | "abstain" | "left"> {
   const term = durable.term + 1;
   const { memberId } = durable;
-  const config: Configuration = { term, version: 1, voters: [memberId], witnesses: [], k: 0 };
+  const config: RaftConfiguration = { term, version: 1, voters: [memberId], witnesses: [], k: 0 };
   const former = [...durable.former, durable.clusterId];
   // The other members' receivers may still be connected to this member, and know nothing of the new cluster.
-  const left = removedVotersAfter(durable, config);
+  const left = computeRemovedVoters(durable, config);
   return { clusterId, former, term, vote: memberId, config, abstain: false, left };
 }
 
 /** Step two of the recovery, which gives up the transactions that only the lost members have. */
-export function onRecover(
-  state: State,
-  { clusterId }: Extract<Event, { type: "recover" }>,
-  input: Input,
-): Step {
+export function onQuorumRecoveryConfirmed(
+  state: RaftState,
+  { clusterId }: Extract<RaftEvent, { type: "recover" }>,
+  input: RaftStepInput,
+): RaftStepResult {
   const { durable } = state;
   const known = clusterId === durable.clusterId || durable.former.includes(clusterId);
-  if (known || recoveryRefusal(state, input.now) !== undefined) return unchanged(state);
-  const next = aloneAs(durable, clusterId);
-  return chain(
-    persist(state, next),
-    (current) => unchanged(withoutPeers(current)),
-    fence,
+  if (known || findQuorumRecoveryBlocker(state, input.now) !== undefined) return withoutActions(state);
+  const next = buildSoleMemberState(durable, clusterId);
+  return chainSteps(
+    persistState(state, next),
+    (current) => withoutActions(withoutPeers(current)),
+    fenceIfWritable,
     (current) => [
-      standSoon(current, input),
+      scheduleImmediateElection(current, input),
       [
-        verb(current, { verb: "stopReceiver" }),
+        startMysqldAction(current, { verb: "stopReceiver" }),
         {
           do: "announce",
           event: { what: "Recovered", clusterId, former: durable.clusterId, term: next.term },
@@ -71,9 +85,9 @@ export function onRecover(
   );
 }
 
-const withoutPeers = (state: State): State => ({
-  ...deadline(state, { hello: undefined, recover: undefined }),
-  role: follower(),
+const withoutPeers = (state: RaftState): RaftState => ({
+  ...withDeadlines(state, { hello: undefined, recover: undefined }),
+  role: createFollowerRole(),
   ballot: undefined,
   preVotes: [],
   observers: [],
@@ -84,9 +98,9 @@ const withoutPeers = (state: State): State => ({
  * Checks whether the intent belongs to a cluster that replaced this member's, which makes this one of the
  * lost members.
  */
-export const isSuperseded = (
-  { durable }: State,
-  { clusterId, former }: Extract<Event, { type: "intent" }>,
+export const isClusterSuperseded = (
+  { durable }: RaftState,
+  { clusterId, former }: Extract<RaftEvent, { type: "intent" }>,
 ): boolean =>
   durable.clusterId !== "" && clusterId !== durable.clusterId && former.includes(durable.clusterId);
 
@@ -94,27 +108,35 @@ export const isSuperseded = (
  * This member is not part of the new cluster, so whatever it has acknowledged since the split is given up. It
  * keeps its term (I3), and its data is rebuilt from the new leader.
  */
-export function joinSuccessor(state: State, clusterId: string, input: Input): Step {
+export function joinReplacementCluster(
+  state: RaftState,
+  clusterId: string,
+  input: RaftStepInput,
+): RaftStepResult {
   const { durable, dataless } = state;
-  const lost = dataless ? {} : { ...NO_TAIL, cloning: true, abstain: true };
-  return chain(
-    resign(state, `the cluster was recovered without this member and now has the ID ${clusterId}`, input),
+  const lost = dataless ? {} : { ...NO_UNACKNOWLEDGED_TAIL, cloning: true, abstain: true };
+  return chainSteps(
+    stepDownAndFence(
+      state,
+      `the cluster was recovered without this member and now has the ID ${clusterId}`,
+      input,
+    ),
     (current) =>
-      persist(current, {
+      persistState(current, {
         clusterId,
         former: [...durable.former, durable.clusterId],
         config: undefined,
-        left: removedVotersAfter(durable, undefined),
+        left: computeRemovedVoters(durable, undefined),
         ...lost,
       }),
-    (current) => unchanged(withoutPeers(current)),
+    (current) => withoutActions(withoutPeers(current)),
     // The member must serve no clients until it is cloned, so it is fenced as if it were writable.
-    (current) => (current.mysqld === "running" ? closed(current) : unchanged(current)),
+    (current) => (current.mysqld === "running" ? fenceAndStopReceiver(current) : withoutActions(current)),
   );
 }
 
-const closed = (state: State): Step =>
-  chain(fence({ ...state, writable: true }), (current) => [
+const fenceAndStopReceiver = (state: RaftState): RaftStepResult =>
+  chainSteps(fenceIfWritable({ ...state, writable: true }), (current) => [
     current,
-    [verb(current, { verb: "stopReceiver" })],
+    [startMysqldAction(current, { verb: "stopReceiver" })],
   ]);

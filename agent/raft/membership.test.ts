@@ -1,66 +1,74 @@
 import { describe, expect, test } from "vitest";
 import {
-  B,
-  K,
-  NOW,
-  a,
-  b,
-  c,
-  config,
-  following,
-  heartbeat,
-  heartbeatReply,
-  input,
-  leader,
-  member,
-  peer,
-  persisted,
-  sent,
-  tuning,
-  words,
+  SERVER_UUID_B,
+  RAFT_CLUSTER_ID,
+  SAMPLE_NOW_MS,
+  MEMBER_A,
+  MEMBER_B,
+  MEMBER_C,
+  THREE_VOTER_CONFIG,
+  sampleFollowerRole,
+  sampleHeartbeat,
+  sampleHeartbeatReply,
+  RAFT_STEP_INPUT,
+  sampleLeaderState,
+  sampleRaftState,
+  samplePeerState,
+  listPersistedStates,
+  listSentMessages,
+  SAMPLE_RAFT_TUNING,
+  summariseRaftActions,
 } from "../../test/samples/raft";
-import { step, membershipWaitsFor } from "./index";
-import { markerOf } from "./logComparison";
+import { step, describeMembershipWait } from "./index";
+import { buildMarkerGtid } from "./logComparison";
 import type {
-  Action,
-  Event,
+  RaftAction,
+  RaftEvent,
   HeartbeatReply,
-  Leader,
+  LeaderRole,
   RemovedVoter,
-  Peer,
-  State,
+  PeerProgress,
+  RaftState,
   IntendedMember,
 } from "./index";
 
 const d = "x-3.d";
 const w = "w-0.w";
 const voters = (...names: string[]): IntendedMember[] => names.map((name) => ({ name, role: "voter" }));
-const intent = (...members: IntendedMember[]) => ({ clusterId: K, members, initialised: true });
-const M1 = markerOf(K, 7, 1);
-const M2 = markerOf(K, 7, 2);
+const intent = (...members: IntendedMember[]) => ({ clusterId: RAFT_CLUSTER_ID, members, initialised: true });
+const M1 = buildMarkerGtid(RAFT_CLUSTER_ID, 7, 1);
+const M2 = buildMarkerGtid(RAFT_CLUSTER_ID, 7, 2);
 
 /** Applies the events in order, and returns the final state and all actions. */
-function told(state: State, ...events: Event[]): readonly [State, readonly Action[]] {
-  return events.reduce<readonly [State, readonly Action[]]>(
+function applyEvents(state: RaftState, ...events: RaftEvent[]): readonly [RaftState, readonly RaftAction[]] {
+  return events.reduce<readonly [RaftState, readonly RaftAction[]]>(
     ([current, all], event) => {
-      const [next, actions] = step(current, event, input);
+      const [next, actions] = step(current, event, RAFT_STEP_INPUT);
       return [next, [...all, ...actions]];
     },
     [state, []],
   );
 }
 
-const verbs = (actions: readonly Action[]): unknown[] =>
+const getMysqldActions = (actions: readonly RaftAction[]): unknown[] =>
   actions.flatMap((action) => (action.do === "verb" ? [action.verb] : []));
-const roleOf = (state: State): Leader => state.role as Leader;
-const peersOf = (...list: Peer[]) => Object.fromEntries(list.map((one) => [one.id, one]));
+const asLeader = (state: RaftState): LeaderRole => state.role as LeaderRole;
+const indexPeers = (...list: PeerProgress[]) => Object.fromEntries(list.map((one) => [one.id, one]));
 
 /** Returns the open leader of a, b and c, with a non-voter that is following it. */
-const withObserver = (change: { peers?: Peer[]; left?: RemovedVoter[]; k?: number } = {}): State =>
-  leader(
-    { peers: peersOf(peer(b), peer(c), ...(change.peers ?? [peer(d, { acknowledging: false })])) },
+const withObserver = (
+  change: { peers?: PeerProgress[]; left?: RemovedVoter[]; k?: number } = {},
+): RaftState =>
+  sampleLeaderState(
     {
-      durable: { config: { ...config, k: change.k ?? 1 }, left: change.left ?? [] },
+      peers: indexPeers(
+        samplePeerState(MEMBER_B),
+        samplePeerState(MEMBER_C),
+        ...(change.peers ?? [samplePeerState(d, { acknowledging: false })]),
+      ),
+    },
+    {
+      durable: { config: { ...THREE_VOTER_CONFIG, k: change.k ?? 1 }, left: change.left ?? [] },
       state: {
         intent: intent(...voters("x-0", "x-1", "x-2", "x-3")),
         observers: [{ id: d, dataless: false }],
@@ -70,42 +78,64 @@ const withObserver = (change: { peers?: Peer[]; left?: RemovedVoter[]; k?: numbe
 
 describe("adding a voter", () => {
   test("the member catches up, k is raised, a marker reaches k others including the member, and then it joins", () => {
-    const [begun, first] = told(withObserver(), heartbeatReply(b), heartbeatReply(b));
-    expect(roleOf(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
-    expect(verbs(first)).toEqual([{ verb: "mark", to: a, marker: M1 }]);
-    const caughtUp = heartbeatReply(d, { received: `${K}:1-7,${M1}`, acknowledging: false });
+    const [begun, first] = applyEvents(
+      withObserver(),
+      sampleHeartbeatReply(MEMBER_B),
+      sampleHeartbeatReply(MEMBER_B),
+    );
+    expect(asLeader(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
+    expect(getMysqldActions(first)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    const caughtUp = sampleHeartbeatReply(d, {
+      received: `${RAFT_CLUSTER_ID}:1-7,${M1}`,
+      acknowledging: false,
+    });
     // The marker's commit is still waiting. With a higher k it would wait for the member that has not joined
     // yet, and the next marker would wait behind it.
-    expect(verbs(told(begun, caughtUp)[1])).toEqual([]);
-    const marked = { type: "marked", term: 7, marker: M1, to: a } as const;
-    const [raising, second] = told(begun, caughtUp, marked);
-    expect(verbs(second)).toEqual([{ verb: "setAcks", k: 2 }]);
-    const [holding, third] = told(raising, { type: "acksSet", term: 7, k: 2 }, heartbeatReply(b));
-    expect(verbs(third)).toEqual([{ verb: "mark", to: a, marker: M2 }]);
-    const has = (from: string) => heartbeatReply(from, { received: `${K}:1-7,${M1},${M2}` });
-    const [waits] = told(holding, has(b), has(c));
-    expect(roleOf(waits).change?.stage).toBe("holding");
-    const [added, fourth] = told(holding, has(b), has(d));
-    expect(added.durable.config).toMatchObject({ version: 2, voters: [a, b, c, d], k: 2 });
-    expect(words(fourth)).toContain("tell MemberJoined");
-    expect(sent(fourth)).toContainEqual(expect.objectContaining({ type: "heartbeat" })); // Immediately.
-    const on = (from: string) => heartbeatReply(from, { configVersion: 2 });
-    expect(roleOf(told(added, on(b))[0]).change?.stage).toBe("spreading");
-    expect(roleOf(told(added, on(b), on(c))[0]).change).toBeUndefined();
+    expect(getMysqldActions(applyEvents(begun, caughtUp)[1])).toEqual([]);
+    const marked = { type: "marked", term: 7, marker: M1, to: MEMBER_A } as const;
+    const [raising, second] = applyEvents(begun, caughtUp, marked);
+    expect(getMysqldActions(second)).toEqual([{ verb: "setAcks", k: 2 }]);
+    const [holding, third] = applyEvents(
+      raising,
+      { type: "acksSet", term: 7, k: 2 },
+      sampleHeartbeatReply(MEMBER_B),
+    );
+    expect(getMysqldActions(third)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M2 }]);
+    const has = (from: string) =>
+      sampleHeartbeatReply(from, { received: `${RAFT_CLUSTER_ID}:1-7,${M1},${M2}` });
+    const [waits] = applyEvents(holding, has(MEMBER_B), has(MEMBER_C));
+    expect(asLeader(waits).change?.stage).toBe("holding");
+    const [added, fourth] = applyEvents(holding, has(MEMBER_B), has(d));
+    expect(added.durable.config).toMatchObject({
+      version: 2,
+      voters: [MEMBER_A, MEMBER_B, MEMBER_C, d],
+      k: 2,
+    });
+    expect(summariseRaftActions(fourth)).toContain("tell MemberJoined");
+    expect(listSentMessages(fourth)).toContainEqual(expect.objectContaining({ type: "heartbeat" })); // Immediately.
+    const on = (from: string) => sampleHeartbeatReply(from, { configVersion: 2 });
+    expect(asLeader(applyEvents(added, on(MEMBER_B))[0]).change?.stage).toBe("spreading");
+    expect(asLeader(applyEvents(added, on(MEMBER_B), on(MEMBER_C))[0]).change).toBeUndefined();
   });
 
-  const none: { name: string; state: State; events?: Event[] }[] = [
-    { name: "the member is not following", state: withObserver({ peers: [peer(d, { receiving: 0 })] }) },
-    { name: "the member is abstaining", state: withObserver({ peers: [peer(d, { abstain: true })] }) },
+  const none: { name: string; state: RaftState; events?: RaftEvent[] }[] = [
+    {
+      name: "the member is not following",
+      state: withObserver({ peers: [samplePeerState(d, { receiving: 0 })] }),
+    },
+    {
+      name: "the member is abstaining",
+      state: withObserver({ peers: [samplePeerState(d, { abstain: true })] }),
+    },
     {
       name: "the member is unresponsive",
-      state: withObserver({ peers: [peer(d, { answeredAt: NOW - 5_000 })] }),
+      state: withObserver({ peers: [samplePeerState(d, { answeredAt: SAMPLE_NOW_MS - 5_000 })] }),
     },
     {
       name: "the member has not responded since it was added to the intent",
       state: {
         ...withObserver(),
-        intent: { ...intent(...voters("x-0", "x-1", "x-2", "x-3")), since: NOW - 50 },
+        intent: { ...intent(...voters("x-0", "x-1", "x-2", "x-3")), since: SAMPLE_NOW_MS - 50 },
       },
     },
     { name: "k does not match the configuration", state: withObserver({ k: 2 }) },
@@ -116,163 +146,192 @@ describe("adding a voter", () => {
     {
       name: "too few voters have persisted the configuration",
       state: {
-        ...withObserver({ peers: [peer(d)] }),
+        ...withObserver({ peers: [samplePeerState(d)] }),
         role: {
-          ...roleOf(withObserver()),
-          peers: peersOf(peer(b, { configVersion: 0 }), peer(c, { configVersion: 0 }), peer(d)),
+          ...asLeader(withObserver()),
+          peers: indexPeers(
+            samplePeerState(MEMBER_B, { configVersion: 0 }),
+            samplePeerState(MEMBER_C, { configVersion: 0 }),
+            samplePeerState(d),
+          ),
         },
       },
-      events: [heartbeatReply(d)],
+      events: [sampleHeartbeatReply(d)],
     },
     {
       name: "the intent belongs to another cluster",
-      state: { ...withObserver(), intent: { ...intent(...voters("x-3")), clusterId: B } },
+      state: { ...withObserver(), intent: { ...intent(...voters("x-3")), clusterId: SERVER_UUID_B } },
     },
   ];
   test.each(none)(
     "does not start while $name",
-    ({ state, events = [heartbeatReply(b, { configVersion: state.durable.config?.version })] }) => {
-      expect(roleOf(told(state, ...events)[0]).change).toBeUndefined();
+    ({
+      state,
+      events = [sampleHeartbeatReply(MEMBER_B, { configVersion: state.durable.config?.version })],
+    }) => {
+      expect(asLeader(applyEvents(state, ...events)[0]).change).toBeUndefined();
     },
   );
 
   test("k is lowered again if the member does not receive the marker in time", () => {
-    const [holding] = told(
+    const [holding] = applyEvents(
       withObserver(),
-      heartbeatReply(b),
-      heartbeatReply(b),
-      heartbeatReply(d, { received: `${K}:1-7,${M1}` }),
+      sampleHeartbeatReply(MEMBER_B),
+      sampleHeartbeatReply(MEMBER_B),
+      sampleHeartbeatReply(d, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }),
       { type: "acksSet", term: 7, k: 2 },
-      heartbeatReply(b),
+      sampleHeartbeatReply(MEMBER_B),
     );
-    const late = { ...input, now: NOW + 1_600 };
-    const fresh = { ...roleOf(holding), rounds: [{ round: 20, sentAt: NOW + 1_590 }] };
-    const [, actions] = [b, c, d].reduce<readonly [State, readonly Action[]]>(
+    const late = { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 1_600 };
+    const fresh = { ...asLeader(holding), rounds: [{ round: 20, sentAt: SAMPLE_NOW_MS + 1_590 }] };
+    const [, actions] = [MEMBER_B, MEMBER_C, d].reduce<readonly [RaftState, readonly RaftAction[]]>(
       ([current, all], from) => {
-        const [next, more] = step(current, heartbeatReply(from, { round: 20 }), late);
+        const [next, more] = step(current, sampleHeartbeatReply(from, { round: 20 }), late);
         return [next, [...all, ...more]];
       },
       [{ ...holding, role: fresh }, []],
     );
-    expect(verbs(actions)).toEqual([{ verb: "setAcks", k: 1 }]);
+    expect(getMysqldActions(actions)).toEqual([{ verb: "setAcks", k: 1 }]);
   });
 
   test("a new voter follows again with acknowledgements, and a removed voter immediately stops acknowledging", () => {
-    const observer = member({
-      durable: { config: { ...config, voters: [b, c] } },
-      state: { role: following(b, { acknowledge: false }) },
+    const observer = sampleRaftState({
+      durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_B, MEMBER_C] } },
+      state: { role: sampleFollowerRole(MEMBER_B, { acknowledge: false }) },
     });
     const joined = step(
       observer,
-      { type: "message", message: heartbeat({ config: { ...config, version: 2 } }) },
-      input,
+      { type: "message", message: sampleHeartbeat({ config: { ...THREE_VOTER_CONFIG, version: 2 } }) },
+      RAFT_STEP_INPUT,
     );
-    expect(verbs(joined[1])).toMatchObject([{ verb: "follow", acknowledge: true }]);
-    const voter = member({ state: { role: following(b) } });
-    const message = heartbeat({ config: { ...config, version: 2, voters: [b, c] } });
-    const [left, actions] = step(voter, { type: "message", message }, input);
-    expect(verbs(actions)).toMatchObject([{ verb: "stopReceiver" }, { verb: "follow", acknowledge: false }]);
-    const [, silent] = step(left, { type: "receiverStopped", term: 7, received: "" }, input);
-    expect(sent(silent)).toMatchObject([{ type: "heartbeatReply", acknowledging: false, configVersion: 2 }]);
+    expect(getMysqldActions(joined[1])).toMatchObject([{ verb: "follow", acknowledge: true }]);
+    const voter = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
+    const message = sampleHeartbeat({
+      config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C] },
+    });
+    const [left, actions] = step(voter, { type: "message", message }, RAFT_STEP_INPUT);
+    expect(getMysqldActions(actions)).toMatchObject([
+      { verb: "stopReceiver" },
+      { verb: "follow", acknowledge: false },
+    ]);
+    const [, silent] = step(left, { type: "receiverStopped", term: 7, received: "" }, RAFT_STEP_INPUT);
+    expect(listSentMessages(silent)).toMatchObject([
+      { type: "heartbeatReply", acknowledging: false, configVersion: 2 },
+    ]);
   });
 });
 
 test("a former leader stores the addresses of removed voters, so that excluding them later needs no DNS", () => {
-  const led = member({
-    durable: { config: { ...config, voters: [a, b, c, d] }, ledTerm: 6 },
-    state: { role: following(b) },
+  const led = sampleRaftState({
+    durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, MEMBER_C, d] }, ledTerm: 6 },
+    state: { role: sampleFollowerRole(MEMBER_B) },
   });
-  const news = { config: { ...config, version: 2, voters: [b, c, a] }, addresses: { [d]: "10.0.0.4" } };
-  const [left] = step(led, { type: "message", message: heartbeat(news) }, input);
+  const news = {
+    config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C, MEMBER_A] },
+    addresses: { [d]: "10.0.0.4" },
+  };
+  const [left] = step(led, { type: "message", message: sampleHeartbeat(news) }, RAFT_STEP_INPUT);
   expect(left.durable.left).toEqual([{ member: d, address: "10.0.0.4" }]);
 });
 
 describe("removing a voter", () => {
-  const four = { ...config, voters: [a, b, c, d], k: 2 };
+  const four = { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, MEMBER_C, d], k: 2 };
   const wanted = intent(...voters("x-0", "x-1", "x-2"));
-  const state = leader(
+  const state = sampleLeaderState(
     {
       acks: 2,
-      peers: peersOf(peer(b), peer(c), peer(d, { health: { serving: true, lagMs: 0, address: "10.0.0.4" } })),
+      peers: indexPeers(
+        samplePeerState(MEMBER_B),
+        samplePeerState(MEMBER_C),
+        samplePeerState(d, { health: { serving: true, lagMs: 0, address: "10.0.0.4" } }),
+      ),
     },
     { durable: { config: four }, state: { intent: wanted } },
   );
   const on = (from: string, more: Partial<HeartbeatReply> = {}) =>
-    heartbeatReply(from, { configVersion: 2, ...more });
+    sampleHeartbeatReply(from, { configVersion: 2, ...more });
 
   test("the voter leaves and stops acknowledging, a marker reaches the others, and only then is k lowered", () => {
-    const [removed, first] = told(state, heartbeatReply(b));
+    const [removed, first] = applyEvents(state, sampleHeartbeatReply(MEMBER_B));
     expect(removed.durable).toMatchObject({
-      config: { version: 2, voters: [a, b, c], k: 2 },
+      config: { version: 2, voters: [MEMBER_A, MEMBER_B, MEMBER_C], k: 2 },
       left: [{ member: d, address: "10.0.0.4" }],
     });
-    expect(persisted(first).at(-1)?.config?.voters).toEqual([a, b, c]);
+    expect(listPersistedStates(first).at(-1)?.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C]);
     expect(removed.observers).toEqual([{ id: d, dataless: false }]);
-    const [waits, second] = told(removed, on(b), on(c), on(b));
-    expect(roleOf(waits).change?.stage).toBe("silencing");
-    expect(verbs(second)).toEqual([]);
-    const [marking, third] = told(waits, on(d, { acknowledging: false }), on(b), on(c));
+    const [waits, second] = applyEvents(removed, on(MEMBER_B), on(MEMBER_C), on(MEMBER_B));
+    expect(asLeader(waits).change?.stage).toBe("silencing");
+    expect(getMysqldActions(second)).toEqual([]);
+    const [marking, third] = applyEvents(waits, on(d, { acknowledging: false }), on(MEMBER_B), on(MEMBER_C));
     expect(marking.durable.left).toEqual([]);
-    expect(verbs(third)).toEqual([{ verb: "mark", to: a, marker: M1 }]);
-    const [lowering] = told(marking, on(b, { received: `${K}:1-7,${M1}` }));
+    expect(getMysqldActions(third)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    const [lowering] = applyEvents(marking, on(MEMBER_B, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }));
     expect(lowering.durable.config).toMatchObject({ version: 3, k: 1 });
-    const [, last] = told(lowering, heartbeatReply(c, { configVersion: 3 }));
-    expect(verbs(last)).toEqual([{ verb: "setAcks", k: 1 }]);
+    const [, last] = applyEvents(lowering, sampleHeartbeatReply(MEMBER_C, { configVersion: 3 }));
+    expect(getMysqldActions(last)).toEqual([{ verb: "setAcks", k: 1 }]);
   });
 
   test("an unresponsive voter is excluded, and unlocked once it reports that it no longer acknowledges", () => {
     const gone = {
       ...state,
       role: {
-        ...roleOf(state),
+        ...asLeader(state),
         peers: {
-          ...roleOf(state).peers,
-          [d]: peer(d, { answeredAt: NOW - 9_000, health: { serving: true, lagMs: 0, address: "10.0.0.4" } }),
+          ...asLeader(state).peers,
+          [d]: samplePeerState(d, {
+            answeredAt: SAMPLE_NOW_MS - 9_000,
+            health: { serving: true, lagMs: 0, address: "10.0.0.4" },
+          }),
         },
       },
     };
-    const [shut, actions] = told(gone, heartbeatReply(b), on(b), on(c));
-    expect(verbs(actions)).toEqual([{ verb: "exclude", member: d, address: "10.0.0.4" }]);
-    const [marking, more] = told(shut, { type: "excluded", term: 7, member: d }, on(b));
-    expect(verbs(more)).toEqual([{ verb: "mark", to: a, marker: M1 }]);
-    const [, back] = told(marking, on(d, { acknowledging: false }));
-    expect(verbs(back)).toEqual([{ verb: "admit", member: d, address: "10.0.0.4" }]);
+    const [shut, actions] = applyEvents(gone, sampleHeartbeatReply(MEMBER_B), on(MEMBER_B), on(MEMBER_C));
+    expect(getMysqldActions(actions)).toEqual([{ verb: "exclude", member: d, address: "10.0.0.4" }]);
+    const [marking, more] = applyEvents(shut, { type: "excluded", term: 7, member: d }, on(MEMBER_B));
+    expect(getMysqldActions(more)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    const [, back] = applyEvents(marking, on(d, { acknowledging: false }));
+    expect(getMysqldActions(back)).toEqual([{ verb: "admit", member: d, address: "10.0.0.4" }]);
   });
 
   test("waits for a pending addition, because the remaining voters may be fewer than they appear", () => {
     const coming = {
       ...intent(...voters("x-0", "x-1", "x-2"), { name: "w-0", role: "witness" }),
-      since: NOW - 50,
+      since: SAMPLE_NOW_MS - 50,
     };
     const observers = [{ id: w, dataless: true }];
     const withWitness = { ...state, intent: coming, observers };
-    const role = { ...roleOf(state), peers: { ...roleOf(state).peers, [w]: peer(w, { receiving: 0 }) } };
-    const [waits] = told({ ...withWitness, role }, heartbeatReply(b));
-    expect(waits.durable.config?.voters).toEqual([a, b, c, d]);
-    expect(roleOf(waits).change).toBeUndefined();
-    const [adds] = told(waits, heartbeatReply(w, { dataless: true, receiving: 0 }));
-    expect(adds.durable.config?.voters.includes(w) || roleOf(adds).change?.member === w).toBe(true);
+    const role = {
+      ...asLeader(state),
+      peers: { ...asLeader(state).peers, [w]: samplePeerState(w, { receiving: 0 }) },
+    };
+    const [waits] = applyEvents({ ...withWitness, role }, sampleHeartbeatReply(MEMBER_B));
+    expect(waits.durable.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C, d]);
+    expect(asLeader(waits).change).toBeUndefined();
+    const [adds] = applyEvents(waits, sampleHeartbeatReply(w, { dataless: true, receiving: 0 }));
+    expect(adds.durable.config?.voters.includes(w) || asLeader(adds).change?.member === w).toBe(true);
   });
 
   test("does not start if the remaining voters could not elect or commit", () => {
-    const dead = peer(c, { answeredAt: NOW - 9_000 });
-    const three = leader(
-      { peers: peersOf(peer(b), dead) },
+    const dead = samplePeerState(MEMBER_C, { answeredAt: SAMPLE_NOW_MS - 9_000 });
+    const three = sampleLeaderState(
+      { peers: indexPeers(samplePeerState(MEMBER_B), dead) },
       { state: { intent: intent(...voters("x-0", "x-2")) } },
     );
-    const [after] = told(three, heartbeatReply(b));
-    expect(roleOf(after).change).toBeUndefined();
-    expect(membershipWaitsFor(after, NOW)).toBe("enough healthy voters to keep a quorum after removing x-1");
+    const [after] = applyEvents(three, sampleHeartbeatReply(MEMBER_B));
+    expect(asLeader(after).change).toBeUndefined();
+    expect(describeMembershipWait(after, SAMPLE_NOW_MS)).toBe(
+      "enough healthy voters to keep a quorum after removing x-1",
+    );
   });
 
   test("the old member ID of a wiped volume is removed once the new member follows", () => {
     const fresh = "x-1.new";
-    const peers = peersOf(
-      peer(b, { answeredAt: NOW - 9_000 }),
-      peer(c),
-      peer(fresh, { acknowledging: false }),
+    const peers = indexPeers(
+      samplePeerState(MEMBER_B, { answeredAt: SAMPLE_NOW_MS - 9_000 }),
+      samplePeerState(MEMBER_C),
+      samplePeerState(fresh, { acknowledging: false }),
     );
-    const wiped = leader(
+    const wiped = sampleLeaderState(
       { peers },
       {
         state: {
@@ -281,52 +340,68 @@ describe("removing a voter", () => {
         },
       },
     );
-    expect(told(wiped, heartbeatReply(c))[0].durable.config?.voters).toEqual([a, c]);
+    expect(applyEvents(wiped, sampleHeartbeatReply(MEMBER_C))[0].durable.config?.voters).toEqual([
+      MEMBER_A,
+      MEMBER_C,
+    ]);
   });
 
   test("a leader that is being removed transfers leadership to a voter in the intent", () => {
-    const own = leader({}, { state: { intent: intent(...voters("x-1", "x-2")) } });
-    const [after, actions] = told(own, heartbeatReply(b));
-    expect(words(actions)).toContain("verb quiesce");
-    expect(roleOf(after)).toMatchObject({ phase: "quiescing", transferTo: "x-1" });
+    const own = sampleLeaderState({}, { state: { intent: intent(...voters("x-1", "x-2")) } });
+    const [after, actions] = applyEvents(own, sampleHeartbeatReply(MEMBER_B));
+    expect(summariseRaftActions(actions)).toContain("verb quiesce");
+    expect(asLeader(after)).toMatchObject({ phase: "quiescing", transferTo: "x-1" });
   });
 });
 
 describe("losing a data voter in a cluster with a witness", () => {
-  const pair = { ...config, voters: [a, b, w], witnesses: [w], k: 1 };
+  const pair = { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, w], witnesses: [w], k: 1 };
   const wanted = intent(...voters("x-0", "x-1"), { name: "w-0", role: "witness" });
-  const silent = peer(b, { answeredAt: NOW - 9_000, followedAt: NOW - 9_000 });
-  const witness = peer(w, { receiving: 0, received: "", acknowledging: false });
-  const cluster = (role: Partial<Leader> = {}) =>
-    leader(
-      { peers: peersOf(silent, witness), ...role },
+  const silent = samplePeerState(MEMBER_B, {
+    answeredAt: SAMPLE_NOW_MS - 9_000,
+    followedAt: SAMPLE_NOW_MS - 9_000,
+  });
+  const witness = samplePeerState(w, { receiving: 0, received: "", acknowledging: false });
+  const cluster = (role: Partial<LeaderRole> = {}) =>
+    sampleLeaderState(
+      { peers: indexPeers(silent, witness), ...role },
       { durable: { config: pair }, state: { intent: wanted } },
     );
 
   test.each(["open", "gathering"] as const)(
     "in phase %s, the voter is removed, and semi-sync is disabled once two members have persisted k = 0",
     (phase) => {
-      const [removed, first] = told(cluster({ phase }), heartbeatReply(w));
-      expect(removed.durable.config).toMatchObject({ version: 2, voters: [a, w], k: 0 });
-      expect(verbs(first)).toEqual([]);
-      const [off, second] = told(removed, heartbeatReply(w, { configVersion: 2 }));
-      expect(verbs(second)).toContainEqual({ verb: "setAcks", k: 0 });
-      expect(words(second)).not.toContain("verb barrier");
+      const [removed, first] = applyEvents(cluster({ phase }), sampleHeartbeatReply(w));
+      expect(removed.durable.config).toMatchObject({ version: 2, voters: [MEMBER_A, w], k: 0 });
+      expect(getMysqldActions(first)).toEqual([]);
+      const [off, second] = applyEvents(removed, sampleHeartbeatReply(w, { configVersion: 2 }));
+      expect(getMysqldActions(second)).toContainEqual({ verb: "setAcks", k: 0 });
+      expect(summariseRaftActions(second)).not.toContain("verb barrier");
       if (phase === "open") return;
-      const all: Event[] = [
+      const all: RaftEvent[] = [
         { type: "acksSet", term: 7, k: 0 },
-        { type: "excluded", term: 7, member: b },
+        { type: "excluded", term: 7, member: MEMBER_B },
       ];
-      expect(words(told(off, ...all)[1])).toContain("verb barrier");
+      expect(summariseRaftActions(applyEvents(off, ...all)[1])).toContain("verb barrier");
     },
   );
 
   test("the voter is removed only after two election timeouts, and never without a witness", () => {
-    const lately = peer(b, { followedAt: NOW - 2 * tuning.electionMaxMs + 1 });
+    const lately = samplePeerState(MEMBER_B, {
+      followedAt: SAMPLE_NOW_MS - 2 * SAMPLE_RAFT_TUNING.electionMaxMs + 1,
+    });
     expect(
-      told(cluster({ peers: peersOf(lately, witness) }), heartbeatReply(w))[0].durable.config?.version,
+      applyEvents(cluster({ peers: indexPeers(lately, witness) }), sampleHeartbeatReply(w))[0].durable.config
+        ?.version,
     ).toBe(1);
-    const three = leader({ peers: peersOf(silent, peer(c, { followedAt: NOW - 9_000, receiving: 0 })) });
-    expect(told(three, heartbeatReply(c, { receiving: 0 }))[0].durable.config?.version).toBe(1);
+    const three = sampleLeaderState({
+      peers: indexPeers(
+        silent,
+        samplePeerState(MEMBER_C, { followedAt: SAMPLE_NOW_MS - 9_000, receiving: 0 }),
+      ),
+    });
+    expect(
+      applyEvents(three, sampleHeartbeatReply(MEMBER_C, { receiving: 0 }))[0].durable.config?.version,
+    ).toBe(1);
   });
 });

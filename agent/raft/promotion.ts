@@ -15,119 +15,137 @@
  * member serves them (I7).
  */
 import { buildLeaseAction, sendHeartbeats } from "./sendHeartbeats";
-import { changeMembership } from "./membership";
-import { stillAcknowledging } from "./stopAcknowledging";
-import { onStop, retire } from "./transfer";
-import { containsText, countMissing } from "./logComparison";
-import { chain, deadline, isWitness, otherVoters, unchanged, verb } from "./state";
-import { isToBeSilent } from "./zones";
-import type { Action, Input, Leader, LeaderPhase, MemberId, Peer, State, Step } from "./types";
+import { reconcileMembership } from "./membership";
+import { listUnconfirmedRemovals } from "./stopAcknowledging";
+import { onClusterStopping, stepDownAndTransferLeadership } from "./transfer";
+import { containsGtidText, countMissingGtids } from "./logComparison";
+import {
+  chainSteps,
+  withDeadlines,
+  isWitness,
+  listOtherVoters,
+  withoutActions,
+  startMysqldAction,
+} from "./state";
+import { mustNotAcknowledge } from "./zones";
+import type {
+  RaftAction,
+  RaftStepInput,
+  LeaderRole,
+  LeaderPhase,
+  MemberId,
+  PeerProgress,
+  RaftState,
+  RaftStepResult,
+} from "./types";
 
-export function onPromoted(
-  state: State,
-  ended: "drained" | "armed" | "barrierAcked" | "opened",
-  input: Input,
-): Step {
+export function onPromotionStepDone(
+  state: RaftState,
+  result: "drained" | "armed" | "barrierAcked" | "opened",
+  input: RaftStepInput,
+): RaftStepResult {
   const expected = {
     drained: "draining",
     armed: "arming",
     barrierAcked: "barrier",
     opened: "opening",
   } as const;
-  if (state.role.role !== "leader" || state.role.phase !== expected[ended]) return unchanged(state);
-  if (ended === "drained") return arm(state);
-  if (ended === "armed")
-    return chain(
-      enter({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
-      (current) => changeMembership(current, input),
-      (current) => advance(current, input),
+  if (state.role.role !== "leader" || state.role.phase !== expected[result]) return withoutActions(state);
+  if (result === "drained") return arm(state);
+  if (result === "armed")
+    return chainSteps(
+      enterPhase({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
+      (current) => reconcileMembership(current, input),
+      (current) => advancePromotion(current, input),
       // Followers that wait for semi-sync are notified immediately only if the barrier needs them.
       (current) =>
         current.role.role === "leader" && current.role.phase === "barrier"
-          ? unchanged(current)
+          ? withoutActions(current)
           : sendHeartbeats(current, input),
     );
-  if (ended === "barrierAcked") return chain(enter(state, "leasing"), (current) => advance(current, input));
-  return opened(state, input);
+  if (result === "barrierAcked")
+    return chainSteps(enterPhase(state, "leasing"), (current) => advancePromotion(current, input));
+  return onOpened(state, input);
 }
 
 /** From this point mysqld may be writable, so it must be fenced before this member takes any other role. */
-function arm(state: State): Step {
+function arm(state: RaftState): RaftStepResult {
   const k = state.durable.config?.k ?? 0;
-  return chain(enter(state, "arming"), (current) => [
+  return chainSteps(enterPhase(state, "arming"), (current) => [
     { ...current, writable: true },
-    [verb(current, { verb: "arm", k }), { do: "publish", term: current.durable.term }],
+    [startMysqldAction(current, { verb: "arm", k }), { do: "publish", term: current.durable.term }],
   ]);
 }
 
 /**
  * Continues a promotion that is waiting for followers or for the lease. Called after every heartbeat reply.
  */
-export function advance(state: State, input: Input): Step {
+export function advancePromotion(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
-  if (role.role !== "leader") return unchanged(state);
+  if (role.role !== "leader") return withoutActions(state);
   const k = state.durable.config?.k ?? 0;
-  if (role.acks !== k) return unchanged(state); // A change is in progress (membership.ts).
-  const areThere = receivers(state, role) >= k || (k === 1 && oneComes(state, role));
-  if (role.phase === "gathering" && areThere && stillAcknowledging(state).length === 0) {
+  if (role.acks !== k) return withoutActions(state); // A change is in progress (membership.ts).
+  const hasEnoughFollowers =
+    countReceivingVoters(state, role) >= k || (k === 1 && isFollowerImminent(state, role));
+  if (role.phase === "gathering" && hasEnoughFollowers && listUnconfirmedRemovals(state).length === 0) {
     const { clusterId } = state.durable;
-    return chain(enter(state, "barrier"), (current) => [
+    return chainSteps(enterPhase(state, "barrier"), (current) => [
       current,
-      [verb(current, { verb: "barrier", clusterId })],
+      [startMysqldAction(current, { verb: "barrier", clusterId })],
     ]);
   }
   // I5, I7: open only with the barrier acknowledged and the lease held, and arm the watchdog first.
   if (role.phase === "leasing" && role.leaseUntil > input.now) {
-    const actions = (current: State): Action[] => [
+    const actions = (current: RaftState): RaftAction[] => [
       { do: "watchdog", armed: true },
       buildLeaseAction(state, role.leaseUntil),
-      verb(current, { verb: "open" }),
+      startMysqldAction(current, { verb: "open" }),
     ];
-    return chain(enter(state, "opening"), (current) => [
-      deadline(current, { lease: role.leaseUntil }),
+    return chainSteps(enterPhase(state, "opening"), (current) => [
+      withDeadlines(current, { lease: role.leaseUntil }),
       actions(current),
     ]);
   }
-  return unchanged(state);
+  return withoutActions(state);
 }
 
 /** Counts the data voters whose receiver is connected to this leader. Only they can acknowledge (I6). */
-function receivers(state: State, role: Leader): number {
+function countReceivingVoters(state: RaftState, role: LeaderRole): number {
   const { term } = state.durable;
-  return replicas(state, role).filter(({ receiving }) => receiving === term).length;
+  return listAcknowledgingPeers(state, role).filter(({ receiving }) => receiving === term).length;
 }
 
 /** Lists the other data voters that may acknowledge and have responded in this term. */
-function replicas(state: State, role: Leader): Peer[] {
+function listAcknowledgingPeers(state: RaftState, role: LeaderRole): PeerProgress[] {
   const witnesses = state.durable.config?.witnesses ?? [];
-  const able = (id: MemberId): boolean => !witnesses.includes(id) && !isToBeSilent(role, id);
-  return otherVoters(state).flatMap((id) => (able(id) ? (role.peers[id] ?? []) : []));
+  const able = (id: MemberId): boolean => !witnesses.includes(id) && !mustNotAcknowledge(role, id);
+  return listOtherVoters(state).flatMap((id) => (able(id) ? (role.peers[id] ?? []) : []));
 }
 
 /** A follower that is missing at most this many transactions replays them instead of being cloned. */
-const LACKS_MAX = 1_000;
+const MAX_MISSING_TRANSACTIONS = 1_000;
 
 /**
  * Checks whether a replica is about to follow and will acknowledge the barrier, which can be written in the
  * meantime. A replica that may need a clone does not count: a waiting commit blocks the donor (mysql.md,
  * Clone), so neither would finish.
  */
-function oneComes(state: State, role: Leader): boolean {
-  return replicas(state, role).some(
+function isFollowerImminent(state: RaftState, role: LeaderRole): boolean {
+  return listAcknowledgingPeers(state, role).some(
     ({ abstain, received }) =>
       !abstain &&
       received !== "" &&
-      containsText(role.electedSet, received) &&
-      countMissing(role.electedSet, received) <= LACKS_MAX,
+      containsGtidText(role.electedSet, received) &&
+      countMissingGtids(role.electedSet, received) <= MAX_MISSING_TRANSACTIONS,
   );
 }
 
-function opened(state: State, input: Input): Step {
+function onOpened(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { term } = state.durable;
-  const role = state.role as Leader;
+  const role = state.role as LeaderRole;
   const what = term === 1 ? "PrimaryElected" : role.cause === "transfer" ? "SwitchedOver" : "FailedOver";
-  return chain(
-    enter({ ...state, failures: 0, promotionFailures: undefined }, "open"),
+  return chainSteps(
+    enterPhase({ ...state, failures: 0, promotionFailures: undefined }, "open"),
     (current) => [
       current,
       [
@@ -139,19 +157,20 @@ function opened(state: State, input: Input): Step {
       ],
     ],
     // The request to stop the cluster may have arrived before this leader opened.
-    (current) => (current.intent?.stopped === true ? onStop(current, input) : sendHeartbeats(current, input)),
+    (current) =>
+      current.intent?.stopped === true ? onClusterStopping(current, input) : sendHeartbeats(current, input),
   );
 }
 
-function enter(state: State, phase: LeaderPhase): Step {
+function enterPhase(state: RaftState, phase: LeaderPhase): RaftStepResult {
   return state.role.role === "leader"
-    ? unchanged({ ...state, role: { ...state.role, phase } })
-    : unchanged(state);
+    ? withoutActions({ ...state, role: { ...state.role, phase } })
+    : withoutActions(state);
 }
 
 /** A half-finished promotion must accept no clients, so the leader steps down and another member tries. */
-export function onPromotionFailed(state: State, reason: string, input: Input): Step {
+export function onPromotionFailed(state: RaftState, reason: string, input: RaftStepInput): RaftStepResult {
   return state.role.role === "leader" && !isWitness(state)
-    ? retire(state, { cause: "stalled", reason }, input)
-    : unchanged(state);
+    ? stepDownAndTransferLeadership(state, { cause: "stalled", reason }, input)
+    : withoutActions(state);
 }

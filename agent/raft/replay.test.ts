@@ -1,14 +1,22 @@
 /** After an aborted clone, an empty member either replays the binary logs or waits for its donor. */
 import { expect, test } from "vitest";
-import { heartbeat, input, member } from "../../test/samples/raft";
-import { step, type Event, type Verb } from "./index";
+import { sampleHeartbeat, RAFT_STEP_INPUT, sampleRaftState } from "../../test/samples/raft";
+import { step, type RaftEvent, type MysqldAction } from "./index";
 
-function afterAborted(aborted: Partial<Extract<Event, { type: "cloneAborted" }>>): Verb | undefined {
-  const cloning = member({ state: { mysqld: "cloning", beforeClone: { abstain: false, cloning: false } } });
-  const [hearing] = step(cloning, { type: "message", message: heartbeat() }, input);
-  const [state] = step(hearing, { type: "cloneAborted", term: 7, reason: "no donor", ...aborted }, input);
-  const later = { ...input, now: state.deadlines.retry ?? NaN };
-  const heard: Event = { type: "message", message: heartbeat() };
+function afterAborted(
+  aborted: Partial<Extract<RaftEvent, { type: "cloneAborted" }>>,
+): MysqldAction | undefined {
+  const cloning = sampleRaftState({
+    state: { mysqld: "cloning", beforeClone: { abstain: false, cloning: false } },
+  });
+  const [hearing] = step(cloning, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
+  const [state] = step(
+    hearing,
+    { type: "cloneAborted", term: 7, reason: "no donor", ...aborted },
+    RAFT_STEP_INPUT,
+  );
+  const later = { ...RAFT_STEP_INPUT, now: state.deadlines.retry ?? NaN };
+  const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
   return step(state, heard, later)[1].flatMap((each) => (each.do === "verb" ? each.verb : []))[0];
 }
 

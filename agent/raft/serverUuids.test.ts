@@ -1,42 +1,44 @@
 import { expect, test } from "vitest";
 import {
-  A,
-  B,
-  C,
-  NOW,
-  b,
-  c,
-  heartbeat,
-  heartbeatReply,
-  leader,
-  member,
-  persisted,
-  sent,
-  tuning,
+  SERVER_UUID_A,
+  SERVER_UUID_B,
+  SERVER_UUID_C,
+  SAMPLE_NOW_MS,
+  MEMBER_B,
+  MEMBER_C,
+  sampleHeartbeat,
+  sampleHeartbeatReply,
+  sampleLeaderState,
+  sampleRaftState,
+  listPersistedStates,
+  listSentMessages,
+  SAMPLE_RAFT_TUNING,
 } from "../../test/samples/raft";
-import { step, type State } from "./index";
+import { step, type RaftState } from "./index";
 
 const D = "dddddddd-dddd-dddd-dddd-dddddddddddd";
 
 test("heartbeats carry the server UUIDs only until the follower has persisted them", () => {
-  let now = NOW;
-  let state: State = { ...leader(), deadlines: { heartbeat: now } };
+  let now = SAMPLE_NOW_MS;
+  let state: RaftState = { ...sampleLeaderState(), deadlines: { heartbeat: now } };
   const beat = (): string[][] => {
-    now += tuning.heartbeatMs;
+    now += SAMPLE_RAFT_TUNING.heartbeatMs;
     const [after, actions] = step(state, { type: "timer" }, { now, chance: 0.5 });
     state = after;
-    return sent(actions).map((message) => (message.type === "heartbeat" ? [...message.knownUuids] : []));
+    return listSentMessages(actions).map((message) =>
+      message.type === "heartbeat" ? [...message.knownUuids] : [],
+    );
   };
   const answer = (from: string, serverUuids: string[]): void => {
     const { round } = state.role as { round: number };
-    [state] = step(state, heartbeatReply(from, { round, serverUuids }), { now, chance: 0.5 });
+    [state] = step(state, sampleHeartbeatReply(from, { round, serverUuids }), { now, chance: 0.5 });
   };
-  const all = [A, B, C];
+  const all = [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C];
   expect(beat()).toEqual([all, all]);
-  answer(b, [B]);
+  answer(MEMBER_B, [SERVER_UUID_B]);
   expect(beat()).toEqual([[], all]);
-  answer(b, [B]);
-  answer(c, [C, D]); // It was cloned.
+  answer(MEMBER_B, [SERVER_UUID_B]);
+  answer(MEMBER_C, [SERVER_UUID_C, D]); // It was cloned.
   expect(beat()).toEqual([
     [...all, D],
     [...all, D],
@@ -44,7 +46,8 @@ test("heartbeats carry the server UUIDs only until the follower has persisted th
 });
 
 test("a heartbeat without server UUIDs does not remove the known ones", () => {
-  const event = { type: "message", message: heartbeat({ knownUuids: [] }) } as const;
-  const [after, actions] = step(member(), event, { now: NOW, chance: 0.5 });
-  for (const durable of [after.durable, ...persisted(actions)]) expect(durable.knownUuids).toEqual([A, B, C]);
+  const event = { type: "message", message: sampleHeartbeat({ knownUuids: [] }) } as const;
+  const [after, actions] = step(sampleRaftState(), event, { now: SAMPLE_NOW_MS, chance: 0.5 });
+  for (const durable of [after.durable, ...listPersistedStates(actions)])
+    expect(durable.knownUuids).toEqual([SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C]);
 });

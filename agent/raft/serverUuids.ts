@@ -4,19 +4,23 @@
  * return after months with a transaction from a UUID that only its mysqld still knows. The list therefore
  * grows for the life of the cluster, so the leader sends it only until a follower has replied.
  */
-import { sortedUnion, persist } from "./state";
-import type { Leader, MemberId, State, Step } from "./types";
+import { sortedUnion, persistState } from "./state";
+import type { LeaderRole, MemberId, RaftState, RaftStepResult } from "./types";
 
 /** Includes this member's own UUIDs. */
-export const knownUuids = ({ durable }: State): readonly string[] =>
+export const listKnownServerUuids = ({ durable }: RaftState): readonly string[] =>
   sortedUnion(durable.knownUuids, durable.serverUuids);
 
 /**
  * Records the first round that carries the current list. The list only grows, so an unchanged length means an
  * unchanged list.
  */
-export function uuidsAt(state: State, { uuids }: Leader, round: number): Leader["uuids"] {
-  const count = knownUuids(state).length;
+export function trackServerUuidRound(
+  state: RaftState,
+  { uuids }: LeaderRole,
+  round: number,
+): LeaderRole["uuids"] {
+  const count = listKnownServerUuids(state).length;
   return uuids?.count === count ? uuids : { count, since: round };
 }
 
@@ -24,11 +28,11 @@ export function uuidsAt(state: State, { uuids }: Leader, round: number): Leader[
  * A follower has persisted the whole list once it has replied to the first round that carried it, or to a
  * later one.
  */
-export function hasUuids({ role }: State, to: MemberId): boolean {
+export function hasAllServerUuids({ role }: RaftState, to: MemberId): boolean {
   if (role.role !== "leader" || role.uuids === undefined) return false;
   return (role.peers[to]?.round ?? -1) >= role.uuids.since;
 }
 
 /** Adds the UUIDs that a follower reported. */
-export const learnUuids = (state: State, uuids: readonly string[]): Step =>
-  persist(state, { knownUuids: sortedUnion(state.durable.knownUuids, uuids) });
+export const recordServerUuids = (state: RaftState, uuids: readonly string[]): RaftStepResult =>
+  persistState(state, { knownUuids: sortedUnion(state.durable.knownUuids, uuids) });

@@ -1,28 +1,40 @@
 import { describe, expect, test } from "vitest";
-import { b, config, input, K, member, NOW, sent, tuning, voteRequest, words } from "../../test/samples/raft";
+import {
+  MEMBER_B,
+  THREE_VOTER_CONFIG,
+  RAFT_STEP_INPUT,
+  RAFT_CLUSTER_ID,
+  sampleRaftState,
+  SAMPLE_NOW_MS,
+  listSentMessages,
+  SAMPLE_RAFT_TUNING,
+  sampleVoteRequest,
+  summariseRaftActions,
+} from "../../test/samples/raft";
 import { step } from "./index";
-import type { Event, PreVoteReply, Step } from "./index";
+import type { RaftEvent, PreVoteReply, RaftStepResult } from "./index";
 
-const started: Event = { type: "started", mysqld: "down", writable: false, unsafeData: false };
-const exLeader = () => member({ durable: { ledTerm: 6, tail: true }, state: { mysqld: "down" } });
+const started: RaftEvent = { type: "started", mysqld: "down", writable: false, unsafeData: false };
+const exLeader = () => sampleRaftState({ durable: { ledTerm: 6, tail: true }, state: { mysqld: "down" } });
 
 describe("a previous leader whose mysqld is down", () => {
   test("first waits one election timeout for an elected leader", () => {
-    const [after, actions] = step(exLeader(), started, input);
-    expect(words(actions)).toEqual([]);
+    const [after, actions] = step(exLeader(), started, RAFT_STEP_INPUT);
+    expect(summariseRaftActions(actions)).toEqual([]);
     // The others may be starting too.
-    expect(after.deadlines.recover).toBe(NOW + tuning.electionMaxMs + 5_000);
+    expect(after.deadlines.recover).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000);
   });
 
-  const later = { now: NOW + tuning.electionMaxMs + 5_000, chance: 0.5 };
-  const next = { ...later, now: later.now + tuning.electionMinMs };
-  const asking = (): Step => step(step(exLeader(), started, input)[0], { type: "timer" }, later);
-  const answer = (more: Partial<PreVoteReply> = {}): Event => ({
+  const later = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000, chance: 0.5 };
+  const next = { ...later, now: later.now + SAMPLE_RAFT_TUNING.electionMinMs };
+  const asking = (): RaftStepResult =>
+    step(step(exLeader(), started, RAFT_STEP_INPUT)[0], { type: "timer" }, later);
+  const answer = (more: Partial<PreVoteReply> = {}): RaftEvent => ({
     type: "message",
     message: {
       type: "preVoteReply",
-      clusterId: K,
-      from: b,
+      clusterId: RAFT_CLUSTER_ID,
+      from: MEMBER_B,
       term: 7,
       askedTerm: 8,
       granted: false,
@@ -32,57 +44,76 @@ describe("a previous leader whose mysqld is down", () => {
 
   test("repeatedly probes the other voters if no leader makes contact", () => {
     const [after, actions] = asking();
-    expect(sent(actions)).toMatchObject([
+    expect(listSentMessages(actions)).toMatchObject([
       { type: "preVote", term: 8, standing: { lastTerm: 0, received: "" } },
       { type: "preVote" },
     ]);
     expect(after.deadlines.recover).toBe(next.now);
-    expect(words(step(after, { type: "timer" }, next)[1])).toEqual(words(actions));
+    expect(summariseRaftActions(step(after, { type: "timer" }, next)[1])).toEqual(
+      summariseRaftActions(actions),
+    );
   });
 
   test("starts mysqld with its tail once a majority has no leader, because its vote may be needed", () => {
-    const [told] = step(asking()[0], answer(), later);
+    const [replied] = step(asking()[0], answer(), later);
     // The member that replied may still be elected without this one.
-    expect(step(told, { type: "timer" }, later)[1]).toEqual([]);
-    const [after, actions] = step(told, { type: "timer" }, next);
+    expect(step(replied, { type: "timer" }, later)[1]).toEqual([]);
+    const [after, actions] = step(replied, { type: "timer" }, next);
     // Crash recovery commits the tail, so that is persisted first.
-    expect(words(actions)).toEqual(["persist", "verb startMysqld"]);
+    expect(summariseRaftActions(actions)).toEqual(["persist", "verb startMysqld"]);
     expect(after.durable).toMatchObject({ tail: true, uncut: true });
   });
 
   test("does not count a reply from a member that may have a leader", () => {
-    const newer = { ...config, version: config.version + 1 };
+    const newer = { ...THREE_VOTER_CONFIG, version: THREE_VOTER_CONFIG.version + 1 };
     for (const other of [answer({ config: newer }), answer({ term: 9 }), answer({ from: "x-9.z" })]) {
-      const [told] = step(asking()[0], other, later);
-      expect(words(step(told, { type: "timer" }, next)[1])).not.toContain("verb startMysqld");
+      const [replied] = step(asking()[0], other, later);
+      expect(summariseRaftActions(step(replied, { type: "timer" }, next)[1])).not.toContain(
+        "verb startMysqld",
+      );
     }
   });
 
   test("keeps waiting for a leader if it is no longer a voter", () => {
-    const left = { ...config, version: config.version + 1, voters: [b, "x-2.c"] };
-    const away = member({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
-    const waiting = { ...away, deadlines: { recover: NOW } };
-    expect(step(waiting, { type: "timer" }, input)[1]).toEqual([]);
-    expect(step(waiting, { type: "timer" }, input)[0].deadlines.recover).toBe(NOW + tuning.electionMinMs);
+    const left = {
+      ...THREE_VOTER_CONFIG,
+      version: THREE_VOTER_CONFIG.version + 1,
+      voters: [MEMBER_B, "x-2.c"],
+    };
+    const away = sampleRaftState({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
+    const waiting = { ...away, deadlines: { recover: SAMPLE_NOW_MS } };
+    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[1]).toEqual([]);
+    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[0].deadlines.recover).toBe(
+      SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
+    );
   });
 
   test("gets a reply to its probe from a member that is starting mysqld", () => {
-    const starting = member({ state: { mysqld: "starting" } });
-    const request: Event = { type: "message", message: { ...voteRequest(), type: "preVote" } };
-    expect(sent(step(starting, request, input)[1])).toMatchObject([{ type: "preVoteReply", granted: false }]);
+    const starting = sampleRaftState({ state: { mysqld: "starting" } });
+    const request: RaftEvent = { type: "message", message: { ...sampleVoteRequest(), type: "preVote" } };
+    expect(listSentMessages(step(starting, request, RAFT_STEP_INPUT)[1])).toMatchObject([
+      { type: "preVoteReply", granted: false },
+    ]);
   });
 
   test("starts mysqld when quorum loss recovery is planned, so that it can report its GTIDs", () => {
-    const planned: Event = { type: "recoveryPlanned" };
-    expect(words(step(asking()[0], planned, later)[1])).toEqual(["persist", "verb startMysqld"]);
-    expect(words(step(member(), planned, later)[1])).toEqual([]);
+    const planned: RaftEvent = { type: "recoveryPlanned" };
+    expect(summariseRaftActions(step(asking()[0], planned, later)[1])).toEqual([
+      "persist",
+      "verb startMysqld",
+    ]);
+    expect(summariseRaftActions(step(sampleRaftState(), planned, later)[1])).toEqual([]);
   });
 
   test("shortens its wait when a candidate requests its vote", () => {
-    const waiting = { ...exLeader(), startedAt: NOW - 2_000, deadlines: { recover: NOW + 4_000 } };
-    for (const message of [voteRequest(), { ...voteRequest(), type: "preVote" } as const])
-      expect(step(waiting, { type: "message", message }, input)[0].deadlines.recover).toBe(
-        NOW + tuning.electionMinMs,
+    const waiting = {
+      ...exLeader(),
+      startedAt: SAMPLE_NOW_MS - 2_000,
+      deadlines: { recover: SAMPLE_NOW_MS + 4_000 },
+    };
+    for (const message of [sampleVoteRequest(), { ...sampleVoteRequest(), type: "preVote" } as const])
+      expect(step(waiting, { type: "message", message }, RAFT_STEP_INPUT)[0].deadlines.recover).toBe(
+        SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
       );
   });
 });

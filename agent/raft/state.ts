@@ -1,25 +1,25 @@
 /** Building blocks for state transitions. */
-import { instanceOfMember } from "../../api/kinds/names";
+import { getInstanceName } from "../../api/kinds/names";
 import type {
-  Action,
-  Configuration,
-  Durable,
-  Follower,
-  Input,
-  Leader,
+  RaftAction,
+  RaftConfiguration,
+  DurableRaftState,
+  FollowerRole,
+  RaftStepInput,
+  LeaderRole,
   LeaderPhase,
   MemberId,
-  Message,
+  RaftMessage,
   MysqldPhase,
-  State,
-  Step,
-  Announcement,
-  Tuning,
-  Verb,
+  RaftState,
+  RaftStepResult,
+  RaftAnnouncement,
+  ElectionTuning,
+  MysqldAction,
 } from "./types";
 
 /** Returns the state of a new volume. `memberId` identifies the volume permanently. */
-export function freshDurable(memberId: MemberId): Durable {
+export function createDurableRaftState(memberId: MemberId): DurableRaftState {
   return {
     memberId,
     clusterId: "",
@@ -38,7 +38,7 @@ export function freshDurable(memberId: MemberId): Durable {
   };
 }
 
-export const follower = (leader?: MemberId): Follower => ({
+export const createFollowerRole = (leader?: MemberId): FollowerRole => ({
   role: "follower",
   leader,
   answeredAt: -Infinity,
@@ -50,13 +50,17 @@ export const follower = (leader?: MemberId): Follower => ({
  * Returns the state of a process that has just read `state.json`. Its first event must be `started`.
  * @param dataless true for a witness, which has no mysqld
  */
-export function initialState(durable: Durable, tuning: Tuning, dataless = false): State {
+export function createInitialRaftState(
+  durable: DurableRaftState,
+  tuning: ElectionTuning,
+  dataless = false,
+): RaftState {
   return {
     durable,
     dataless,
     acknowledging: !dataless,
     tuning,
-    role: follower(),
+    role: createFollowerRole(),
     startedAt: 0,
     mysqld: "down",
     writable: false,
@@ -76,10 +80,13 @@ export function initialState(durable: Durable, tuning: Tuning, dataless = false)
 }
 
 /** Returns a step that ends in `state` and has no actions. */
-export const unchanged = (state: State): Step => [state, []];
+export const withoutActions = (state: RaftState): RaftStepResult => [state, []];
 
 /** Runs transitions in sequence and concatenates their actions. */
-export function chain(first: Step, ...rest: readonly ((state: State) => Step)[]): Step {
+export function chainSteps(
+  first: RaftStepResult,
+  ...rest: readonly ((state: RaftState) => RaftStepResult)[]
+): RaftStepResult {
   let [state, actions] = first;
   for (const next of rest) {
     const [after, more] = next(state);
@@ -93,20 +100,23 @@ export function chain(first: Step, ...rest: readonly ((state: State) => Step)[])
  * Like `chainSteps`, but the second step's actions come first. Use it for mysqld actions that may start
  * before the first step is on disk. Their results are still handled after the write (types.ts, rule 1).
  */
-export function verbsFirst([state, stored]: Step, next: (state: State) => Step): Step {
+export function runWhilePersisting(
+  [state, stored]: RaftStepResult,
+  next: (state: RaftState) => RaftStepResult,
+): RaftStepResult {
   const [after, begun] = next(state);
   return [after, [...begun, ...stored]];
 }
 
 /** Applies and persists a change to the durable state. Writes nothing if the values are unchanged. */
-export function persist(state: State, change: Partial<Durable>): Step {
-  const keys = Object.keys(change) as (keyof Durable)[];
-  if (keys.every((key) => same(change[key], state.durable[key]))) return unchanged(state);
+export function persistState(state: RaftState, change: Partial<DurableRaftState>): RaftStepResult {
+  const keys = Object.keys(change) as (keyof DurableRaftState)[];
+  if (keys.every((key) => isEqualAsJson(change[key], state.durable[key]))) return withoutActions(state);
   const durable = { ...state.durable, ...change };
   return [{ ...state, durable }, [{ do: "persist", durable }]];
 }
 
-export const same = (a: unknown, b: unknown): boolean =>
+export const isEqualAsJson = (a: unknown, b: unknown): boolean =>
   a === b || (typeof a === "object" && typeof b === "object" && JSON.stringify(a) === JSON.stringify(b));
 
 /** Returns `a` itself if it already contains all of `b`, which is the case for most heartbeats. */
@@ -115,68 +125,79 @@ export function sortedUnion(a: readonly string[], b: readonly string[]): readonl
   return b.every((one) => all.has(one)) ? a : [...new Set([...a, ...b])].sort();
 }
 
-export const verb = (state: State, what: Verb): Action => ({
+export const startMysqldAction = (state: RaftState, action: MysqldAction): RaftAction => ({
   do: "verb",
   term: state.durable.term,
-  verb: what,
+  verb: action,
 });
 
 /** A message without its envelope. The mapped type keeps the members of the union distinct. */
-type Body = {
-  [T in Message["type"]]: Omit<Extract<Message, { type: T }>, "clusterId" | "from">;
-}[Message["type"]];
+type MessageBody = {
+  [T in RaftMessage["type"]]: Omit<Extract<RaftMessage, { type: T }>, "clusterId" | "from">;
+}[RaftMessage["type"]];
 
-export function send(state: State, to: MemberId, body: Body): Action {
-  return { do: "send", to, message: envelope(state, body) };
+export function buildSendAction(state: RaftState, to: MemberId, body: MessageBody): RaftAction {
+  return { do: "send", to, message: addMessageEnvelope(state, body) };
 }
 
-export function envelope(state: State, body: Body): Message {
+export function addMessageEnvelope(state: RaftState, body: MessageBody): RaftMessage {
   return { ...body, clusterId: state.durable.clusterId, from: state.durable.memberId };
 }
 
-export const votersOf = (state: State): readonly MemberId[] => state.durable.config?.voters ?? [];
-export const isVoter = (state: State): boolean => votersOf(state).includes(state.durable.memberId);
-export const isWitness = (state: State): boolean =>
+export const listVoters = (state: RaftState): readonly MemberId[] => state.durable.config?.voters ?? [];
+export const isVoter = (state: RaftState): boolean => listVoters(state).includes(state.durable.memberId);
+export const isWitness = (state: RaftState): boolean =>
   state.durable.config?.witnesses.includes(state.durable.memberId) ?? false;
-export const dataVoters = ({ voters, witnesses }: Pick<Configuration, "voters" | "witnesses">): MemberId[] =>
+export const listDataVoters = ({
+  voters,
+  witnesses,
+}: Pick<RaftConfiguration, "voters" | "witnesses">): MemberId[] =>
   voters.filter((id) => !witnesses.includes(id));
 
-const SHUT: ReadonlySet<LeaderPhase> = new Set(["draining", "arming", "gathering", "barrier", "leasing"]);
+const CLOSED_PHASES: ReadonlySet<LeaderPhase> = new Set([
+  "draining",
+  "arming",
+  "gathering",
+  "barrier",
+  "leasing",
+]);
 /** Checks whether this leader has not yet started to accept clients. */
-export const isClosedToClients = ({ phase }: Leader): boolean => SHUT.has(phase);
+export const isClosedToClients = ({ phase }: LeaderRole): boolean => CLOSED_PHASES.has(phase);
 
 /** Only a data voter's receiver may acknowledge (I6). */
-export const isDataVoter = (state: State): boolean => isVoter(state) && !isWitness(state);
-export const otherVoters = (state: State): MemberId[] =>
-  votersOf(state).filter((id) => id !== state.durable.memberId);
+export const isDataVoter = (state: RaftState): boolean => isVoter(state) && !isWitness(state);
+export const listOtherVoters = (state: RaftState): MemberId[] =>
+  listVoters(state).filter((id) => id !== state.durable.memberId);
 /** The maximum number of learners that a leader sends heartbeats to. */
-const OBSERVERS_MAX = 32;
+const MAX_NON_VOTERS = 32;
 
 /**
  * Adds the member to the leader's heartbeat recipients, replacing any earlier volume of the same instance.
  */
-export function observe(state: State, id: MemberId, dataless: boolean): State {
+export function trackNonVoter(state: RaftState, id: MemberId, dataless: boolean): RaftState {
   if (state.observers.some((one) => one.id === id)) return state;
-  const others = state.observers.filter((one) => instanceOfMember(one.id) !== instanceOfMember(id));
-  return { ...state, observers: [...others, { id, dataless }].slice(-OBSERVERS_MAX) };
+  const others = state.observers.filter((one) => getInstanceName(one.id) !== getInstanceName(id));
+  return { ...state, observers: [...others, { id, dataless }].slice(-MAX_NON_VOTERS) };
 }
 
-export const recipients = (state: State): MemberId[] => [
-  ...new Set([...otherVoters(state), ...state.observers.map(({ id }) => id)]),
+export const listHeartbeatRecipients = (state: RaftState): MemberId[] => [
+  ...new Set([...listOtherVoters(state), ...state.observers.map(({ id }) => id)]),
 ];
 
-export function deadline(state: State, change: State["deadlines"]): State {
-  const keys = Object.keys(change) as (keyof State["deadlines"])[];
+export function withDeadlines(state: RaftState, change: RaftState["deadlines"]): RaftState {
+  const keys = Object.keys(change) as (keyof RaftState["deadlines"])[];
   if (keys.every((key) => state.deadlines[key] === change[key])) return state;
   return { ...state, deadlines: { ...state.deadlines, ...change } };
 }
 
-export const due = (at: number | undefined, { now }: Input): boolean => at !== undefined && at <= now;
+export const isDeadlineDue = (at: number | undefined, { now }: RaftStepInput): boolean =>
+  at !== undefined && at <= now;
 
-export const announce = (event: Announcement): Action[] => [{ do: "announce", event }];
+export const announceEvent = (event: RaftAnnouncement): RaftAction[] => [{ do: "announce", event }];
 
 /** The action has exclusive use of mysqld until it finishes. */
-export const giveMysqldTo = (state: State, mysqld: MysqldPhase, action: Action): Step => [
-  { ...state, mysqld },
-  [action],
-];
+export const startExclusiveMysqldAction = (
+  state: RaftState,
+  mysqld: MysqldPhase,
+  action: RaftAction,
+): RaftStepResult => [{ ...state, mysqld }, [action]];

@@ -2,94 +2,136 @@
  * The core's only entry point. It dispatches each event to its handler and returns the new state and the
  * actions.
  */
-import { onBootstrap, onHello, onHelloTimer, onIntent } from "./bootstrap";
-import { onCloned, onDiscarded, onRebuild, onCloneAborted } from "./cloning";
-import { onPromotionFailure } from "./electionBackOff";
+import { onBootstrapMessage, onHelloMessage, onHelloTimer, onIntentReceived } from "./bootstrap";
+import { onCloneFinished, onTransactionsDiscarded, onRebuildRequested, onCloneAborted } from "./cloning";
+import { recordPromotionFailure } from "./electionBackOff";
 import {
-  askPreVotes,
-  askVotes,
+  requestPreVotes,
+  requestVotes,
   onElectionTimeout,
   onPreVoteReply,
   onTimeoutNow,
   onVoteReply,
-  standAgain,
+  reelectAfterAbandonedSwitchover,
 } from "./election";
-import { onHeartbeat, reportMarker, reportReceiving, reportNotAcknowledging } from "./heartbeat";
-import { onHeartbeatReply, onLeaseEnd } from "./leader";
+import {
+  onHeartbeat,
+  reportMarkerReceived,
+  sendImmediateHeartbeatReply,
+  reportNotAcknowledging,
+} from "./heartbeat";
+import { onHeartbeatReply, onLeaseDeadline } from "./leader";
 import { sendHeartbeats } from "./sendHeartbeats";
 import {
-  onAcksSet,
-  onAdmitted,
-  onExcluded,
-  onMarked,
-  onMembershipFailed,
-  changeMembership,
+  onRequiredAcksSet,
+  onMemberReadmitted,
+  onMemberExcluded,
+  onMarkerCommitted,
+  onMembershipActionFailed,
+  reconcileMembership,
 } from "./membership";
-import { advance, onPromoted, onPromotionFailed } from "./promotion";
+import { advancePromotion, onPromotionStepDone, onPromotionFailed } from "./promotion";
 import {
   onDataLost,
-  onDiverged,
-  onFenced,
-  onFollowed,
+  onDivergenceDetected,
+  onMysqldFenced,
+  onFollowSucceeded,
   onMarkerReply,
   onMysqldDown,
   onMysqldReady,
   onReceiverLost,
-  onRecoveryFailed,
-  onRewound,
-  compareAgain,
-  tendMysqld,
+  onFollowerActionFailed,
+  onRewindFinished,
+  detectLocalWrites,
+  reconcileFollowerMysqld,
 } from "./recovery";
-import { onRecover } from "./majorityLost";
-import { markerOf } from "./logComparison";
-import { chain, deadline, due, persist, send, unchanged, verb } from "./state";
-import { fence, rearmElection, standDown } from "./term";
+import { onQuorumRecoveryConfirmed } from "./majorityLost";
+import { buildMarkerGtid } from "./logComparison";
 import {
-  handOver,
-  onLeadersMysqldDied,
-  onQuiesced,
-  onShutdown,
-  onStalled,
-  onTransfer,
-  onTransferLimit,
-  onTurnLimit,
+  chainSteps,
+  withDeadlines,
+  isDeadlineDue,
+  persistState,
+  buildSendAction,
+  withoutActions,
+  startMysqldAction,
+} from "./state";
+import { fenceIfWritable, resetElectionTimer, withdrawCandidacy } from "./term";
+import {
+  finishSwitchoverIfCaughtUp,
+  onLeaderMysqldExited,
+  onLeaderQuiesced,
+  onPodShutdown,
+  onLeaderStalled,
+  onSwitchoverRequested,
+  onSwitchoverTimeout,
+  onSwitchoverPreparationTimeout,
 } from "./transfer";
-import { onRecoverTimeout, onRecoveryPlanned } from "./startWithTail";
+import { onLeaderWaitTimeout, onQuorumRecoveryPlanned } from "./startWithTail";
 import { onKeepAlive, onKeepAliveReply } from "./keepAlive";
-import { afterPublishing, onClosedAhead } from "./turnAhead";
-import { answerPreVotes, continueBallot, decide, onPreVote, onVote } from "./vote";
-import type { Action, Event, Input, MarkerRequest, Message, State, Step, VerbName } from "./types";
+import { markSwitchoverTargetReady, onSwitchoverTargetClosed } from "./turnAhead";
+import {
+  replyToPendingPreVotes,
+  continuePendingVote,
+  decidePendingVote,
+  onPreVoteRequest,
+  onVoteRequest,
+} from "./vote";
+import type {
+  RaftAction,
+  RaftEvent,
+  RaftStepInput,
+  MarkerRequest,
+  RaftMessage,
+  RaftState,
+  RaftStepResult,
+  MysqldActionName,
+} from "./types";
 
-type Handlers = {
-  readonly [T in Event["type"]]: (state: State, event: Extract<Event, { type: T }>, input: Input) => Step;
+type EventHandlers = {
+  readonly [T in RaftEvent["type"]]: (
+    state: RaftState,
+    event: Extract<RaftEvent, { type: T }>,
+    input: RaftStepInput,
+  ) => RaftStepResult;
 };
-type Receivers = {
-  readonly [T in Message["type"]]: (
-    state: State,
-    message: Extract<Message, { type: T }>,
-    input: Input,
-  ) => Step;
+type MessageHandlers = {
+  readonly [T in RaftMessage["type"]]: (
+    state: RaftState,
+    message: Extract<RaftMessage, { type: T }>,
+    input: RaftStepInput,
+  ) => RaftStepResult;
 };
 
 /** A pure function. See types.ts for the caller's contract. */
-export function step(state: State, event: Event, input: Input): Step {
+export function step(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult {
   if (state.ended) return stepWhileStopping(state, event, input);
-  const handle = handlers[event.type] as (state: State, event: Event, input: Input) => Step;
+  const handle = eventHandlers[event.type] as (
+    state: RaftState,
+    event: RaftEvent,
+    input: RaftStepInput,
+  ) => RaftStepResult;
   const [after, actions] = handle(state, event, input);
-  return [after, actions.length > 1 ? withoutOverwritten(actions) : actions];
+  return [after, actions.length > 1 ? dropSupersededWrites(actions) : actions];
 }
 
 /** These actions only stop or read, so they may run before the state is on disk. */
-const STOPS: ReadonlySet<VerbName> = new Set(["stopReceiver", "readReceived", "drain", "fence"]);
+const SAFE_BEFORE_PERSIST: ReadonlySet<MysqldActionName> = new Set([
+  "stopReceiver",
+  "readReceived",
+  "drain",
+  "fence",
+]);
 
 /**
  * A state that is superseded before anything depends on it need not be written. This saves one of two writes
  * when a follower enters a new term.
  */
-function withoutOverwritten(actions: readonly Action[]): readonly Action[] {
-  const builds = (action: Action): boolean => action.do !== "verb" || !STOPS.has(action.verb.verb);
+function dropSupersededWrites(actions: readonly RaftAction[]): readonly RaftAction[] {
+  const dependsOnDisk = (action: RaftAction): boolean =>
+    action.do !== "verb" || !SAFE_BEFORE_PERSIST.has(action.verb.verb);
   return actions.filter(
-    (action, i) => action.do !== "persist" || actions.slice(i + 1).find(builds)?.do !== "persist",
+    (action, i) => action.do !== "persist" || actions.slice(i + 1).find(dependsOnDisk)?.do !== "persist",
   );
 }
 
@@ -98,13 +140,15 @@ function withoutOverwritten(actions: readonly Action[]): readonly Action[] {
  * drain makes one of three members unavailable for ten seconds. If it stopped replying immediately, the lease
  * would depend on a single other member replying in time, and a new leader could be lost straight away.
  */
-function stepWhileStopping(state: State, event: Event, input: Input): Step {
-  if (event.type !== "message" || event.message.type !== "heartbeat") return unchanged(state);
-  return chain(onMessage(state, event.message, input), (current) => unchanged({ ...current, deadlines: {} }));
+function stepWhileStopping(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult {
+  if (event.type !== "message" || event.message.type !== "heartbeat") return withoutActions(state);
+  return chainSteps(onMessage(state, event.message, input), (current) =>
+    withoutActions({ ...current, deadlines: {} }),
+  );
 }
 
 /** Returns the monotonic time by which the next `timer` event must arrive, or undefined if none is needed. */
-export function nextDeadline({ deadlines }: State): number | undefined {
+export function getNextTimerDeadline({ deadlines }: RaftState): number | undefined {
   let next: number | undefined;
   for (const at of Object.values(deadlines))
     if (at !== undefined && (next === undefined || at < next)) next = at;
@@ -113,98 +157,104 @@ export function nextDeadline({ deadlines }: State): number | undefined {
 
 /** Ignores the result of an action from another term. */
 const ifCurrentTerm =
-  <E extends { readonly term: number }>(handle: (state: State, event: E, input: Input) => Step) =>
-  (state: State, event: E, input: Input): Step =>
-    event.term === state.durable.term ? handle(state, event, input) : unchanged(state);
+  <E extends { readonly term: number }>(
+    handle: (state: RaftState, event: E, input: RaftStepInput) => RaftStepResult,
+  ) =>
+  (state: RaftState, event: E, input: RaftStepInput): RaftStepResult =>
+    event.term === state.durable.term ? handle(state, event, input) : withoutActions(state);
 
 /** Runs the handler, then decides what mysqld should do next. */
-const thenTendMysqld =
-  <E>(handle: (state: State, event: E, input: Input) => Step) =>
-  (state: State, event: E, input: Input): Step =>
-    chain(handle(state, event, input), (current) => tendMysqld(current, input));
+const thenReconcileMysqld =
+  <E>(handle: (state: RaftState, event: E, input: RaftStepInput) => RaftStepResult) =>
+  (state: RaftState, event: E, input: RaftStepInput): RaftStepResult =>
+    chainSteps(handle(state, event, input), (current) => reconcileFollowerMysqld(current, input));
 
-const handlers: Handlers = {
+const eventHandlers: EventHandlers = {
   started: (state, event, input) => onStarted(state, event, input),
   timer: (state, _event, input) => onTimer(state, input),
   message: (state, { message }, input) => onMessage(state, message, input),
-  intent: onIntent,
-  transfer: (state, { to, reason }, input) => onTransfer(state, to, reason, input),
-  shutdown: (state, _event, input) => onShutdown(state, input),
-  rebuild: (state) => onRebuild(state),
-  observed: thenTendMysqld((state, { received, health }, { now }) => {
-    const seen: State = { ...state, health, observedAt: now };
+  intent: onIntentReceived,
+  transfer: (state, { to, reason }, input) => onSwitchoverRequested(state, to, reason, input),
+  shutdown: (state, _event, input) => onPodShutdown(state, input),
+  rebuild: (state) => onRebuildRequested(state),
+  observed: thenReconcileMysqld((state, { received, health }, { now }) => {
+    const seen: RaftState = { ...state, health, observedAt: now };
     // A pending vote or candidacy must keep the set that was read for it.
-    return unchanged(
+    return withoutActions(
       state.ballot === undefined && state.role.role !== "candidate"
-        ? compareAgain({ ...seen, received })
+        ? detectLocalWrites({ ...seen, received })
         : seen,
     );
   }),
-  mysqldExited: thenTendMysqld((state, _event, input) => onMysqldExited(state, input)),
-  mysqldReady: thenTendMysqld((state, { received, serverUuid }) =>
-    chain(onMysqldReady(state, received, serverUuid), continueBallot),
+  mysqldExited: thenReconcileMysqld((state, _event, input) => onMysqldExited(state, input)),
+  mysqldReady: thenReconcileMysqld((state, { received, serverUuid }) =>
+    chainSteps(onMysqldReady(state, received, serverUuid), continuePendingVote),
   ),
   receiverStopped: ifCurrentTerm((state, { received }, input) =>
-    chain(
-      decide(receiverStopped(state, received), input),
-      (current) => askVotes(current, input),
+    chainSteps(
+      decidePendingVote(recordReceiverStopped(state, received), input),
+      (current) => requestVotes(current, input),
       reportNotAcknowledging,
     ),
   ),
   receivedRead: ifCurrentTerm((state, { received }, input) =>
-    chain(
-      answerPreVotes({ ...state, received }, input),
-      (current) => askPreVotes(current, input),
-      reportMarker,
+    chainSteps(
+      replyToPendingPreVotes({ ...state, received }, input),
+      (current) => requestPreVotes(current, input),
+      reportMarkerReceived,
     ),
   ),
-  fenced: thenTendMysqld((state, { killed }, input) =>
-    chain(onFenced(state, killed, input), continueBallot, (current) => standAgain(current, input)),
+  fenced: thenReconcileMysqld((state, { killed }, input) =>
+    chainSteps(onMysqldFenced(state, killed, input), continuePendingVote, (current) =>
+      reelectAfterAbandonedSwitchover(current, input),
+    ),
   ),
-  closedAhead: ifCurrentTerm((state, _event, input) => onClosedAhead(state, input)),
-  drained: ifCurrentTerm((state, _event, input) => onPromoted(state, "drained", input)),
-  armed: ifCurrentTerm((state, _event, input) => onPromoted(state, "armed", input)),
-  barrierAcked: ifCurrentTerm((state, _event, input) => onPromoted(state, "barrierAcked", input)),
-  opened: ifCurrentTerm((state, _event, input) => onPromoted(state, "opened", input)),
-  stalled: ifCurrentTerm((state, _event, input) => onStalled(state, input)),
+  closedAhead: ifCurrentTerm((state, _event, input) => onSwitchoverTargetClosed(state, input)),
+  drained: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "drained", input)),
+  armed: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "armed", input)),
+  barrierAcked: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "barrierAcked", input)),
+  opened: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "opened", input)),
+  stalled: ifCurrentTerm((state, _event, input) => onLeaderStalled(state, input)),
   blocked: ifCurrentTerm((state, { by }) =>
     state.role.role === "leader"
       ? [state, [{ do: "announce", event: { what: "WritesBlocked", by } }]]
-      : unchanged(state),
+      : withoutActions(state),
   ),
   receiverLost: ifCurrentTerm(
-    thenTendMysqld((state, { purged }, input) => onReceiverLost(state, purged, input)),
+    thenReconcileMysqld((state, { purged }, input) => onReceiverLost(state, purged, input)),
   ),
-  quiesced: ifCurrentTerm((state, { executed }, input) => onQuiesced(state, executed, input)),
-  followed: ifCurrentTerm(thenTendMysqld((state) => chain(onFollowed(state), reportReceiving))),
-  diverged: ifCurrentTerm((state, { errant }, input) => onDiverged(state, errant, input)),
-  rewound: thenTendMysqld(onRewound),
-  discarded: onDiscarded,
-  cloned: thenTendMysqld((state, { complete }) => onCloned(state, complete)),
-  cloneAborted: thenTendMysqld(onCloneAborted),
-  marked: (state, _, input) => onMarked(state, input),
+  quiesced: ifCurrentTerm((state, { executed }, input) => onLeaderQuiesced(state, executed, input)),
+  followed: ifCurrentTerm(
+    thenReconcileMysqld((state) => chainSteps(onFollowSucceeded(state), sendImmediateHeartbeatReply)),
+  ),
+  diverged: ifCurrentTerm((state, { errant }, input) => onDivergenceDetected(state, errant, input)),
+  rewound: thenReconcileMysqld(onRewindFinished),
+  discarded: onTransactionsDiscarded,
+  cloned: thenReconcileMysqld((state, { complete }) => onCloneFinished(state, complete)),
+  cloneAborted: thenReconcileMysqld(onCloneAborted),
+  marked: (state, _, input) => onMarkerCommitted(state, input),
   acksSet: ifCurrentTerm((state, { k }, input) =>
-    chain(onAcksSet(state, k, input), (current) => advance(current, input)),
+    chainSteps(onRequiredAcksSet(state, k, input), (current) => advancePromotion(current, input)),
   ),
   excluded: ifCurrentTerm((state, { member }, input) =>
-    chain(onExcluded(state, member, input), (current) => advance(current, input)),
+    chainSteps(onMemberExcluded(state, member, input), (current) => advancePromotion(current, input)),
   ),
-  admitted: ifCurrentTerm((state, { member }) => onAdmitted(state, member)),
-  recoveryPlanned: onRecoveryPlanned,
-  recover: onRecover,
-  failed: thenTendMysqld((state, { verb: name, term, reason, dataLost = false }, input) =>
-    chain([state, [{ do: "announce", event: { what: "VerbFailed", verb: name, reason } }]], (current) =>
+  admitted: ifCurrentTerm((state, { member }) => onMemberReadmitted(state, member)),
+  recoveryPlanned: onQuorumRecoveryPlanned,
+  recover: onQuorumRecoveryConfirmed,
+  failed: thenReconcileMysqld((state, { verb: name, term, reason, dataLost = false }, input) =>
+    chainSteps([state, [{ do: "announce", event: { what: "VerbFailed", verb: name, reason } }]], (current) =>
       dataLost ? onDataLost(current, input) : onFailed(current, { name, term, reason }, input),
     ),
   ),
 };
 
-const receivers: Receivers = {
-  hello: onHello,
-  bootstrap: onBootstrap,
-  preVote: onPreVote,
+const messageHandlers: MessageHandlers = {
+  hello: onHelloMessage,
+  bootstrap: onBootstrapMessage,
+  preVote: onPreVoteRequest,
   preVoteReply: onPreVoteReply,
-  vote: onVote,
+  vote: onVoteRequest,
   voteReply: onVoteReply,
   heartbeat: onHeartbeat,
   heartbeatReply: onHeartbeatReply,
@@ -214,48 +264,56 @@ const receivers: Receivers = {
   markerRequest: (state, request) =>
     state.role.role === "leader" && state.role.phase === "open" && request.term === state.durable.term
       ? writeMarker(state, request)
-      : unchanged(state),
+      : withoutActions(state),
   markerReply: onMarkerReply,
 };
 
 /** A `follow` that was requested in the meantime runs after the stop, so the member may acknowledge again. */
-function receiverStopped(state: State, received: string): State {
+function recordReceiverStopped(state: RaftState, received: string): RaftState {
   const { role } = state;
   const follows = role.role === "follower" && role.follow === "asked" && role.acknowledge === true;
   return { ...state, received, acknowledging: follows };
 }
 
 /** Chooses the next marker's GTID and starts writing it. */
-function writeMarker(state: State, { from: to, asked }: MarkerRequest): Step {
+function writeMarker(state: RaftState, { from: to, asked }: MarkerRequest): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "leader") return unchanged(state);
+  if (role.role !== "leader") return withoutActions(state);
   const markers = role.markers + 1;
-  const marker = markerOf(durable.clusterId, durable.term, markers);
+  const marker = buildMarkerGtid(durable.clusterId, durable.term, markers);
   return [
     { ...state, role: { ...role, markers, marking: role.marking + 1 } },
     // The GTID is announced before the write, because the commit may be waiting for other members. Receiving
     // the marker proves that it was written.
     [
-      verb(state, { verb: "mark", to, marker }),
-      send(state, to, { type: "markerReply", term: durable.term, marker, asked }),
+      startMysqldAction(state, { verb: "mark", to, marker }),
+      buildSendAction(state, to, { type: "markerReply", term: durable.term, marker, asked }),
     ],
   ];
 }
 
 /** Messages from another cluster are ignored. */
-function onMessage(state: State, message: Message, input: Input): Step {
+function onMessage(state: RaftState, message: RaftMessage, input: RaftStepInput): RaftStepResult {
   const own = state.durable.clusterId === "" ? state.intent?.clusterId : state.durable.clusterId;
-  if (message.clusterId !== own || message.from === state.durable.memberId) return unchanged(state);
-  const receive = receivers[message.type] as (state: State, message: Message, input: Input) => Step;
+  if (message.clusterId !== own || message.from === state.durable.memberId) return withoutActions(state);
+  const receive = messageHandlers[message.type] as (
+    state: RaftState,
+    message: RaftMessage,
+    input: RaftStepInput,
+  ) => RaftStepResult;
   return receive(state, message, input);
 }
 
 /** An agent starts as a follower: it fences a writable mysqld and never resumes leading. */
-function onStarted(state: State, event: Extract<Event, { type: "started" }>, input: Input): Step {
-  if (state.dataless) return unchanged(rearmElection({ ...state, startedAt: input.now }, input));
+function onStarted(
+  state: RaftState,
+  event: Extract<RaftEvent, { type: "started" }>,
+  input: RaftStepInput,
+): RaftStepResult {
+  if (state.dataless) return withoutActions(resetElectionTimer({ ...state, startedAt: input.now }, input));
   const running = event.mysqld === "running";
   const writable = running && event.writable;
-  const next: State = {
+  const next: RaftState = {
     ...state,
     startedAt: input.now,
     mysqld: running && writable ? "running" : "down",
@@ -264,109 +322,123 @@ function onStarted(state: State, event: Extract<Event, { type: "started" }>, inp
   };
   // After a power loss, a relaxed replica's data cannot be trusted (protocol.md, Power loss).
   const unsafe = event.unsafeData ? { abstain: true, cloning: true } : {};
-  return chain(persist(rearmElection(next, input), unsafe), fence, (current) =>
-    running && !writable ? attach(current) : tendMysqld(current, input),
+  return chainSteps(persistState(resetElectionTimer(next, input), unsafe), fenceIfWritable, (current) =>
+    running && !writable ? adoptRunningMysqld(current) : reconcileFollowerMysqld(current, input),
   );
 }
 
 /** Also runs the steps that normally follow a reply, because a leader without other members receives none. */
-const onHeartbeatTimer = (state: State, input: Input): Step =>
-  chain(
+const onHeartbeatTimer = (state: RaftState, input: RaftStepInput): RaftStepResult =>
+  chainSteps(
     sendHeartbeats(state, input),
-    (current) => changeMembership(current, input),
-    (current) => advance(current, input),
-    (current) => handOver(current, input),
+    (current) => reconcileMembership(current, input),
+    (current) => advancePromotion(current, input),
+    (current) => finishSwitchoverIfCaughtUp(current, input),
   );
 
-const onTurnTimer = (state: State, input: Input): Step =>
+const onPreparationTimer = (state: RaftState, input: RaftStepInput): RaftStepResult =>
   state.role.role === "leader"
-    ? onTurnLimit(state, state.role, input)
-    : reportReceiving(afterPublishing(state));
+    ? onSwitchoverPreparationTimeout(state, state.role, input)
+    : sendImmediateHeartbeatReply(markSwitchoverTargetReady(state));
 
 /** `startMysqld` adopts a mysqld that is already running. */
-const attach = (state: State): Step => [
+const adoptRunningMysqld = (state: RaftState): RaftStepResult => [
   { ...state, mysqld: "starting" },
-  [verb(state, { verb: "startMysqld" })],
+  [startMysqldAction(state, { verb: "startMysqld" })],
 ];
 
-function onTimer(state: State, input: Input): Step {
-  return chain(
-    due(state.deadlines.lease, input) ? onLeaseEnd(state, input) : unchanged(state),
+function onTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
+  return chainSteps(
+    isDeadlineDue(state.deadlines.lease, input) ? onLeaseDeadline(state, input) : withoutActions(state),
     (current) =>
-      due(current.deadlines.transfer, input) ? onTransferLimit(current, input) : unchanged(current),
-    (current) => (due(current.deadlines.turn, input) ? onTurnTimer(current, input) : unchanged(current)),
+      isDeadlineDue(current.deadlines.transfer, input)
+        ? onSwitchoverTimeout(current, input)
+        : withoutActions(current),
     (current) =>
-      due(current.deadlines.heartbeat, input) ? onHeartbeatTimer(current, input) : unchanged(current),
+      isDeadlineDue(current.deadlines.turn, input)
+        ? onPreparationTimer(current, input)
+        : withoutActions(current),
     (current) =>
-      due(current.deadlines.election, input) ? onElectionTimeout(current, input) : unchanged(current),
-    (current) => (due(current.deadlines.hello, input) ? onHelloTimer(current, input) : unchanged(current)),
+      isDeadlineDue(current.deadlines.heartbeat, input)
+        ? onHeartbeatTimer(current, input)
+        : withoutActions(current),
     (current) =>
-      due(current.deadlines.recover, input) ? onRecoverTimeout(current, input) : unchanged(current),
+      isDeadlineDue(current.deadlines.election, input)
+        ? onElectionTimeout(current, input)
+        : withoutActions(current),
     (current) =>
-      tendMysqld(
-        due(current.deadlines.retry, input) ? deadline(current, { retry: undefined }) : current,
+      isDeadlineDue(current.deadlines.hello, input) ? onHelloTimer(current, input) : withoutActions(current),
+    (current) =>
+      isDeadlineDue(current.deadlines.recover, input)
+        ? onLeaderWaitTimeout(current, input)
+        : withoutActions(current),
+    (current) =>
+      reconcileFollowerMysqld(
+        isDeadlineDue(current.deadlines.retry, input)
+          ? withDeadlines(current, { retry: undefined })
+          : current,
         input,
       ),
   );
 }
 
-function onMysqldExited(state: State, input: Input): Step {
-  if (state.mysqld !== "running") return unchanged(state);
-  const led = state.role.role === "leader";
-  return chain(onMysqldDown(state, input), (current) =>
-    led ? onLeadersMysqldDied(current, input) : unchanged(standDown(current, input)),
+function onMysqldExited(state: RaftState, input: RaftStepInput): RaftStepResult {
+  if (state.mysqld !== "running") return withoutActions(state);
+  const wasLeader = state.role.role === "leader";
+  return chainSteps(onMysqldDown(state, input), (current) =>
+    wasLeader ? onLeaderMysqldExited(current, input) : withoutActions(withdrawCandidacy(current, input)),
   );
 }
 
-interface Failure<Name = VerbName> {
+interface Failure<Name = MysqldActionName> {
   readonly name: Name;
   readonly term: number;
   readonly reason: string;
 }
 
-function onFailed(state: State, { name, term, reason }: Failure, input: Input): Step {
+function onFailed(state: RaftState, { name, term, reason }: Failure, input: RaftStepInput): RaftStepResult {
   switch (name) {
     case "startMysqld":
     case "rewind":
     case "clone":
-      return onRecoveryFailed({ ...state, startError: reason }, name, input);
+      return onFollowerActionFailed({ ...state, startError: reason }, name, input);
     case "fence": // Always retried. If it cannot succeed, the supervisor's watchdog kills mysqld.
-      return fence({ ...state, fencing: false });
+      return fenceIfWritable({ ...state, fencing: false });
     default:
       return term === state.durable.term
-        ? onTermVerbFailed(state, { name, term, reason }, input)
-        : unchanged(state);
+        ? onTermActionFailed(state, { name, term, reason }, input)
+        : withoutActions(state);
   }
 }
 
-function onTermVerbFailed(
-  state: State,
-  { name, reason }: Failure<Exclude<VerbName, "startMysqld" | "rewind" | "clone" | "fence">>,
-  input: Input,
-): Step {
+function onTermActionFailed(
+  state: RaftState,
+  { name, reason }: Failure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "clone" | "fence">>,
+  input: RaftStepInput,
+): RaftStepResult {
   switch (name) {
     case "follow":
-      return onRecoveryFailed(state, name, input);
+      return onFollowerActionFailed(state, name, input);
     case "stopReceiver":
     case "readReceived":
-      return unchanged(standDown({ ...state, ballot: undefined, preVotes: [] }, input));
+      return withoutActions(withdrawCandidacy({ ...state, ballot: undefined, preVotes: [] }, input));
     case "drain":
     case "arm":
     case "barrier":
     case "open":
       return onPromotionFailed(
-        onPromotionFailure(state, reason, input),
+        recordPromotionFailure(state, reason, input),
         `promotion failed in the ${name} step: ${reason}`,
         input,
       );
     case "closeAhead": // The switchover proceeds without preparation.
-      return unchanged(state);
+      return withoutActions(state);
     case "quiesce":
       return onPromotionFailed(state, "failed to close mysqld to clients gracefully", input);
     case "mark":
     case "setAcks":
     case "exclude":
     case "admit":
-      return onMembershipFailed(state, name, input);
+      return onMembershipActionFailed(state, name, input);
   }
 }

@@ -1,23 +1,40 @@
 /** Entering a higher term, and stepping down as leader. */
-import { askNextLeader } from "./cloning";
-import { earlierPromiseUntil, waitFactor, promisedUntil } from "./votePromise";
-import { electionDelay } from "./timing";
-import { verbsFirst, chain, deadline, follower, persist, unchanged, verb } from "./state";
-import type { Input, MemberId, Message, State, Step, Term } from "./types";
+import { resetCloneBackoff } from "./cloning";
+import {
+  getPreRestartPromiseExpiry,
+  getElectionTimeoutMultiplier,
+  getVotePromiseExpiry,
+} from "./votePromise";
+import { pickElectionTimeoutMs } from "./timing";
+import {
+  runWhilePersisting,
+  chainSteps,
+  withDeadlines,
+  createFollowerRole,
+  persistState,
+  withoutActions,
+  startMysqldAction,
+} from "./state";
+import type { RaftStepInput, MemberId, RaftMessage, RaftState, RaftStepResult, RaftTerm } from "./types";
 
 /**
  * On any message with a higher term, the member fences mysqld, stops its receiver and persists the term
  * before doing anything else (protocol.md, Election). A receiver may be connected only to the leader of the
  * persisted term (I8), so it stops regardless of which member sent the message.
  */
-export function enterTerm(state: State, term: Term, input: Input): Step {
-  if (term <= state.durable.term) return unchanged(state); // I3
-  return chain(resign(state, `another member has started the newer term ${term}`, input), (resigned) =>
-    verbsFirst(persist(resigned, { term, vote: undefined }), (current) => {
-      const next: State = { ...current, role: follower(), ballot: undefined, preVotes: [] };
-      const stop = next.mysqld === "running" && !next.fencing;
-      return [rearmElection(askNextLeader(next), input), stop ? [verb(next, { verb: "stopReceiver" })] : []];
-    }),
+export function enterTerm(state: RaftState, term: RaftTerm, input: RaftStepInput): RaftStepResult {
+  if (term <= state.durable.term) return withoutActions(state); // I3
+  return chainSteps(
+    stepDownAndFence(state, `another member has started the newer term ${term}`, input),
+    (resigned) =>
+      runWhilePersisting(persistState(resigned, { term, vote: undefined }), (current) => {
+        const next: RaftState = { ...current, role: createFollowerRole(), ballot: undefined, preVotes: [] };
+        const stop = next.mysqld === "running" && !next.fencing;
+        return [
+          resetElectionTimer(resetCloneBackoff(next), input),
+          stop ? [startMysqldAction(next, { verb: "stopReceiver" })] : [],
+        ];
+      }),
   );
 }
 
@@ -26,55 +43,58 @@ export function enterTerm(state: State, term: Term, input: Input): Step {
  * would prevent every election, and never leads in this term again. Any other member keeps its role, but a
  * writable mysqld is still fenced.
  */
-export function resign(state: State, reason: string, input: Input): Step {
-  if (state.role.role !== "leader") return fence(state);
+export function stepDownAndFence(state: RaftState, reason: string, input: RaftStepInput): RaftStepResult {
+  if (state.role.role !== "leader") return fenceIfWritable(state);
   const { term } = state.durable;
-  return chain([state, [{ do: "closeGate" }]], fence, (current) => [
-    rearmElection({ ...current, role: follower(), deadlines: withoutLeadership(current) }, input),
+  return chainSteps([state, [{ do: "closeGate" }]], fenceIfWritable, (current) => [
+    resetElectionTimer(
+      { ...current, role: createFollowerRole(), deadlines: withoutLeaderDeadlines(current) },
+      input,
+    ),
     [{ do: "announce", event: { what: "Fenced", term, reason } }],
   ]);
 }
 
-function withoutLeadership({ deadlines }: State): State["deadlines"] {
+function withoutLeaderDeadlines({ deadlines }: RaftState): RaftState["deadlines"] {
   return { ...deadlines, heartbeat: undefined, lease: undefined, transfer: undefined, turn: undefined };
 }
 
 /** Fences a mysqld that may be writable, unless that is already in progress. The result is `fenced`. */
-export function fence(state: State): Step {
-  if (!state.writable || state.fencing || state.mysqld === "down") return unchanged(state);
+export function fenceIfWritable(state: RaftState): RaftStepResult {
+  if (!state.writable || state.fencing || state.mysqld === "down") return withoutActions(state);
   const health = { ...state.health, serving: false };
-  return [{ ...state, fencing: true, health }, [verb(state, { verb: "fence" })]];
+  return [{ ...state, fencing: true, health }, [startMysqldAction(state, { verb: "fence" })]];
 }
 
 /** Schedules the next candidacy after a random election timeout. */
-export function rearmElection(state: State, input: Input): State {
-  return deadline(state, { election: electionAt(state, input) });
+export function resetElectionTimer(state: RaftState, input: RaftStepInput): RaftState {
+  return withDeadlines(state, { election: computeElectionDeadline(state, input) });
 }
 
 /** Has no effect on a member that is not a candidate. */
-export function standDown(state: State, input: Input): State {
+export function withdrawCandidacy(state: RaftState, input: RaftStepInput): RaftState {
   const { role } = state.role;
   return role === "preCandidate" || role === "candidate"
-    ? rearmElection({ ...state, role: follower() }, input)
+    ? resetElectionTimer({ ...state, role: createFollowerRole() }, input)
     : state;
 }
 
 /**
  * The deadline is never before the member's promises expire, including one made before this process started.
  */
-export const electionAt = (state: State, { now, chance }: Input): number =>
+export const computeElectionDeadline = (state: RaftState, { now, chance }: RaftStepInput): number =>
   Math.max(
-    now + electionDelay(state.tuning, chance) * waitFactor(state, now),
-    promisedUntil(state),
-    earlierPromiseUntil(state),
+    now + pickElectionTimeoutMs(state.tuning, chance) * getElectionTimeoutMultiplier(state, now),
+    getVotePromiseExpiry(state),
+    getPreRestartPromiseExpiry(state),
   );
 
 /**
  * Used when this member should be the next candidate, for example because it has more transactions than the
  * last one.
  */
-export function standSoon(state: State, { now, chance }: Input): State {
-  return deadline(state, { election: now + 2 + Math.floor(chance * 15) });
+export function scheduleImmediateElection(state: RaftState, { now, chance }: RaftStepInput): RaftState {
+  return withDeadlines(state, { election: now + 2 + Math.floor(chance * 15) });
 }
 
 /**
@@ -83,20 +103,21 @@ export function standSoon(state: State, { now, chance }: Input): State {
  * elect a new leader before the lease expires (I7). The exception is a transfer that the leader itself
  * started, where `transfer` is its term.
  */
-export function leaderIsAlive(state: State, transfer: Term, { now }: Input): boolean {
+export function mayLeaderBeAlive(state: RaftState, transfer: RaftTerm, { now }: RaftStepInput): boolean {
   if (transfer > 0 && transfer === state.durable.term) return false;
-  if (now < Math.max(state.startedAt + state.tuning.electionMinMs, earlierPromiseUntil(state))) return true;
+  if (now < Math.max(state.startedAt + state.tuning.electionMinMs, getPreRestartPromiseExpiry(state)))
+    return true;
   if (state.role.role === "leader") return state.role.leaseUntil > now;
-  return now < promisedUntil(state);
+  return now < getVotePromiseExpiry(state);
 }
 
 /** Checks whether the sender is a voter in the current configuration. Other votes do not count (I6). */
-export function fromVoter(state: State, { from }: Pick<Message, "from">): boolean {
+export function isFromVoter(state: RaftState, { from }: Pick<RaftMessage, "from">): boolean {
   return state.durable.config?.voters.includes(from) ?? false;
 }
 
 /** Returns the leader of the current term, if this member knows it. */
-export function leaderOf(state: State): MemberId | undefined {
+export function getKnownLeader(state: RaftState): MemberId | undefined {
   if (state.role.role === "leader") return state.durable.memberId;
   return state.role.role === "follower" ? state.role.leader : undefined;
 }

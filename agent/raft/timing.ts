@@ -5,29 +5,41 @@
  * heartbeat. The lease must expire, and fencing must finish, before the shortest such period: `leaseMs +
  * FENCE_BUDGET_MS < electionMinMs` (I7).
  */
-import type { Timing } from "../../api/wire/intent";
+import type { RaftTimingSettings } from "../../api/wire/intent";
 import { computeBackoffMs } from "../../lib/backoff";
-import type { Tuning } from "./types";
+import type { ElectionTuning } from "./types";
 
 /**
  * The time allowed for offline_mode and KILL, followed by SIGKILL. This takes 45 ms at 0.5 GB (mysql.md,
  * Failover time), and the rest is margin.
  */
-export const FENCE_MS = 100;
+export const FENCE_BUDGET_MS = 100;
 
 /** The arguments come from `spec.failover`. */
-export function tuningOf({ heartbeatMs, electionTimeoutMs }: Timing, autoFailover: boolean): Tuning {
+export function computeElectionTuning(
+  { heartbeatMs, electionTimeoutMs }: RaftTimingSettings,
+  autoFailover: boolean,
+): ElectionTuning {
   const electionMinMs = Math.round(electionTimeoutMs * 0.6);
   const electionMaxMs = Math.round(electionTimeoutMs * 1.2);
-  return { heartbeatMs, electionMinMs, electionMaxMs, leaseMs: electionMinMs - FENCE_MS - 1, autoFailover };
+  return {
+    heartbeatMs,
+    electionMinMs,
+    electionMaxMs,
+    leaseMs: electionMinMs - FENCE_BUDGET_MS - 1,
+    autoFailover,
+  };
 }
 
 /** Maps `chance`, which is in [0, 1), to the range of election timeouts. */
-export function electionDelay({ electionMinMs, electionMaxMs }: Tuning, chance: number): number {
+export function pickElectionTimeoutMs(
+  { electionMinMs, electionMaxMs }: ElectionTuning,
+  chance: number,
+): number {
   return electionMinMs + Math.floor(chance * (electionMaxMs - electionMinMs));
 }
 
 /** Returns the delay before a failed mysqld action is retried. */
-export function retryDelayMs(failures: number): number {
+export function computeActionRetryDelayMs(failures: number): number {
   return computeBackoffMs({ initialMs: 200, maxMs: 10_000 }, failures);
 }

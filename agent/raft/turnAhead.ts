@@ -3,121 +3,170 @@
  * that commits do not need re-point their receivers to the target, and then the primary Service is pointed
  * there. The target's first commit then waits for no new connection, and its clients wait for no proxy.
  */
-import { isAlive } from "./eligibleMembers";
-import { chain, dataVoters, deadline, follower, otherVoters, persist, unchanged, verb } from "./state";
+import { isMemberResponsive } from "./eligibleMembers";
+import {
+  chainSteps,
+  listDataVoters,
+  withDeadlines,
+  createFollowerRole,
+  listOtherVoters,
+  persistState,
+  withoutActions,
+  startMysqldAction,
+} from "./state";
 import { sendHeartbeats } from "./sendHeartbeats";
 import { enterTerm } from "./term";
-import type { Heartbeat, Input, Leader, MemberId, Peer, State, Step, Turn } from "./types";
-import { canStand } from "./vote";
+import type {
+  HeartbeatMessage,
+  RaftStepInput,
+  LeaderRole,
+  MemberId,
+  PeerProgress,
+  RaftState,
+  RaftStepResult,
+  SwitchoverPreparation,
+} from "./types";
+import { canBeCandidate } from "./vote";
 
 /**
  * The limit for each step: re-pointing the replicas, updating the Service, and closing the gate. Meanwhile
  * every commit depends on the target.
  */
-export const TURN_MS = 700;
+export const SWITCHOVER_PREPARATION_TIMEOUT_MS = 700;
 
 /**
  * The time that the API server and the node proxies need on busy CPUs. Waiting longer would not shorten the
  * outage, and new connections would be held long before the existing ones are closed (adr/0036).
  */
-const SERVICE_MS = 200;
+const SERVICE_UPDATE_WAIT_MS = 200;
 
 /** The re-pointed replicas receive everything through the target's applier, so its lag must be low. */
-const LAG_MS = 250;
+const MAX_TARGET_LAG_MS = 250;
 
 /**
  * Returns undefined if no replica can be spared or the cluster is not steady. The switchover then proceeds
  * without preparation.
  */
-export function turnTo(state: State, role: Leader, successor: Peer, now: number): Turn | undefined {
+export function planSwitchoverPreparation(
+  state: RaftState,
+  role: LeaderRole,
+  target: PeerProgress,
+  now: number,
+): SwitchoverPreparation | undefined {
   const { config, memberId } = state.durable;
-  if (config === undefined || !isOrdinary(state, role, now)) return undefined;
-  if ((successor.health?.lagMs ?? 0) > LAG_MS) return undefined;
-  const others = dataVoters(config).filter((id) => id !== memberId && id !== successor.id);
+  if (config === undefined || !isClusterSteady(state, role, now)) return undefined;
+  if ((target.health?.lagMs ?? 0) > MAX_TARGET_LAG_MS) return undefined;
+  const others = listDataVoters(config).filter((id) => id !== memberId && id !== target.id);
   const members = others.slice(config.k - 1);
-  return config.k > 0 && members.length > 0 ? { to: successor.id, members } : undefined;
+  return config.k > 0 && members.length > 0 ? { to: target.id, members } : undefined;
 }
 
 /**
  * Checks that every voter is available and has the current configuration, that no zone rule applies, and that
  * no change is in progress.
  */
-function isOrdinary(state: State, role: Leader, now: number): boolean {
+function isClusterSteady(state: RaftState, role: LeaderRole, now: number): boolean {
   const { config, term } = state.durable;
-  const isReady = (peer: Peer | undefined): boolean =>
+  const isReady = (peer: PeerProgress | undefined): boolean =>
     peer?.canVote === true &&
-    isAlive(state, peer.id, now) &&
+    isMemberResponsive(state, peer.id, now) &&
     peer.configTerm === config?.term &&
     peer.configVersion === config.version &&
     (peer.receiving === term || config.witnesses.includes(peer.id));
   const isSteady = role.change === undefined && role.acks === config?.k && state.intent?.zones === undefined;
-  return isSteady && otherVoters(state).every((id) => isReady(role.peers[id]));
+  return isSteady && listOtherVoters(state).every((id) => isReady(role.peers[id]));
 }
 
-export function beginTurn(state: State, role: Leader, input: Input): Step {
-  return sendHeartbeats(deadline({ ...state, role }, { turn: input.now + TURN_MS }), input);
+export function announceSwitchoverPreparation(
+  state: RaftState,
+  role: LeaderRole,
+  input: RaftStepInput,
+): RaftStepResult {
+  return sendHeartbeats(
+    withDeadlines({ ...state, role }, { turn: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS }),
+    input,
+  );
 }
 
 /** Notifies the target once the other replicas have re-pointed to it. */
-export function callSuccessor(state: State, input: Input): Step {
+export function notifyTargetWhenRepointed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
-  if (role.role !== "leader" || role.turn === undefined || role.turn.isDue === true) return unchanged(state);
+  if (role.role !== "leader" || role.turn === undefined || role.turn.isDue === true)
+    return withoutActions(state);
   const { turn, peers } = role;
   return turn.members.every((id) => peers[id]?.via === turn.to)
-    ? beginTurn(state, { ...role, turn: { ...turn, isDue: true } }, input)
-    : unchanged(state);
+    ? announceSwitchoverPreparation(state, { ...role, turn: { ...turn, isDue: true } }, input)
+    : withoutActions(state);
 }
 
-export const haveTurned = ({ turn, peers }: Leader): boolean =>
+export const isSwitchoverPrepared = ({ turn, peers }: LeaderRole): boolean =>
   turn?.isDue === true && peers[turn.to]?.via === turn.to;
 
 /**
  * Called on each heartbeat. The target closes mysqld before the Service points to it, so that writers do not
  * get read-only connections.
  */
-export function closeWhenDue(state: State, { turn }: Heartbeat): Step {
+export function closeSwitchoverTargetIfDue(state: RaftState, { turn }: HeartbeatMessage): RaftStepResult {
   const { role, durable } = state;
-  if (turn?.isDue !== true || turn.to !== durable.memberId || !canStand(state)) return unchanged(state);
-  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== undefined) return unchanged(state);
-  return [{ ...state, role: { ...role, ahead: "closing" } }, [verb(state, { verb: "closeAhead" })]];
+  if (turn?.isDue !== true || turn.to !== durable.memberId || !canBeCandidate(state))
+    return withoutActions(state);
+  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== undefined)
+    return withoutActions(state);
+  return [
+    { ...state, role: { ...role, ahead: "closing" } },
+    [startMysqldAction(state, { verb: "closeAhead" })],
+  ];
 }
 
-export function onClosedAhead(state: State, { now }: Input): Step {
+export function onSwitchoverTargetClosed(state: RaftState, { now }: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== "closing") return unchanged(state);
-  const next = deadline({ ...state, role: { ...role, ahead: "published" } }, { turn: now + SERVICE_MS });
+  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== "closing")
+    return withoutActions(state);
+  const next = withDeadlines(
+    { ...state, role: { ...role, ahead: "published" } },
+    { turn: now + SERVICE_UPDATE_WAIT_MS },
+  );
   return [next, [{ do: "publishAhead", term: durable.term }]];
 }
 
 /** Called when the Service has had enough time to point to this member. */
-export function afterPublishing(state: State): State {
+export function markSwitchoverTargetReady(state: RaftState): RaftState {
   const { role } = state;
-  const isOurs = role.role === "follower" && role.ahead === "published";
-  return deadline(isOurs ? { ...state, role: { ...role, ahead: "ready" } } : state, { turn: undefined });
+  const hasPublished = role.role === "follower" && role.ahead === "published";
+  return withDeadlines(hasPublished ? { ...state, role: { ...role, ahead: "ready" } } : state, {
+    turn: undefined,
+  });
 }
 
 /** The next heartbeat makes the replicas re-point back to the leader. */
-export function withoutTurn(state: State): State {
+export function cancelSwitchoverPreparation(state: RaftState): RaftState {
   if (state.role.role !== "leader") return state;
-  return deadline({ ...state, role: { ...state.role, turn: undefined } }, { turn: undefined });
+  return withDeadlines({ ...state, role: { ...state.role, turn: undefined } }, { turn: undefined });
 }
 
 /**
  * Returns the member to receive from instead of the leader. An abstaining member never re-points early,
  * because its vote depends on which leader it received from.
  */
-export const viaOf = ({ durable }: State, { turn }: Heartbeat): MemberId | undefined =>
+export const getEarlyRepointTarget = (
+  { durable }: RaftState,
+  { turn }: HeartbeatMessage,
+): MemberId | undefined =>
   turn?.members.includes(durable.memberId) === true && !durable.abstain ? turn.to : undefined;
 
 /**
  * Like `enterTerm`, but keeps a receiver that is already connected to the new term's leader, which satisfies
  * I8.
  */
-export function enterTermOf(state: State, { from, term }: Heartbeat, input: Input): Step {
+export function enterHeartbeatTerm(
+  state: RaftState,
+  { from, term }: HeartbeatMessage,
+  input: RaftStepInput,
+): RaftStepResult {
   const { role, durable } = state;
-  const isTurned = role.role === "follower" && role.follow === "done" && role.via === from;
-  if (!isTurned || term !== durable.term + 1) return enterTerm(state, term, input);
-  return chain(persist(state, { term, vote: undefined }), (current) =>
-    unchanged({ ...current, role: { ...follower(from), isConnected: true } }),
+  const isRepointed = role.role === "follower" && role.follow === "done" && role.via === from;
+  if (!isRepointed || term !== durable.term + 1) return enterTerm(state, term, input);
+  return chainSteps(persistState(state, { term, vote: undefined }), (current) =>
+    withoutActions({ ...current, role: { ...createFollowerRole(from), isConnected: true } }),
   );
 }

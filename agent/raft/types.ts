@@ -24,19 +24,25 @@
  *     between processes.
  */
 import type { GtidText } from "../../api/mysql/gtid";
-import type { Action } from "./actions";
-import type { Durable, IntendedMember, RemovedVoter, Tuning, ZoneRule } from "./basicTypes";
+import type { RaftAction } from "./actions";
+import type {
+  DurableRaftState,
+  IntendedMember,
+  RemovedVoter,
+  ElectionTuning,
+  ZoneDurabilityPolicy,
+} from "./basicTypes";
 import type {
   ElectionCause,
-  HandOverCause,
-  Health,
-  Heartbeat,
-  LogSummary,
+  LeadershipTransferCause,
+  FollowerHealth,
+  HeartbeatMessage,
+  RaftLogSummary,
   MemberId,
-  PreVote,
-  Term,
-  Turn,
-  Vote,
+  PreVoteRequest,
+  RaftTerm,
+  SwitchoverPreparation,
+  VoteRequest,
 } from "../../api/wire/raft";
 
 export type * from "./actions";
@@ -47,7 +53,7 @@ export type * from "../../api/wire/raft";
 
 export type MysqldPhase = "down" | "starting" | "running" | "rewinding" | "cloning";
 
-export interface Follower {
+export interface FollowerRole {
   readonly role: "follower";
   readonly leader?: MemberId;
   /** When this member last replied to its leader, or -Infinity if it has not in this term. */
@@ -58,7 +64,7 @@ export interface Follower {
    */
   readonly patienceMs: number;
   /** The latest heartbeat from the leader of this term. */
-  readonly heard?: Heartbeat;
+  readonly heard?: HeartbeatMessage;
   /** When that leader's first heartbeat arrived. */
   readonly heardAt?: number;
   /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
@@ -74,20 +80,20 @@ export interface Follower {
   /** The receiver was pointed to this leader before its election and has not been stopped since. */
   readonly isConnected?: boolean;
   /** The `receivedTerm` from before the `follow` action. It is restored if the action receives nothing. */
-  readonly receivedBefore?: Term;
+  readonly receivedBefore?: RaftTerm;
   /** The marker that an abstaining member is waiting for. */
   readonly marker?: GtidText;
   readonly markerAskedAt?: number;
 }
-export interface Candidate {
+export interface CandidateRole {
   readonly role: "preCandidate" | "candidate";
   /** The requested term: durable.term + 1 for a pre-candidate, and durable.term for a candidate. */
-  readonly term: Term;
+  readonly term: RaftTerm;
   /** The log summary that the candidate presents. Absent until its received set has been read. */
-  readonly standing?: LogSummary;
+  readonly standing?: RaftLogSummary;
   readonly votes: readonly MemberId[];
   /** The term of the leader that sent TimeoutNow, or 0 for an ordinary election. */
-  readonly transfer: Term;
+  readonly transfer: RaftTerm;
   readonly cause: ElectionCause;
   readonly since: number;
   /**
@@ -105,21 +111,21 @@ export type LeaderPhase =
   | "opening"
   | "open"
   | "quiescing";
-export interface Peer {
+export interface PeerProgress {
   readonly id: MemberId;
   /** The highest round that the member replied to. `answeredAt` is when that round was sent. */
   readonly round: number;
   readonly answeredAt: number;
   /** When the member's promise expires, minus the time for fencing. */
   readonly leaseUntil: number;
-  readonly receiving: Term;
+  readonly receiving: RaftTerm;
   readonly via?: MemberId;
   readonly received: GtidText;
   readonly abstain: boolean;
   readonly canVote: boolean;
-  readonly health?: Health;
+  readonly health?: FollowerHealth;
   /** The term and version of the configuration that the member has persisted. */
-  readonly configTerm: Term;
+  readonly configTerm: RaftTerm;
   readonly configVersion: number;
   /** The member has a receiver that acknowledges, or cannot rule that out. */
   readonly acknowledging: boolean;
@@ -130,7 +136,7 @@ export interface Peer {
 }
 
 /** A configuration change in progress (membership.ts). */
-export interface Change {
+export interface ConfigurationChange {
   readonly kind: "add" | "remove" | "guard";
   readonly member: MemberId;
   /**
@@ -149,7 +155,7 @@ export interface Change {
   readonly since: number;
 }
 /** The voters that must not acknowledge to this leader (zones.ts). */
-export interface Silence {
+export interface ZoneAckRestriction {
   readonly members: readonly MemberId[];
   /** The first heartbeat round that carried this list. */
   readonly since: number;
@@ -157,7 +163,7 @@ export interface Silence {
   readonly isSuspended: boolean;
 }
 
-export interface Leader {
+export interface LeaderRole {
   readonly role: "leader";
   readonly phase: LeaderPhase;
   readonly electedSet: GtidText;
@@ -173,11 +179,11 @@ export interface Leader {
   readonly leaseUntil: number;
   /** The number of known server UUIDs, and the first round that carried that many. */
   readonly uuids?: { readonly count: number; readonly since: number };
-  readonly peers: Readonly<Record<MemberId, Peer>>;
-  readonly silence?: Silence;
+  readonly peers: Readonly<Record<MemberId, PeerProgress>>;
+  readonly silence?: ZoneAckRestriction;
   readonly transferTo?: string;
   /** The switchover preparation that an open leader is waiting for. */
-  readonly turn?: Turn;
+  readonly turn?: SwitchoverPreparation;
   /** mysqld's executed set, once it is final. The switchover target must have all of it. */
   readonly executed?: GtidText;
   readonly reason: string;
@@ -187,7 +193,7 @@ export interface Leader {
   readonly markers: number;
   /** The number of markers whose commit has not finished. They are written sequentially. */
   readonly marking: number;
-  readonly change?: Change;
+  readonly change?: ConfigurationChange;
   /**
    * The members of `durable.left` for which an `exclude` action is running (`excluding`), was ever started in
    * this term (`everExcluded`), or has succeeded (`excluded`).
@@ -205,10 +211,10 @@ export interface Leader {
   /** No further change starts before this time. */
   readonly changeAfter?: number;
 }
-export type Role = Follower | Candidate | Leader;
+export type RaftRole = FollowerRole | CandidateRole | LeaderRole;
 
 /** A member outside the configuration: a read replica or a future voter. */
-export interface Observer {
+export interface NonVotingMember {
   readonly id: MemberId;
   readonly dataless: boolean;
 }
@@ -217,15 +223,15 @@ export interface Observer {
  * A vote request that is waiting, first for fencing or for mysqld to start, and then for the receiver to
  * stop.
  */
-export interface Ballot {
-  readonly request: Vote;
+export interface PendingVoteRequest {
+  readonly request: VoteRequest;
   readonly stage: "waiting" | "stopping";
 }
 
 /** Tracks how regularly the leader's heartbeats have arrived. */
 export interface HeartbeatHistory {
   readonly leader: MemberId;
-  readonly term: Term;
+  readonly term: RaftTerm;
   readonly heardAt: number;
   /**
    * The number of heartbeats that were nearly too late in the last minute. `waitFactor` is the timeout
@@ -246,7 +252,7 @@ export interface PromotionFailures {
 }
 
 /** Consecutive clones that were aborted. */
-export interface RefusedClones {
+export interface AbortedClones {
   readonly times: number;
   /** The monotonic time before which no clone is attempted. */
   readonly until: number;
@@ -254,14 +260,14 @@ export interface RefusedClones {
   readonly causes: readonly string[];
 }
 
-export interface State {
-  readonly durable: Durable;
+export interface RaftState {
+  readonly durable: DurableRaftState;
   /** True for a witness, which has no mysqld, starts no mysqld actions and is never a candidate. */
   readonly dataless: boolean;
   /** The data was restored from a backup and the member has no cluster yet, so it forms one alone. */
   readonly restored?: boolean;
-  readonly role: Role;
-  readonly tuning: Tuning;
+  readonly role: RaftRole;
+  readonly tuning: ElectionTuning;
   readonly startedAt: number;
   readonly mysqld: MysqldPhase;
   /**
@@ -278,15 +284,19 @@ export interface State {
   readonly received: GtidText;
   /** The monotonic time of the last poll of mysqld. */
   readonly observedAt?: number;
-  readonly health: Health;
-  readonly ballot?: Ballot;
+  readonly health: FollowerHealth;
+  readonly ballot?: PendingVoteRequest;
   /** The member that will receive TimeoutNow once the local mysqld is closed. */
-  readonly successor?: { readonly id: MemberId; readonly term: Term; readonly cause: HandOverCause };
+  readonly successor?: {
+    readonly id: MemberId;
+    readonly term: RaftTerm;
+    readonly cause: LeadershipTransferCause;
+  };
   readonly heartbeats?: HeartbeatHistory;
   /** The cause of the election according to its candidates. It is used only in reports. */
   readonly cause?: ElectionCause;
   /** Pre-votes that wait for a `readReceived`. */
-  readonly preVotes: readonly PreVote[];
+  readonly preVotes: readonly PreVoteRequest[];
   /**
    * The voters that reported having no leader since this member's mysqld went down or since its last probe.
    */
@@ -303,7 +313,7 @@ export interface State {
     /** The cluster may be bootstrapped only from the data of its backup. */
     readonly restored?: boolean;
     /** Commits should be stored in two zones. */
-    readonly zones?: ZoneRule;
+    readonly zones?: ZoneDurabilityPolicy;
     /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
     readonly lossy?: { readonly waitMs: number };
     /** When the list of members last changed. */
@@ -317,7 +327,7 @@ export interface State {
     >
   >;
   /** Members outside the configuration that replicate (learners). */
-  readonly observers: readonly Observer[];
+  readonly observers: readonly NonVotingMember[];
   /** This member's receiver may be running and acknowledging. */
   readonly acknowledging: boolean;
   readonly shuttingDown: boolean;
@@ -326,8 +336,8 @@ export interface State {
   /** The GTID sets already reported as discarded by a clone. A retried clone finds the same ones. */
   readonly discarded?: readonly GtidText[];
   /** The flags that the running clone overwrote. They are restored if it aborts with the data intact. */
-  readonly beforeClone?: Pick<Durable, "abstain" | "cloning">;
-  readonly refusedClones?: RefusedClones;
+  readonly beforeClone?: Pick<DurableRaftState, "abstain" | "cloning">;
+  readonly refusedClones?: AbortedClones;
   /** The member was cloned and has not followed a leader since. */
   readonly copied?: boolean;
   /**
@@ -350,11 +360,11 @@ export interface State {
   readonly startError?: string;
   /** This member's failed promotions. Cleared when any leader opens. */
   readonly promotionFailures?: PromotionFailures;
-  readonly deadlines: Deadlines;
+  readonly deadlines: RaftDeadlines;
 }
 
 /** The monotonic times at which the core needs a `timer` event. */
-export interface Deadlines {
+export interface RaftDeadlines {
   /** When to become a candidate, or to repeat a stuck candidacy. */
   readonly election?: number;
   readonly heartbeat?: number;
@@ -376,4 +386,4 @@ export interface Deadlines {
   readonly turn?: number;
 }
 
-export type Step = readonly [state: State, actions: readonly Action[]];
+export type RaftStepResult = readonly [state: RaftState, actions: readonly RaftAction[]];

@@ -2,63 +2,65 @@
  * Throttles writes so that a lagging voter can catch up (adr/0038). Applying a transaction costs about as
  * much as writing it, so a replica would hardly gain on a primary under full load.
  */
-import { instanceOfMember } from "../../api/kinds/names";
-import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
-import { isAlive } from "../raft/eligibleMembers";
-import { isLossy } from "../raft/lossy";
-import { otherVoters } from "../raft/state";
-import type { MemberId, State } from "../raft/types";
-import { paceAfter, type Pace } from "./pace";
+import { getInstanceName } from "../../api/kinds/names";
+import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
+import { isMemberResponsive } from "../raft/eligibleMembers";
+import { isAsyncCluster } from "../raft/lossy";
+import { listOtherVoters } from "../raft/state";
+import type { MemberId, RaftState } from "../raft/types";
+import { adjustCommitThrottle, type CommitThrottle } from "./pace";
 
 /** Half of the lag at which a rejoining member becomes ready. */
-const BEHIND_MS = 500;
+const THROTTLE_ABOVE_LAG_MS = 500;
 /** Without a configured delay, writes are throttled for at most this long after a voter rejoins. */
-const BACK_MS = 30_000;
+const MAX_AUTO_THROTTLE_MS = 30_000;
 
-export interface Slowed {
+export interface ActiveWriteThrottle {
   /** The delay that is added to each commit. */
   readonly delayMs: number;
   readonly instances: readonly string[];
 }
 
-export interface CatchUp {
+export interface CatchUpThrottleState {
   /** When each voter started receiving from this leader. */
   readonly since: Readonly<Record<MemberId, number>>;
-  readonly pace?: Pace;
+  readonly pace?: CommitThrottle;
   /** Undefined if commits are not being delayed. */
-  readonly slowed?: Slowed;
+  readonly slowed?: ActiveWriteThrottle;
 }
 
-export const NO_CATCH_UP: CatchUp = { since: {} };
+export const NO_CATCH_UP_THROTTLE: CatchUpThrottleState = { since: {} };
 
 /**
  * `askedMs` is `spec.failover.catchUpDelay`. A voter whose applier has stopped is ignored, because throttling
  * would not help it.
  */
-export function catchUpAfter(
-  before: CatchUp,
-  state: State,
+export function updateCatchUpThrottle(
+  before: CatchUpThrottleState,
+  state: RaftState,
   { now, askedMs }: { readonly now: number; readonly askedMs: number | undefined },
-): CatchUp {
+): CatchUpThrottleState {
   const { role, durable } = state;
-  if (role.role !== "leader" || role.phase !== "open") return NO_CATCH_UP;
-  const there = otherVoters(state).filter(
-    (id) => role.peers[id]?.receiving === durable.term && isAlive(state, id, now),
+  if (role.role !== "leader" || role.phase !== "open") return NO_CATCH_UP_THROTTLE;
+  const following = listOtherVoters(state).filter(
+    (id) => role.peers[id]?.receiving === durable.term && isMemberResponsive(state, id, now),
   );
-  const since = Object.fromEntries(there.map((id) => [id, before.since[id] ?? now]));
-  const behind = there.filter(
-    (id) => role.peers[id]?.health?.serving === true && role.peers[id].health.lagMs > BEHIND_MS,
+  const since = Object.fromEntries(following.map((id) => [id, before.since[id] ?? now]));
+  const behind = following.filter(
+    (id) => role.peers[id]?.health?.serving === true && role.peers[id].health.lagMs > THROTTLE_ABOVE_LAG_MS,
   );
-  if (askedMs !== undefined) return { since, slowed: slowedFor(behind, askedMs) };
+  if (askedMs !== undefined) return { since, slowed: buildThrottle(behind, askedMs) };
   // With `topology: async`, the user has chosen commits that never wait for a replica.
-  const back = isLossy(state) ? [] : behind.filter((id) => now - (since[id] ?? now) < BACK_MS);
-  if (back.length === 0 || state.observedAt === undefined) return { since };
-  const pace = paceAfter(before.pace, {
+  const rejoined = isAsyncCluster(state)
+    ? []
+    : behind.filter((id) => now - (since[id] ?? now) < MAX_AUTO_THROTTLE_MS);
+  if (rejoined.length === 0 || state.observedAt === undefined) return { since };
+  const pace = adjustCommitThrottle(before.pace, {
     at: state.observedAt,
-    commits: countGtid(parseGtidSet(state.received)),
+    commits: countGtids(parseGtidSet(state.received)),
   });
-  return { since, pace, slowed: slowedFor(back, pace.delayMs) };
+  return { since, pace, slowed: buildThrottle(rejoined, pace.delayMs) };
 }
 
-const slowedFor = (members: readonly MemberId[], delayMs: number): Slowed | undefined =>
-  members.length === 0 || delayMs === 0 ? undefined : { delayMs, instances: members.map(instanceOfMember) };
+const buildThrottle = (members: readonly MemberId[], delayMs: number): ActiveWriteThrottle | undefined =>
+  members.length === 0 || delayMs === 0 ? undefined : { delayMs, instances: members.map(getInstanceName) };

@@ -1,13 +1,13 @@
 /** Determines whether a member's data directory can be swapped for an in-place restore. */
-import type { State } from "../raft/types";
-import type { Closure } from "../topology/topology";
+import type { RaftState } from "../raft/types";
+import type { DataSwapReadiness } from "../topology/topology";
 
-export const closureOf = (state: State): Closure => ({
-  whyOpen: whyOpen(state),
+export const getDataSwapReadiness = (state: RaftState): DataSwapReadiness => ({
+  whyOpen: findSwapBlocker(state),
   ledLast: state.durable.ledTerm === state.durable.term,
 });
 
-function whyOpen(state: State): string | undefined {
+function findSwapBlocker(state: RaftState): string | undefined {
   const { durable, role, intent, dataless, writable, fencing, shuttingDown } = state;
   if (dataless) return "is a witness and has no data";
   if (shuttingDown) return "is shutting down";

@@ -1,35 +1,35 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLog } from "../log";
 import { systemClock } from "../ports";
-import { DrainDelay } from "./drainDelay";
+import { NodeDrainDelay } from "./drainDelay";
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
-interface World {
+interface Conditions {
   graceMs?: number;
   askedMs?: number;
   isWorthIt: boolean;
 }
 
 /** Simulates a pod that starts terminating at time 0. The conditions in `later` apply after 3.2 s. */
-async function ending(first: Partial<World>, later: Partial<World> = {}) {
-  const world: World = { graceMs: 120_000, isWorthIt: true, ...first };
+async function simulateTermination(first: Partial<Conditions>, later: Partial<Conditions> = {}) {
+  const conditions: Conditions = { graceMs: 120_000, isWorthIt: true, ...first };
   const ends: number[] = [];
   let reads = 0;
-  const delay = new DrainDelay({
-    graceMs: () => Promise.resolve((reads++, world.graceMs)),
-    askedMs: () => world.askedMs,
-    isWorthIt: () => world.isWorthIt,
-    end: () => void ends.push(Date.now()),
+  const delay = new NodeDrainDelay({
+    graceMs: () => Promise.resolve((reads++, conditions.graceMs)),
+    getConfiguredDelayMs: () => conditions.askedMs,
+    canSwitchOver: () => conditions.isWorthIt,
+    shutDown: () => void ends.push(Date.now()),
     clock: { ...systemClock, now: () => Date.now() },
     log: silentLog,
   });
-  void delay.begin();
+  void delay.onPodTerminating();
   await vi.advanceTimersByTimeAsync(3_200);
   const told = delay.ms;
-  Object.assign(world, later);
-  delay.follow();
+  Object.assign(conditions, later);
+  delay.onStateChange();
   await vi.advanceTimersByTimeAsync(120_000);
   expect(delay.ms).toBeUndefined();
   return { ends, told, reads };
@@ -39,8 +39,8 @@ test.each([
   ["for 15 s by default", {}, 15_000],
   ["for the configured delay", { askedMs: 40_000 }, 40_000],
   ["until a minute of its grace period is left", { graceMs: 70_000 }, 10_000],
-])("an evicted primary keeps serving %s", async (_what, world, ms) => {
-  expect(await ending(world)).toMatchObject({ ends: [ms], told: ms });
+])("an evicted primary keeps serving %s", async (_what, conditions, ms) => {
+  expect(await simulateTermination(conditions)).toMatchObject({ ends: [ms], told: ms });
 });
 
 test.each([
@@ -49,8 +49,8 @@ test.each([
   ["the API server does not respond", { graceMs: undefined }, 1],
   ["the configured delay is 0", { askedMs: 0 }, 0],
   ["no switchover is possible", { isWorthIt: false }, 0],
-])("the shutdown starts immediately if %s", async (_what, world, reads) => {
-  expect(await ending(world)).toEqual({ ends: [0], told: undefined, reads });
+])("the shutdown starts immediately if %s", async (_what, conditions, reads) => {
+  expect(await simulateTermination(conditions)).toEqual({ ends: [0], told: undefined, reads });
 });
 
 test.each([
@@ -59,5 +59,5 @@ test.each([
   ["ends early if it is set to 0", { askedMs: 0 }, 3_500],
   ["continues if the API server stops responding", { graceMs: undefined }, 15_000],
 ])("the drain delay %s", async (_what, later, at) => {
-  expect((await ending({}, later)).ends).toEqual([at]);
+  expect((await simulateTermination({}, later)).ends).toEqual([at]);
 });

@@ -2,55 +2,55 @@
  * The primary is the last pod to leave a drained node. The node's other pods are replaced in the first
  * seconds, and each of them delays kube-proxy and uses CPU where the new primary will run (adr/0006).
  */
-import type { Log } from "../log";
+import type { AgentLogger } from "../log";
 import type { ClockPort } from "../ports";
 
 /** The default for `spec.failover.drainDelay`. */
-const DEFAULT_MS = 15_000;
+const DEFAULT_DELAY_MS = 15_000;
 /** This much of the grace period is always reserved for stopping mysqld. */
-const STOP_MS = 60_000;
+const MYSQLD_STOP_RESERVE_MS = 60_000;
 /**
  * The grace period is polled because a second deletion can cut it to a second or two without another signal.
  */
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
-export interface DrainPorts {
+export interface DrainDelayDependencies {
   /** Returns the grace period of an evicted pod: 0 if it is not being evicted, or undefined if unknown. */
   readonly graceMs: () => Promise<number | undefined>;
-  readonly askedMs: () => number | undefined;
+  readonly getConfiguredDelayMs: () => number | undefined;
   /** Checks that this member is the open primary and that another member could take over. */
-  readonly isWorthIt: () => boolean;
+  readonly canSwitchOver: () => boolean;
   /** Starts the member's shutdown. */
-  readonly end: () => void;
+  readonly shutDown: () => void;
   readonly clock: Pick<ClockPort, "now" | "after">;
-  readonly log: Log;
+  readonly log: AgentLogger;
 }
 
 /** Delays the member's shutdown after the notice that its pod is terminating. */
-export class DrainDelay {
+export class NodeDrainDelay {
   /** The total delay, or undefined if the shutdown is not being delayed. */
   ms: number | undefined;
   private isWaiting = false;
 
-  constructor(private readonly ports: DrainPorts) {}
+  constructor(private readonly ports: DrainDelayDependencies) {}
 
-  async begin(): Promise<void> {
+  async onPodTerminating(): Promise<void> {
     if (this.isWaiting) return;
     this.isWaiting = true;
-    if (this.ports.askedMs() !== 0 && this.ports.isWorthIt()) await this.serveOn();
-    this.end();
+    if (this.ports.getConfiguredDelayMs() !== 0 && this.ports.canSwitchOver()) await this.waitForDelay();
+    this.shutDown();
   }
 
-  follow(): void {
-    if (this.isWaiting && !this.ports.isWorthIt()) this.end();
+  onStateChange(): void {
+    if (this.isWaiting && !this.ports.canSwitchOver()) this.shutDown();
   }
 
-  private async serveOn(): Promise<void> {
-    const { graceMs, askedMs, clock, log } = this.ports;
+  private async waitForDelay(): Promise<void> {
+    const { graceMs, getConfiguredDelayMs: askedMs, clock, log } = this.ports;
     const began = clock.now();
     let grace = (await graceMs()) ?? 0;
     while (this.isWaiting) {
-      const ms = Math.min(askedMs() ?? DEFAULT_MS, grace - STOP_MS);
+      const ms = Math.min(askedMs() ?? DEFAULT_DELAY_MS, grace - MYSQLD_STOP_RESERVE_MS);
       const leftMs = began + ms - clock.now();
       if (leftMs <= 0) return;
       if (this.ms === undefined)
@@ -59,15 +59,15 @@ export class DrainDelay {
           "the pod is being evicted; delaying the switchover until the node's other pods have moved",
         );
       this.ms = ms;
-      await new Promise<void>((done) => clock.after(Math.min(leftMs, LOOK_MS), done));
-      if (leftMs > LOOK_MS) grace = (await graceMs()) ?? grace;
+      await new Promise<void>((done) => clock.after(Math.min(leftMs, POLL_INTERVAL_MS), done));
+      if (leftMs > POLL_INTERVAL_MS) grace = (await graceMs()) ?? grace;
     }
   }
 
-  private end(): void {
+  private shutDown(): void {
     if (!this.isWaiting) return;
     this.isWaiting = false;
     this.ms = undefined;
-    this.ports.end();
+    this.ports.shutDown();
   }
 }

@@ -1,20 +1,28 @@
 import { expect, test } from "vitest";
-import type { Announcement } from "../raft/types";
-import { eventTextOf } from "./eventTexts";
+import type { RaftAnnouncement } from "../raft/types";
+import { buildAnnouncementEvent } from "./eventTexts";
 
 test("a failed mysqld action emits no event, and long GTID sets are truncated", () => {
-  expect(eventTextOf({ what: "VerbFailed", verb: "clone", reason: "x" }, "shop-0")).toBeUndefined();
-  const announcement: Announcement = { what: "TransactionsDiscarded", gtids: "u:1,".repeat(500), kept: "" };
-  expect(eventTextOf(announcement, "shop-0")?.message.length).toBeLessThan(500);
+  expect(
+    buildAnnouncementEvent({ what: "VerbFailed", verb: "clone", reason: "x" }, "shop-0"),
+  ).toBeUndefined();
+  const announcement: RaftAnnouncement = {
+    what: "TransactionsDiscarded",
+    gtids: "u:1,".repeat(500),
+    kept: "",
+  };
+  expect(buildAnnouncementEvent(announcement, "shop-0")?.message.length).toBeLessThan(500);
 });
 
 test("events list the discarded GTIDs and where they were saved", () => {
   const fate = { gtids: "u:1", kept: "kept in discarded/x.binlog" };
-  expect(eventTextOf({ what: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
+  expect(buildAnnouncementEvent({ what: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
     type: "Warning",
     reason: "TransactionsDiscarded",
     message:
       "shop-0 is being cloned, which discards transactions that are not on the primary: u:1; kept in discarded/x.binlog",
   });
-  expect(eventTextOf({ what: "Rewound", ...fate }, "shop-0")?.message).toMatch(/: u:1; kept in discarded/);
+  expect(buildAnnouncementEvent({ what: "Rewound", ...fate }, "shop-0")?.message).toMatch(
+    /: u:1; kept in discarded/,
+  );
 });

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { createGate } from "./gate";
+import { createPrimaryGate } from "./gate";
 
 test("the primary gate is closed initially and after each close", () => {
-  const gate = createGate();
+  const gate = createPrimaryGate();
   const seen = [gate.isOpen()];
   gate.open(3);
   seen.push(gate.isOpen());

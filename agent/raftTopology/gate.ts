@@ -2,14 +2,14 @@
  * The gate behind /primary. It closes as soon as the core requests it, and opens only when a leadership is
  * published.
  */
-import type { GatePort } from "../ports";
+import type { PrimaryGatePort } from "../ports";
 
-export interface Gate extends GatePort {
+export interface PrimaryGate extends PrimaryGatePort {
   isOpen(): boolean;
 }
 
 /** The gate starts closed. */
-export function createGate(): Gate {
+export function createPrimaryGate(): PrimaryGate {
   let open = false;
   return {
     open: () => void (open = true),

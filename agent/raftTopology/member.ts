@@ -1,38 +1,38 @@
 /** Derives the topology-independent view of this member from the Raft state. */
-import { leaderOf } from "../raft";
-import type { Role, State } from "../raft/types";
-import type { Leadership, Member } from "../topology/member";
-import { memberRole, servesReplica } from "./serving";
+import { getKnownLeader } from "../raft";
+import type { RaftRole, RaftState } from "../raft/types";
+import type { LeadershipStage, MemberSummary } from "../topology/member";
+import { getMemberRole, isServingAsReplica } from "./serving";
 
-export function memberOf(state: State): Member {
+export function summariseRaftMember(state: RaftState): MemberSummary {
   const { durable, role, health } = state;
-  const leader = leaderOf(state);
+  const leader = getKnownLeader(state);
   return {
     id: durable.memberId,
     clusterId: durable.clusterId,
     formerClusterIds: durable.former,
-    role: memberRole(state),
+    role: getMemberRole(state),
     epoch: durable.term,
-    leadership: leadershipOf(role),
-    stage: stageOf(state),
+    leadership: getLeadershipStage(role),
+    stage: getElectionStage(state),
     writers: leader === undefined ? [] : [leader],
     answeredAt: role.role === "follower" && Number.isFinite(role.answeredAt) ? role.answeredAt : undefined,
     cause: role.role === "leader" ? role.cause : undefined,
     mayWrite: role.role === "leader" || state.writable,
     handsOver: role.role === "leader" && role.turn !== undefined,
     isEnding: state.shuttingDown,
-    configuration: configurationOf(state),
-    servesReads: servesReplica(state),
+    configuration: buildConfiguration(state),
+    servesReads: isServingAsReplica(state),
     lagMs: health.lagMs,
   };
 }
 
 /** Returns the member's state in one word, such as "follower", "candidate", "draining" or "open". */
-export function stageOf({ role }: State): string {
+export function getElectionStage({ role }: RaftState): string {
   return role.role === "leader" ? role.phase : role.role;
 }
 
-function leadershipOf(role: Role): Leadership {
+function getLeadershipStage(role: RaftRole): LeadershipStage {
   switch (role.role) {
     case "follower":
       return "none";
@@ -46,7 +46,7 @@ function leadershipOf(role: Role): Leadership {
   }
 }
 
-function configurationOf({ durable }: State): Member["configuration"] {
+function buildConfiguration({ durable }: RaftState): MemberSummary["configuration"] {
   if (!durable.config) return undefined;
   const { term, version, voters, witnesses, k } = durable.config;
   return { term, version, voters, witnesses, k };

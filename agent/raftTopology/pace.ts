@@ -5,32 +5,37 @@
  */
 
 /** How long the unthrottled rate is measured, and how long each delay is tried. */
-const [FREE_MS, STEP_MS] = [350, 150];
-const DELAY_MAX_MS = 50;
+const [BASELINE_MS, STEP_MS] = [350, 150];
+const MAX_DELAY_MS = 50;
 /** A lower rate cannot be the cause of a replica's lag, and is too low to measure. */
-const RATE_MIN = 0.1;
+const MIN_COMMITS_PER_MS = 0.1;
 
-export interface Count {
+export interface CommitCountSample {
   readonly at: number;
   readonly commits: number;
 }
 
-export interface Pace {
+export interface CommitThrottle {
   /** The sample at which the current delay started. */
-  readonly from: Count;
+  readonly from: CommitCountSample;
   /** The unthrottled commits per millisecond. Undefined while it is being measured. */
   readonly free?: number;
   readonly delayMs: number;
 }
 
-export function paceAfter(pace: Pace | undefined, count: Count): Pace {
-  if (pace === undefined) return { from: count, delayMs: 0 };
-  const { from, free, delayMs } = pace;
-  if (count.at - from.at < (free === undefined ? FREE_MS : STEP_MS)) return pace;
-  const rate = (count.commits - from.commits) / (count.at - from.at);
+export function adjustCommitThrottle(
+  throttle: CommitThrottle | undefined,
+  sample: CommitCountSample,
+): CommitThrottle {
+  if (throttle === undefined) return { from: sample, delayMs: 0 };
+  const { from, free, delayMs } = throttle;
+  if (sample.at - from.at < (free === undefined ? BASELINE_MS : STEP_MS)) return throttle;
+  const rate = (sample.commits - from.commits) / (sample.at - from.at);
   if (free === undefined)
-    return rate < RATE_MIN ? { from: count, delayMs: 0 } : { from: count, free: rate, delayMs: 1 / rate };
+    return rate < MIN_COMMITS_PER_MS
+      ? { from: sample, delayMs: 0 }
+      : { from: sample, free: rate, delayMs: 1 / rate };
   // If the time lost per commit is proportional to the delay, this factor halves the throughput.
   const growth = rate < free ? Math.min(2, rate / (free - rate)) : 2;
-  return { from: count, free, delayMs: Math.min(DELAY_MAX_MS, Math.max(1 / free, delayMs * growth)) };
+  return { from: sample, free, delayMs: Math.min(MAX_DELAY_MS, Math.max(1 / free, delayMs * growth)) };
 }

@@ -1,17 +1,20 @@
 /** Lists the members that recently replied to the leader's heartbeats, with the health that they reported. */
-import { instanceOfMember } from "../../api/kinds/names";
-import type { State } from "../raft/types";
-import type { Reader } from "../topology/member";
+import { getInstanceName } from "../../api/kinds/names";
+import type { RaftState } from "../raft/types";
+import type { ReadEndpointCandidate } from "../topology/member";
 
 /** `now` is monotonic time in milliseconds. */
-export function readersOf({ role, durable, tuning }: State, now: number): readonly Reader[] {
+export function listRaftReaders(
+  { role, durable, tuning }: RaftState,
+  now: number,
+): readonly ReadEndpointCandidate[] {
   if (role.role !== "leader") return [];
-  const silentMs = 2 * tuning.electionMaxMs;
+  const maxReplyAgeMs = 2 * tuning.electionMaxMs;
   return Object.values(role.peers).flatMap(({ id, answeredAt, health, receiving }) => {
-    if (health === undefined || now - answeredAt > silentMs) return [];
+    if (health === undefined || now - answeredAt > maxReplyAgeMs) return [];
     const { address, serving, lagMs } = health;
     return [
-      { instance: instanceOfMember(id), ip: address, serving, lagMs, follows: receiving === durable.term },
+      { instance: getInstanceName(id), ip: address, serving, lagMs, follows: receiving === durable.term },
     ];
   });
 }

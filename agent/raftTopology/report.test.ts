@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { freshDurable, initialState, tuningOf } from "../raft";
-import type { Intent } from "../../api/wire/intent";
+import { createDurableRaftState, createInitialRaftState, computeElectionTuning } from "../raft";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { leading, peer as samplePeer, voteRequest } from "../../test/samples/raft";
-import type { Durable, Follower, Leader, Peer, State } from "../raft/types";
-import { isReady, memberRole, servesPrimary, servesReplica } from "./serving";
-import { memberStatus } from "../http/status";
-import { emptyHistory } from "../topology/history";
-import { memberOf } from "./member";
-import { reportOf } from "./report";
-import { phaseSentence } from "./phase";
+import { sampleLeaderRole, samplePeerState as samplePeer, sampleVoteRequest } from "../../test/samples/raft";
+import type { DurableRaftState, FollowerRole, LeaderRole, PeerProgress, RaftState } from "../raft/types";
+import { isRaftMemberReady, getMemberRole, isServingAsPrimary, isServingAsReplica } from "./serving";
+import { buildMemberStatus } from "../http/status";
+import { EMPTY_MEMBER_HISTORY } from "../topology/history";
+import { summariseRaftMember } from "./member";
+import { buildRaftStatusReport } from "./report";
+import { describeRaftPhase } from "./phase";
 
-const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
+const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
 const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
 const config = { term: 3, version: 1, voters, witnesses: [], k: 1 };
 const intent = {
@@ -21,17 +21,23 @@ const intent = {
 };
 
 /** Returns one of three voters in term 3, with a running mysqld. */
-function voter(change: Partial<State> & { readonly on?: Partial<Durable> } = {}): State {
+function voter(change: Partial<RaftState> & { readonly on?: Partial<DurableRaftState> } = {}): RaftState {
   const { on, ...rest } = change;
-  const durable: Durable = { ...freshDurable("shop-0.a"), clusterId: "x", term: 3, config, ...on };
+  const durable: DurableRaftState = {
+    ...createDurableRaftState("shop-0.a"),
+    clusterId: "x",
+    term: 3,
+    config,
+    ...on,
+  };
   return {
-    ...initialState(durable, tuning),
+    ...createInitialRaftState(durable, tuning),
     mysqld: "running",
     health: { serving: true, lagMs: 0, address: "10.0.0.1" },
     ...rest,
   };
 }
-const follower = (change: Partial<Follower> = {}): Follower => ({
+const follower = (change: Partial<FollowerRole> = {}): FollowerRole => ({
   role: "follower",
   leader: "shop-1.b",
   answeredAt: 900,
@@ -39,11 +45,11 @@ const follower = (change: Partial<Follower> = {}): Follower => ({
   follow: "done",
   ...change,
 });
-const leader = (phase: Leader["phase"], change: Partial<Leader> = {}): Leader =>
-  leading({ phase, leaseUntil: 1500, peers: {}, ...change });
-const vote = voteRequest({ from: "shop-2.c", term: 4 });
+const leader = (phase: LeaderRole["phase"], change: Partial<LeaderRole> = {}): LeaderRole =>
+  sampleLeaderRole({ phase, leaseUntil: 1500, peers: {}, ...change });
+const vote = sampleVoteRequest({ from: "shop-2.c", term: 4 });
 
-const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
+const phases: { name: string; state: RaftState; lagMs?: number; says: string }[] = [
   {
     name: "no intent",
     state: voter({ on: { config: undefined } }),
@@ -232,7 +238,7 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
 
 test("the phase quotes MySQL's replication error", () => {
   const broken = "Error 'Table 't' already exists' on query. Default database: 'app'.";
-  expect(phaseSentence(voter({ role: follower() }), { broken })).toBe(
+  expect(describeRaftPhase(voter({ role: follower() }), { broken })).toBe(
     "replication from shop-1 failed and is being retried: Error 'Table 't' already exists' on query. Default database: 'app'.",
   );
 });
@@ -240,7 +246,7 @@ test("the phase quotes MySQL's replication error", () => {
 test("a primary's phase says what is blocking writes, and since when", () => {
   const by = "the global read lock of connection 99 (root from localhost)";
   const blocked = { since: "2026-12-21T14:02:07.000Z", by };
-  expect(phaseSentence(voter({ role: leader("open") }), { blocked })).toBe(
+  expect(describeRaftPhase(voter({ role: leader("open") }), { blocked })).toBe(
     `primary in term 3, open for writes; since 2026-12-21T14:02:07.000Z, writes have been waiting for ${by}`,
   );
 });
@@ -250,25 +256,31 @@ test("the phase of a single instance that lost its data names the read replicas 
     { name: "shop-0", role: "voter" },
     { name: "shop-reports-0", role: "learner" },
   ];
-  const state = voter({ mysqld: "starting", dataLost: true, intent: { members } as unknown as Intent });
-  expect(phaseSentence(state, {})).toContain("(a read replica may have one: back up shop-reports-0 first)");
+  const state = voter({
+    mysqld: "starting",
+    dataLost: true,
+    intent: { members } as unknown as ClusterIntent,
+  });
+  expect(describeRaftPhase(state, {})).toContain(
+    "(a read replica may have one: back up shop-reports-0 first)",
+  );
 });
 
 test("a replica's phase gives the amount and the cause of its lag", () => {
   const behind = { lagMs: 12_340, lagsFor: "waits for table shop.orders" };
-  expect(phaseSentence(voter({ role: follower() }), behind)).toBe(
+  expect(describeRaftPhase(voter({ role: follower() }), behind)).toBe(
     "replicating from shop-1, 12.3 s behind; waits for table shop.orders",
   );
 });
 
 test.each(phases)("describes the member's phase: $name", ({ state, lagMs, says }) => {
-  expect(phaseSentence(state, { lagMs })).toBe(says);
+  expect(describeRaftPhase(state, { lagMs })).toBe(says);
 });
 
 describe("serving state, readiness and role", () => {
   const cases: {
     name: string;
-    state: State;
+    state: RaftState;
     gateOpen?: boolean;
     now?: number;
     primary: boolean;
@@ -350,37 +362,37 @@ describe("serving state, readiness and role", () => {
     },
   ];
   test.each(cases)("$name", ({ state, gateOpen = true, now = 1000, primary, replica, role }) => {
-    const moment = { state, now, gateOpen };
-    expect([servesPrimary(moment), servesReplica(state), isReady(moment), memberRole(state)]).toEqual([
-      primary,
-      replica,
-      primary || replica,
-      role,
-    ]);
+    const input = { state, now, gateOpen };
+    expect([
+      isServingAsPrimary(input),
+      isServingAsReplica(state),
+      isRaftMemberReady(input),
+      getMemberRole(state),
+    ]).toEqual([primary, replica, primary || replica, role]);
   });
 });
 
 test("a rejoined replica is not ready until it has caught up", () => {
   const back = { state: voter({ role: follower() }), now: 1000, gateOpen: true, catchingUp: true };
-  expect([isReady(back), servesReplica(back.state)]).toEqual([false, true]);
-  expect(isReady({ ...back, catchingUp: false })).toBe(true);
-  expect(isReady({ ...back, state: voter({ role: leader("open") }) })).toBe(true);
+  expect([isRaftMemberReady(back), isServingAsReplica(back.state)]).toEqual([false, true]);
+  expect(isRaftMemberReady({ ...back, catchingUp: false })).toBe(true);
+  expect(isRaftMemberReady({ ...back, state: voter({ role: leader("open") }) })).toBe(true);
 });
 
 test("only the leader reports the number of responsive voters", () => {
-  const peer = (id: string, answeredAt: number): Peer => samplePeer(id, { answeredAt, receiving: 3 });
+  const peer = (id: string, answeredAt: number): PeerProgress => samplePeer(id, { answeredAt, receiving: 3 });
   const peers = { "shop-1.b": peer("shop-1.b", 900), "shop-2.c": peer("shop-2.c", 300) };
-  const statusOf = (state: State): MemberStatus => {
-    const moment = { state, now: 1000, wall: 1_800_000_000_000, gateOpen: true, snapshot: {} };
-    return memberStatus({
-      member: memberOf(state),
-      report: reportOf(moment),
-      ready: isReady(moment),
+  const statusOf = (state: RaftState): MemberStatus => {
+    const input = { state, now: 1000, wall: 1_800_000_000_000, gateOpen: true, snapshot: {} };
+    return buildMemberStatus({
+      member: summariseRaftMember(state),
+      report: buildRaftStatusReport(input),
+      ready: isRaftMemberReady(input),
       snapshot: {},
 
       instance: "shop-0",
       agentVersion: "1",
-      history: emptyHistory,
+      history: EMPTY_MEMBER_HISTORY,
       pid: 1,
       rssBytes: 2,
       certificates: "",

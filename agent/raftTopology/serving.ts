@@ -4,10 +4,10 @@
  */
 import type { MemberRole } from "../../api/wire/memberStatus";
 import { isVoter } from "../raft";
-import type { State } from "../raft/types";
+import type { RaftState } from "../raft/types";
 
-export interface ServingInput {
-  readonly state: State;
+export interface ServingStateInput {
+  readonly state: RaftState;
   /** The agent's monotonic time in milliseconds. */
   readonly now: number;
   /** False from the core's `closeGate` until it publishes a new leadership. */
@@ -19,7 +19,7 @@ export interface ServingInput {
 }
 
 /** True only while the lease holds and the primary is open for writes (I7). */
-export function servesPrimary({ state, now, gateOpen }: ServingInput): boolean {
+export function isServingAsPrimary({ state, now, gateOpen }: ServingStateInput): boolean {
   const { role } = state;
   return gateOpen && role.role === "leader" && role.phase === "open" && role.leaseUntil > now;
 }
@@ -27,11 +27,11 @@ export function servesPrimary({ state, now, gateOpen }: ServingInput): boolean {
 /**
  * True if the member is following its leader and mysqld accepts reads. Never true for a diverged member (I9).
  */
-export function servesReplica(state: State): boolean {
-  return follows(state) && state.health.serving;
+export function isServingAsReplica(state: RaftState): boolean {
+  return isFollowing(state) && state.health.serving;
 }
 
-function follows({ role, durable }: State): boolean {
+function isFollowing({ role, durable }: RaftState): boolean {
   const done = role.role === "follower" && role.leader !== undefined && role.follow === "done";
   return done && durable.quarantined === "";
 }
@@ -40,20 +40,20 @@ function follows({ role, durable }: State): boolean {
  * True if the member is fulfilling its role, so that another member may be disrupted. If a lagging member
  * counted as ready, the next drain would block writers until it had received and applied everything.
  */
-export function isReady(moment: ServingInput): boolean {
-  const { state, catchingUp = false } = moment;
-  if (memberRole(state) === "witness")
+export function isRaftMemberReady(input: ServingStateInput): boolean {
+  const { state, catchingUp = false } = input;
+  if (getMemberRole(state) === "witness")
     return state.role.role === "follower" && state.role.leader !== undefined && isVoter(state);
   // A delayed replica is in no Service but still fulfils its role.
-  if ((moment.delayMs ?? 0) > 0 && follows(state)) return true;
-  return servesPrimary(moment) || (servesReplica(state) && !catchingUp);
+  if ((input.delayMs ?? 0) > 0 && isFollowing(state)) return true;
+  return isServingAsPrimary(input) || (isServingAsReplica(state) && !catchingUp);
 }
 
 /**
  * Returns the member's role, which is also the pod's label. A candidate and a leader that is not open count
  * as replicas, so that the label changes only once in a failover.
  */
-export function memberRole(state: State): MemberRole {
+export function getMemberRole(state: RaftState): MemberRole {
   const { durable, role } = state;
   if (state.dataless) return "witness";
   const config = durable.config;

@@ -1,20 +1,20 @@
 /** Checks that inputs to the topology reach the core's event loop, and in the right order. */
 import { expect, test } from "vitest";
-import { K } from "../../test/samples/raft";
-import type { Intent } from "../../api/wire/intent";
+import { RAFT_CLUSTER_ID } from "../../test/samples/raft";
+import type { ClusterIntent } from "../../api/wire/intent";
 import { silentLog } from "../log";
-import { freshDurable } from "../raft";
-import type { Durable, Event } from "../raft/types";
-import { createRaftTopology, type RaftOptions } from "./topology";
+import { createDurableRaftState } from "../raft";
+import type { DurableRaftState, RaftEvent } from "../raft/types";
+import { createRaftTopology, type RaftTopologyOptions } from "./topology";
 
 const TIMING = { heartbeatMs: 150, electionTimeoutMs: 1_000 };
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Creates a member without a cluster, whose mysqld never completes an action. */
-function member(intent?: Intent) {
+function member(intent?: ClusterIntent) {
   const seen: string[] = [];
   const delays: number[] = [];
-  let listener: (event: Event) => void = () => undefined;
+  let listener: (event: RaftEvent) => void = () => undefined;
   const quiet = (): void => undefined;
   const mysql = {
     listen: (hears: typeof listener) => {
@@ -35,17 +35,17 @@ function member(intent?: Intent) {
     beat: quiet,
     watchdog: () => Promise.resolve(),
   };
-  const told: Durable[] = [];
+  const saved: DurableRaftState[] = [];
   const topology = createRaftTopology({
     instance: "x-0",
     dataless: false,
     store: {
-      durable: freshDurable("x-0.a"),
+      durable: createDurableRaftState("x-0.a"),
       restored: false,
-      save: (durable) => Promise.resolve(void told.push(durable)),
+      save: (durable) => Promise.resolve(void saved.push(durable)),
     },
-    mysql: mysql as unknown as RaftOptions["mysql"],
-    peers: { send: quiet, sendByName: quiet, seen: quiet, learnAddresses: quiet },
+    mysql: mysql as unknown as RaftTopologyOptions["mysql"],
+    peers: { send: quiet, sendByName: quiet, recordSender: quiet, learnAddresses: quiet },
     publications: { publishPrimary: quiet, announce: quiet, busyMs: () => 0, follow: quiet },
     drainGraceMs: () => Promise.resolve(0),
     traffic: { message: quiet, verb: quiet },
@@ -63,7 +63,7 @@ function member(intent?: Intent) {
 test("the topology subscribes to mysqld's events and inspects mysqld before anything else", async () => {
   const { topology, seen } = member();
   await topology.start();
-  await turn();
+  await flushEventLoop();
   expect(seen.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);
   expect(topology.report().phase).toBe("waiting for the initial configuration from the controller");
 });
@@ -73,15 +73,23 @@ test("the intent sets a read replica's delay, and a message from another cluster
     { name: "x-1", role: "voter" },
     { name: "x-0", role: "learner", delayMs: 60_000 },
   ];
-  const intent = { clusterId: K, formerClusterIds: [], members, initialised: true, timing: TIMING };
-  const { topology, delays } = member(intent as unknown as Intent);
+  const intent = {
+    clusterId: RAFT_CLUSTER_ID,
+    formerClusterIds: [],
+    members,
+    initialised: true,
+    timing: TIMING,
+  };
+  const { topology, delays } = member(intent as unknown as ClusterIntent);
   await topology.start();
-  topology.take(intent as unknown as Intent);
-  await turn();
+  topology.applyIntent(intent as unknown as ClusterIntent);
+  await flushEventLoop();
   expect(delays.at(-1)).toBe(60_000);
   expect(topology.report().delayMs).toBe(60_000);
   expect([topology.canCommit(), topology.isReady()]).toEqual([false, false]);
   const other = { type: "hello", clusterId: "other", from: "x-1.b", empty: true, dataless: false };
-  expect(topology.hear(other, { address: "10.0.0.2" })).toMatchObject({ status: 409 });
-  expect(topology.hear({ ...other, clusterId: K }, { address: "10.0.0.2" })).toBeUndefined();
+  expect(topology.receiveMessage(other, { address: "10.0.0.2" })).toMatchObject({ status: 409 });
+  expect(
+    topology.receiveMessage({ ...other, clusterId: RAFT_CLUSTER_ID }, { address: "10.0.0.2" }),
+  ).toBeUndefined();
 });

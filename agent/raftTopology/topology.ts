@@ -2,48 +2,62 @@
  * The Raft topology, in which the members elect a single primary (protocol.md). It runs the core's event loop
  * and responds to queries from its state.
  */
-import type { Intent } from "../../api/wire/intent";
-import type { Log } from "../log";
-import type { Peers } from "../peers";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { AgentLogger } from "../log";
+import type { PeerNetwork } from "../peers";
 import type { ClockPort } from "../ports";
-import { dataVoters, initialState, isVoter, nextDeadline, step, tuningOf } from "../raft";
-import type { State } from "../raft/types";
-import type { DelayControl } from "../replication/control";
-import type { MysqlPort } from "../replication/port";
-import { createRunner, type Runner } from "../runner";
-import type { Store } from "../store/store";
-import type { History } from "../topology/history";
-import type { Member, MemberReport, Reader } from "../topology/member";
-import type { Publications, Traffic } from "../topology/surroundings";
-import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
-import { catchUpAfter, NO_CATCH_UP } from "./catchUp";
-import { closureOf } from "./closure";
-import { DrainDelay, type DrainPorts } from "./drainDelay";
-import { eventTextOf } from "./eventTexts";
-import { createGate } from "./gate";
-import { memberOf } from "./member";
-import { kindOf, parseMessage } from "./messages";
-import { readersOf } from "./readers";
-import { remainsOf } from "./remains";
-import { reportOf } from "./report";
-import { isReady, servesPrimary, type ServingInput } from "./serving";
-import { successorOf } from "./successor";
-import { watchTraffic } from "./traffic";
+import {
+  listDataVoters,
+  createInitialRaftState,
+  isVoter,
+  getNextTimerDeadline,
+  step,
+  computeElectionTuning,
+} from "../raft";
+import type { RaftState } from "../raft/types";
+import type { ReplicationDelayControl } from "../replication/control";
+import type { MysqldActionPort } from "../replication/port";
+import { createRaftRunner, type RaftRunner } from "../runner";
+import type { AgentStateStore } from "../store/store";
+import type { MemberHistory } from "../topology/history";
+import type { MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "../topology/member";
+import type { TopologyPublisher, TopologyMetricsRecorder } from "../topology/surroundings";
+import type {
+  PeerMessageSender,
+  DataSwapReadiness,
+  QuorumLossRecovery,
+  PeerMessageRejection,
+  SwitchoverTargetResult,
+  ReplicationTopology,
+} from "../topology/topology";
+import { updateCatchUpThrottle, NO_CATCH_UP_THROTTLE } from "./catchUp";
+import { getDataSwapReadiness } from "./closure";
+import { NodeDrainDelay, type DrainDelayDependencies } from "./drainDelay";
+import { buildAnnouncementEvent } from "./eventTexts";
+import { createPrimaryGate } from "./gate";
+import { summariseRaftMember } from "./member";
+import { getMessageCoalescingKey, parseRaftMessage } from "./messages";
+import { listRaftReaders } from "./readers";
+import { buildSurvivorState } from "./remains";
+import { buildRaftStatusReport } from "./report";
+import { isRaftMemberReady, isServingAsPrimary, type ServingStateInput } from "./serving";
+import { selectRaftSwitchoverTarget } from "./successor";
+import { createRaftMetricsObserver } from "./traffic";
 
-export interface RaftOptions {
+export interface RaftTopologyOptions {
   readonly instance: string;
   /** True for a witness, which has no mysqld and no data. */
   readonly dataless: boolean;
-  readonly store: Pick<Store, "durable" | "restored" | "save">;
-  readonly mysql: MysqlPort & DelayControl;
-  readonly peers: Pick<Peers, "send" | "sendByName" | "seen" | "learnAddresses">;
-  readonly publications: Publications;
-  readonly drainGraceMs: DrainPorts["graceMs"];
-  readonly traffic: Traffic;
+  readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
+  readonly mysql: MysqldActionPort & ReplicationDelayControl;
+  readonly peers: Pick<PeerNetwork, "send" | "sendByName" | "recordSender" | "learnAddresses">;
+  readonly publications: TopologyPublisher;
+  readonly drainGraceMs: DrainDelayDependencies["graceMs"];
+  readonly traffic: TopologyMetricsRecorder;
   /** Returns the latest intent from the controller. */
-  readonly intent: () => Intent | undefined;
+  readonly intent: () => ClusterIntent | undefined;
   readonly clock: ClockPort;
-  readonly log: Log;
+  readonly log: AgentLogger;
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
@@ -51,37 +65,41 @@ export interface RaftOptions {
 }
 
 /** The defaults of `spec.failover`, which apply until the first intent arrives. */
-const FIRST_TUNING = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
+const DEFAULT_TUNING = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
 
-const canBeSucceeded = ({ role, durable: { config } }: State): boolean =>
-  role.role === "leader" && role.phase === "open" && config !== undefined && dataVoters(config).length > 1;
+const isReplaceablePrimary = ({ role, durable: { config } }: RaftState): boolean =>
+  role.role === "leader" &&
+  role.phase === "open" &&
+  config !== undefined &&
+  listDataVoters(config).length > 1;
 
-export const createRaftTopology = (options: RaftOptions): Topology => new RaftTopology(options);
+export const createRaftTopology = (options: RaftTopologyOptions): ReplicationTopology =>
+  new RaftTopology(options);
 
-class RaftTopology implements Topology {
-  private readonly gate = createGate();
-  private readonly runner: Runner;
-  private readonly drainDelay: DrainDelay;
-  private catchUp = NO_CATCH_UP;
+class RaftTopology implements ReplicationTopology {
+  private readonly gate = createPrimaryGate();
+  private readonly runner: RaftRunner;
+  private readonly drainDelay: NodeDrainDelay;
+  private catchUp = NO_CATCH_UP_THROTTLE;
 
-  constructor(private readonly options: RaftOptions) {
+  constructor(private readonly options: RaftTopologyOptions) {
     const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
-    this.drainDelay = new DrainDelay({
+    this.drainDelay = new NodeDrainDelay({
       graceMs: options.drainGraceMs,
-      askedMs: () => options.intent()?.drainDelayMs,
-      isWorthIt: () => canBeSucceeded(this.runner.snapshot()),
-      end: () => this.close(),
+      getConfiguredDelayMs: () => options.intent()?.drainDelayMs,
+      canSwitchOver: () => isReplaceablePrimary(this.runner.snapshot()),
+      shutDown: () => this.close(),
       clock,
       log: options.log,
     });
-    const first = initialState(store.durable, FIRST_TUNING, dataless);
-    this.runner = createRunner(store.restored ? { ...first, restored: true } : first, {
+    const first = createInitialRaftState(store.durable, DEFAULT_TUNING, dataless);
+    this.runner = createRaftRunner(store.restored ? { ...first, restored: true } : first, {
       ...options,
-      core: { step, nextDeadline },
+      core: { step, getNextTimerDeadline },
       gate: this.gate,
       peers: {
-        send: (to, message) => peers.send(to, message, kindOf(message)),
-        sendByName: (to, message) => peers.sendByName(to, message, kindOf(message)),
+        send: (to, message) => peers.send(to, message, getMessageCoalescingKey(message)),
+        sendByName: (to, message) => peers.sendByName(to, message, getMessageCoalescingKey(message)),
       },
       publisher: {
         publishPrimary: (term) => publications.publishPrimary(term),
@@ -89,17 +107,17 @@ class RaftTopology implements Topology {
         busyMs: () => publications.busyMs(),
         follow: () => publications.follow(),
         announce(announcement) {
-          const event = eventTextOf(announcement, instance);
+          const event = buildAnnouncementEvent(announcement, instance);
           if (event) publications.announce(event);
         },
       },
-      watch: watchTraffic(traffic, clock.now),
+      watch: createRaftMetricsObserver(traffic, clock.now),
       onState: (state) => {
-        this.drainDelay.follow();
-        mysql.setDelay(this.delayOf(state));
+        this.drainDelay.onStateChange();
+        mysql.setDelay(this.getReplicationDelayMs(state));
         const askedMs = options.intent()?.catchUpDelayMs;
-        this.catchUp = catchUpAfter(this.catchUp, state, { now: clock.now(), askedMs });
-        mysql.slowCommits(this.catchUp.slowed?.delayMs);
+        this.catchUp = updateCatchUpThrottle(this.catchUp, state, { now: clock.now(), askedMs });
+        mysql.throttleCommits(this.catchUp.slowed?.delayMs);
       },
     });
   }
@@ -107,21 +125,21 @@ class RaftTopology implements Topology {
   async start(): Promise<void> {
     const { mysql } = this.options;
     mysql.listen((event) =>
-      event.type === "shutdown" ? void this.drainDelay.begin() : this.runner.post(event),
+      event.type === "shutdown" ? void this.drainDelay.onPodTerminating() : this.runner.post(event),
     );
     // This must be the core's first event. Until then the core assumes that mysqld is down, and a heartbeat
     // would make a previous leader truncate the binary log of a running mysqld.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
   }
 
-  member(): Member {
-    return memberOf(this.runner.snapshot());
+  member(): MemberSummary {
+    return summariseRaftMember(this.runner.snapshot());
   }
 
-  report(): MemberReport {
+  report(): TopologyStatusReport {
     const snapshot = this.options.mysql.snapshot();
-    return reportOf({
-      ...this.serving(),
+    return buildRaftStatusReport({
+      ...this.captureServingState(),
       wall: Date.now(),
       snapshot,
       catchUp: this.catchUp.slowed,
@@ -129,64 +147,67 @@ class RaftTopology implements Topology {
     });
   }
 
-  history(): History {
+  history(): MemberHistory {
     return this.runner.history();
   }
 
   isReady(): boolean {
-    return isReady(this.serving());
+    return isRaftMemberReady(this.captureServingState());
   }
 
   canCommit(): boolean {
-    return servesPrimary(this.serving());
+    return isServingAsPrimary(this.captureServingState());
   }
 
-  readers(): readonly Reader[] {
-    return readersOf(this.runner.snapshot(), this.options.clock.now());
+  readers(): readonly ReadEndpointCandidate[] {
+    return listRaftReaders(this.runner.snapshot(), this.options.clock.now());
   }
 
-  take(intent: Intent): void {
+  applyIntent(intent: ClusterIntent): void {
     const { clusterId, formerClusterIds: former, members, initialised, timing, autoFailover } = intent;
     const { stopped, rebuildDiverged, restored, zones, lossy } = intent;
-    const tuning = tuningOf(timing, autoFailover);
+    const tuning = computeElectionTuning(timing, autoFailover);
     const policy = { stopped, rebuildDiverged, restored, zones, lossy, tuning };
     this.runner.post({ type: "intent", clusterId, former, members, initialised, ...policy });
   }
 
-  hear(body: unknown, { address, membersPort }: Caller): Refusal | undefined {
+  receiveMessage(
+    body: unknown,
+    { address, membersPort }: PeerMessageSender,
+  ): PeerMessageRejection | undefined {
     const { peers, mysql } = this.options;
     const { durable, intent } = this.runner.snapshot();
-    const parsed = parseMessage(body, durable.clusterId || (intent?.clusterId ?? ""));
+    const parsed = parseRaftMessage(body, durable.clusterId || (intent?.clusterId ?? ""));
     if ("refused" in parsed) return parsed;
     const { message } = parsed;
-    peers.seen(message.from, address, membersPort);
+    peers.recordSender(message.from, address, membersPort);
     if (message.type === "heartbeat") {
       peers.learnAddresses(message.addresses);
-      if (message.held !== undefined) mysql.setLeaderHolds(message.term, message.held);
+      if (message.held !== undefined) mysql.setLeaderGtids(message.term, message.held);
       if (message.turn?.to === durable.memberId && message.turn.isDue !== true) mysql.expectReceivers();
     }
     this.runner.post({ type: "message", message });
     return undefined;
   }
 
-  successor(to?: string): Successor {
-    return successorOf(this.runner.snapshot(), to, this.options.clock.now());
+  selectSwitchoverTarget(to?: string): SwitchoverTargetResult {
+    return selectRaftSwitchoverTarget(this.runner.snapshot(), to, this.options.clock.now());
   }
 
   transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
     this.runner.post({ type: "transfer", to, reason });
   }
 
-  closure(): Closure {
-    return closureOf(this.runner.snapshot());
+  getSwapReadiness(): DataSwapReadiness {
+    return getDataSwapReadiness(this.runner.snapshot());
   }
 
   close(): void {
     this.runner.post({ type: "shutdown" });
   }
 
-  readonly recovery: LoneRecovery = {
-    remains: () => remainsOf(this.runner.snapshot(), this.options.clock.now()),
+  readonly recovery: QuorumLossRecovery = {
+    getSurvivorState: () => buildSurvivorState(this.runner.snapshot(), this.options.clock.now()),
     begin: () => this.runner.post({ type: "recoveryPlanned" }),
     continueAs: (clusterId) => this.runner.post({ type: "recover", clusterId }),
   };
@@ -196,14 +217,14 @@ class RaftTopology implements Topology {
   }
 
   /** Captures all inputs at the same instant. */
-  private serving(): ServingInput {
+  private captureServingState(): ServingStateInput {
     const { clock, mysql } = this.options;
     const state = this.runner.snapshot();
     return {
       state,
       now: clock.now(),
       gateOpen: this.gate.isOpen(),
-      delayMs: this.delayOf(state),
+      delayMs: this.getReplicationDelayMs(state),
       catchingUp: mysql.snapshot().caughtUp !== true,
     };
   }
@@ -211,7 +232,7 @@ class RaftTopology implements Topology {
   /**
    * Returns the member's replication delay. A voter is never delayed, even if the intent already requests it.
    */
-  private delayOf(state: State): number {
+  private getReplicationDelayMs(state: RaftState): number {
     const { intent, instance } = this.options;
     const wanted = intent()?.members.find(({ name }) => name === instance);
     return isVoter(state) ? 0 : (wanted?.delayMs ?? 0);

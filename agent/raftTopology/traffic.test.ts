@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { watchTraffic } from "./traffic";
+import { createRaftMetricsObserver } from "./traffic";
 
 test("mysqld actions are recorded with their duration, and messages with their direction", () => {
   let now = 0;
@@ -8,7 +8,7 @@ test("mysqld actions are recorded with their duration, and messages with their d
     message: (...one: unknown[]) => void seen.push(one),
     verb: (...one: unknown[]) => void seen.push(one),
   };
-  const watch = watchTraffic(traffic, () => now);
+  const watch = createRaftMetricsObserver(traffic, () => now);
   const message = { type: "timeoutNow", clusterId: "", from: "a", term: 3, cause: "transfer" } as const;
   watch.event({ type: "fenced", term: 3, killed: false }); // No matching action was started.
   watch.action({ do: "verb", term: 3, verb: { verb: "fence" } });

@@ -1,9 +1,11 @@
 /** Records Raft messages and mysqld actions in the metrics. */
-import type { Event, VerbEvent, VerbName } from "../raft/types";
-import type { RunnerWatch } from "../runner";
-import type { Traffic } from "../topology/surroundings";
+import type { RaftEvent, MysqldActionEvent, MysqldActionName } from "../raft/types";
+import type { RaftRunnerObserver } from "../runner";
+import type { TopologyMetricsRecorder } from "../topology/surroundings";
 
-const ENDS: Readonly<Partial<Record<Exclude<VerbEvent["type"], "failed">, VerbName>>> = {
+const ACTION_BY_RESULT: Readonly<
+  Partial<Record<Exclude<MysqldActionEvent["type"], "failed">, MysqldActionName>>
+> = {
   mysqldReady: "startMysqld",
   receiverStopped: "stopReceiver",
   receivedRead: "readReceived",
@@ -21,18 +23,21 @@ const ENDS: Readonly<Partial<Record<Exclude<VerbEvent["type"], "failed">, VerbNa
   marked: "mark",
 };
 
-function verbEnded(event: Event): VerbName | undefined {
+function getCompletedAction(event: RaftEvent): MysqldActionName | undefined {
   if (event.type === "failed") return event.verb;
-  return ENDS[event.type as keyof typeof ENDS];
+  return ACTION_BY_RESULT[event.type as keyof typeof ACTION_BY_RESULT];
 }
 
 /** `now` returns monotonic time in milliseconds. */
-export function watchTraffic(traffic: Traffic, now: () => number): RunnerWatch {
-  const startedAt = new Map<VerbName, number>();
+export function createRaftMetricsObserver(
+  traffic: TopologyMetricsRecorder,
+  now: () => number,
+): RaftRunnerObserver {
+  const startedAt = new Map<MysqldActionName, number>();
   return {
     event(event) {
       if (event.type === "message") traffic.message(event.message.type, "in");
-      const verb = verbEnded(event);
+      const verb = getCompletedAction(event);
       const since = verb && startedAt.get(verb);
       if (verb === undefined || since === undefined) return;
       startedAt.delete(verb);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { progressAfter } from "./applierProgress";
+import { updateApplierProgress } from "./applierProgress";
 
 const last = { executed: "u:1-7", work: 50_000, at: 100 };
 
@@ -12,12 +12,12 @@ test.each([
     moves: false,
   },
 ])("applier progress $name", ({ look, moves }) => {
-  expect(progressAfter(last, { ...look, at: 300 }).at).toBe(moves ? 300 : 100);
+  expect(updateApplierProgress(last, { ...look, at: 300 }).at).toBe(moves ? 300 : 100);
 });
 
 test("small amounts of applier activity add up to progress", () => {
-  let progress = progressAfter(undefined, last);
+  let progress = updateApplierProgress(undefined, last);
   for (let look = 1; look <= 10; look += 1)
-    progress = progressAfter(progress, { ...last, work: last.work + 100 * look, at: 100 + look });
+    progress = updateApplierProgress(progress, { ...last, work: last.work + 100 * look, at: 100 + look });
   expect(progress.at).toBe(110);
 });

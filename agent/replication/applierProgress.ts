@@ -10,7 +10,7 @@
  * Measures mysqld's page and file activity since startup. During a drain no client is connected, so it is the
  * applier's.
  */
-export const READ_WORK = `SELECT SUM(IF(variable_name LIKE '%requests', 1, 10) * variable_value) work
+export const INNODB_ACTIVITY_QUERY = `SELECT SUM(IF(variable_name LIKE '%requests', 1, 10) * variable_value) work
 FROM performance_schema.global_status WHERE variable_name IN
 ('Innodb_buffer_pool_read_requests', 'Innodb_data_reads', 'Innodb_data_writes')`;
 
@@ -18,9 +18,9 @@ FROM performance_schema.global_status WHERE variable_name IN
  * The activity that counts as progress. In ten seconds an idle mysqld reaches a few dozen, and a working one
  * thousands even on the slowest disk.
  */
-const WORK_MIN = 1_000;
+const MIN_ACTIVITY = 1_000;
 
-export interface Progress {
+export interface ApplierProgressSample {
   readonly executed: string;
   readonly work: number;
   /** When the sample was taken, in monotonic milliseconds. */
@@ -28,7 +28,10 @@ export interface Progress {
 }
 
 /** Returns the new sample if it shows progress, and `last` otherwise. */
-export function progressAfter(last: Progress | undefined, look: Progress): Progress {
-  if (last === undefined) return look;
-  return look.executed !== last.executed || look.work - last.work >= WORK_MIN ? look : last;
+export function updateApplierProgress(
+  last: ApplierProgressSample | undefined,
+  sample: ApplierProgressSample,
+): ApplierProgressSample {
+  if (last === undefined) return sample;
+  return sample.executed !== last.executed || sample.work - last.work >= MIN_ACTIVITY ? sample : last;
 }

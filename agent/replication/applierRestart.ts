@@ -5,9 +5,9 @@
  */
 import { computeBackoffMs } from "../../lib/backoff";
 
-export const RESTART_MS = { initialMs: 1_000, maxMs: 60_000 } as const;
+export const APPLIER_RESTART_BACKOFF = { initialMs: 1_000, maxMs: 60_000 } as const;
 
-export interface ApplierRestarts {
+export interface ApplierRestartState {
   /** The number of consecutive restarts. */
   readonly tries: number;
   /** When the next restart is due, in monotonic milliseconds. Undefined while the applier is running. */
@@ -16,26 +16,29 @@ export interface ApplierRestarts {
   readonly runsSince?: number;
 }
 
-export const NO_RESTARTS: ApplierRestarts = { tries: 0 };
+export const NO_APPLIER_RESTARTS: ApplierRestartState = { tries: 0 };
 
-export interface ApplierState {
+export interface ApplierObservation {
   /** Monotonic milliseconds. */
   readonly now: number;
   /** The applier was stopped by an error, not by a statement. */
   readonly failed: boolean;
 }
 
-const pauseOf = (tries: number): number => computeBackoffMs(RESTART_MS, tries);
+const computeDelayMs = (tries: number): number => computeBackoffMs(APPLIER_RESTART_BACKOFF, tries);
 
 /** Returns the next state, and whether to restart the applier now. */
-export function onApplier(care: ApplierRestarts, { now, failed }: ApplierState): [ApplierRestarts, boolean] {
-  const { tries, dueAt, runsSince = now } = care;
+export function planApplierRestart(
+  state: ApplierRestartState,
+  { now, failed }: ApplierObservation,
+): [ApplierRestartState, boolean] {
+  const { tries, dueAt, runsSince = now } = state;
   if (!failed) {
     // The count is reset only once the applier has run for as long as its next delay would be.
-    const mended = now - runsSince >= pauseOf(tries);
-    return [mended ? NO_RESTARTS : { tries, runsSince }, false];
+    const isFixed = now - runsSince >= computeDelayMs(tries);
+    return [isFixed ? NO_APPLIER_RESTARTS : { tries, runsSince }, false];
   }
-  if (dueAt === undefined) return [{ tries, dueAt: now + pauseOf(tries) }, false];
-  if (now < dueAt) return [care, false];
+  if (dueAt === undefined) return [{ tries, dueAt: now + computeDelayMs(tries) }, false];
+  if (now < dueAt) return [state, false];
   return [{ tries: tries + 1 }, true];
 }

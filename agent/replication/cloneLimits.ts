@@ -6,18 +6,18 @@
  * https://dev.mysql.com/doc/refman/9.7/en/clone-plugin-options-variables.html). The donor's `clone_block_ddl`
  * stays OFF, so ALTER TABLE does not wait for a clone.
  */
-import { CLONE_BANDWIDTH_OPTION, CLONE_MIB_PER_S, type CloneDonor } from "../../api/mysql/clone";
-import { bareOption } from "../../api/mysql/options";
+import { CLONE_BANDWIDTH_OPTION, CLONE_MIB_PER_S, type CloneDonorRole } from "../../api/mysql/clone";
+import { toBareOptionName } from "../../api/mysql/options";
 
 /**
  * Each thread uses one of the donor's connections. One or two reach the bandwidth limit, or four on a slow
  * disk.
  */
-const THREADS = 4;
+const MAX_THREADS = 4;
 
 /** Returns the options to set before a clone, omitting those that the user's my.cnf sets. */
-export function cloneLimits(userConfig: string, donor: CloneDonor): Record<string, number> {
-  const named = new Set(userConfig.split("\n").map((line) => bareOption(line.split("=")[0] ?? "")));
-  const limits = { [CLONE_BANDWIDTH_OPTION]: CLONE_MIB_PER_S[donor], clone_max_concurrency: THREADS };
+export function computeCloneLimitOptions(userConfig: string, donor: CloneDonorRole): Record<string, number> {
+  const named = new Set(userConfig.split("\n").map((line) => toBareOptionName(line.split("=")[0] ?? "")));
+  const limits = { [CLONE_BANDWIDTH_OPTION]: CLONE_MIB_PER_S[donor], clone_max_concurrency: MAX_THREADS };
   return Object.fromEntries(Object.entries(limits).filter(([name]) => !named.has(name)));
 }

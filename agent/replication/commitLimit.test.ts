@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { commitLimit, setCommitLimit, UNLIMITED } from "./commitLimit";
+import {
+  computeCommitSizeLimit,
+  buildSetCommitSizeLimitSql,
+  REMOVE_COMMIT_SIZE_LIMIT_SQL,
+} from "./commitLimit";
 
 const GB = 2 ** 30;
 
@@ -21,14 +25,16 @@ test.each([
   { name: "is the user's limit without replicas", free: Infinity, asked: GB, limit: GB },
   { name: "is lowered as the volume fills", free: 8 * GB, last: 3 * GB, limit: 2 * GB },
 ])("the commit size limit $name", ({ free, last, asked, limit }) => {
-  expect(commitLimit(free, { last, asked })).toBe(limit);
+  expect(computeCommitSizeLimit(free, { last, asked })).toBe(limit);
 });
 
 test.each(["18446744073709551615", "no number"])(
   "ignores the invalid user commit size limit %s, so that the primary can still open",
   (text) => {
     const asked = Number(text);
-    expect(setCommitLimit(commitLimit(Infinity, { asked })!)).toBe(UNLIMITED);
-    expect(commitLimit(2 ** 32, { asked })).toBe(2 ** 30);
+    expect(buildSetCommitSizeLimitSql(computeCommitSizeLimit(Infinity, { asked })!)).toBe(
+      REMOVE_COMMIT_SIZE_LIMIT_SQL,
+    );
+    expect(computeCommitSizeLimit(2 ** 32, { asked })).toBe(2 ** 30);
   },
 );

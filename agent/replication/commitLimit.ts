@@ -5,17 +5,17 @@
  */
 
 /** MySQL's default. */
-const MOST = 18_446_744_073_709_547_520;
+const MAX_LIMIT_BYTES = 18_446_744_073_709_547_520;
 
 /** BigInt prints the exact digits, without a fraction or an exponent. */
-export const setCommitLimit = (bytes: number): string =>
+export const buildSetCommitSizeLimitSql = (bytes: number): string =>
   `SET GLOBAL max_binlog_cache_size=${BigInt(bytes).toString()}`;
 
 /** A replica must accept what its primary accepted, and may need some more space for it. */
-export const UNLIMITED = setCommitLimit(MOST);
+export const REMOVE_COMMIT_SIZE_LIMIT_SQL = buildSetCommitSizeLimitSql(MAX_LIMIT_BYTES);
 
 /** A change applies only to new connections, so small changes in free space are ignored. */
-const CHANGE = 0.2;
+const MIN_RELATIVE_CHANGE = 0.2;
 const BLOCK_BYTES = 4_096;
 
 /**
@@ -23,14 +23,17 @@ const BLOCK_BYTES = 4_096;
  * four times: to the relay log, its tables, a temporary file and its binary log. `free` is Infinity if there
  * are no replicas, and `asked` is the user's own limit.
  */
-export function commitLimit(
+export function computeCommitSizeLimit(
   free: number,
   { last, asked }: { readonly last?: number; readonly asked?: number },
 ): number | undefined {
   // A value that MySQL rejects would prevent the primary from opening. The comparison also filters out NaN.
-  const most = Math.min(free / 4, asked !== undefined && asked < MOST ? asked : MOST);
-  const limit = Math.max(BLOCK_BYTES, Math.floor(most / BLOCK_BYTES) * BLOCK_BYTES);
+  const maxBytes = Math.min(
+    free / 4,
+    asked !== undefined && asked < MAX_LIMIT_BYTES ? asked : MAX_LIMIT_BYTES,
+  );
+  const limit = Math.max(BLOCK_BYTES, Math.floor(maxBytes / BLOCK_BYTES) * BLOCK_BYTES);
   if (last === undefined) return limit;
-  const isClose = most === asked ? limit === last : Math.abs(limit - last) <= last * CHANGE;
+  const isClose = maxBytes === asked ? limit === last : Math.abs(limit - last) <= last * MIN_RELATIVE_CHANGE;
   return isClose ? undefined : limit;
 }

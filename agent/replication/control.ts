@@ -1,17 +1,17 @@
 /** The interfaces through which the agent uses a member's mysqld outside the Raft core. */
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { FollowedSite, SiteAnswer, SiteRequest } from "../../api/wire/site";
-import type { WantedAccounts } from "../../api/wire/users";
-import type { Planned } from "../mysqld/explain";
-import type { GonePort } from "../mysqld/gone";
-import type { Row } from "../mysqld/session";
-import type { LoginsPort } from "../users/logins/keeper";
-import type { MysqlPort } from "./port";
-import type { OutputSettings } from "../supervisor/printed";
-import type { LinkSession } from "../site/askLink";
+import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import type { DesiredAccounts } from "../../api/wire/users";
+import type { ExplainResult } from "../mysqld/explain";
+import type { UpgradeChecker } from "../mysqld/gone";
+import type { SqlRow } from "../mysqld/session";
+import type { AuthCacheWarmerPort } from "../users/logins/keeper";
+import type { MysqldActionPort } from "./port";
+import type { PodLogSettings } from "../supervisor/printed";
+import type { ReplicationLinkSession } from "../site/askLink";
 
 /** Sets the options that MySQL accepts without a restart. */
-export interface OnlineConfig {
+export interface DynamicOptionsControl {
   /**
    * Sets the options in the background if mysqld is running, and again after each start. The snapshot reports
    * the result.
@@ -20,7 +20,7 @@ export interface OnlineConfig {
 }
 
 /** A member's settings that are independent of its Raft role. */
-export interface MemberControl {
+export interface MemberSettingsControl {
   /** Whether root may log in from the network. */
   setRootAccess(access: { readonly remote: boolean }): void;
   /** Takes effect at this member's next promotion. A current primary is not changed. */
@@ -32,76 +32,76 @@ export interface MemberControl {
   /** Starts the next agent from this bundle. @throws Error with the supervisor's reason */
   tryBundle(path: string): Promise<void>;
   /** Why the last bundle that was sent is not in use. */
-  refusedBundle(): Promise<string | undefined>;
+  readBundleRejection(): Promise<string | undefined>;
 }
 
-export interface DelayControl {
+export interface ReplicationDelayControl {
   /**
    * Sets the replication delay of a delayed read replica, or 0 for none. It is applied now if the member is
    * replicating, and whenever it follows a primary.
    */
   setDelay(delayMs: number): void;
   /** Delays every commit by `delayMs`. Undefined restores the user's setting. */
-  slowCommits(delayMs: number | undefined): void;
+  throttleCommits(delayMs: number | undefined): void;
 }
 
 export interface SiteIntent {
   /** This cluster's id, followed by the ids that it had before recoveries. */
   readonly clusterIds: readonly string[];
   /** The remote cluster that this one replicates from, if any. */
-  readonly follows?: FollowedSite;
+  readonly follows?: SourceClusterIntent;
 }
 
 /** Moves the writer role between two clusters that hold the same data. */
-export interface SitePort {
+export interface SiteSwitchoverPort {
   /** @throws if the request is rejected or mysqld does not respond */
-  orderSite(request: SiteRequest): Promise<SiteAnswer>;
+  handleSiteRequest(request: WriterRoleRequest): Promise<WriterRoleResponse>;
   /** @throws Error if there is no replication link or it does not respond */
-  openLink(): Promise<LinkSession>;
+  openLink(): Promise<ReplicationLinkSession>;
 }
 
 /** Runs SQL in one particular session. */
-export interface TableReader {
+export interface SqlBatchRunner {
   /**
    * Returns the rows of each statement. Locks persist between calls, because the session is the same.
    * @throws the server's error, or a timeout after which the statement is killed
    */
-  ask(statements: readonly string[], limitMs: number): Promise<readonly (readonly Row[])[]>;
+  runBatch(statements: readonly string[], limitMs: number): Promise<readonly (readonly SqlRow[])[]>;
 }
-export interface TablesPort {
-  readonly tables: TableReader;
+export interface DataVerificationPort {
+  readonly tables: SqlBatchRunner;
 }
 
 /** Serves the query logs and the statement statistics (logs/, statements/). */
-export interface LogsPort {
+export interface MysqldDiagnosticsPort {
   /** A dedicated session for diagnostics. */
-  readonly about: TableReader;
+  readonly about: SqlBatchRunner;
   /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
-  readonly often: TableReader;
+  readonly often: SqlBatchRunner;
   /** Returns the execution plan of an application statement. Never rejects. */
-  explain(statement: string, database: string | undefined): Promise<Planned>;
+  explain(statement: string, database: string | undefined): Promise<ExplainResult>;
   /** Porpoise's own accounts. */
-  ownUsers(): Promise<readonly string[]>;
+  listOwnUsers(): Promise<readonly string[]>;
   /** Whether the agent itself opened this connection under the user's name. */
-  isBorrowed(id: number, user: string): boolean;
+  isExcludedLogin(id: number, user: string): boolean;
   /** Sets the format of the pod's log. Never rejects. */
-  setOutput(settings: OutputSettings): Promise<void>;
+  setOutput(settings: PodLogSettings): Promise<void>;
 }
 
 /** Manages the accounts and databases declared with MySQLUser and MySQLDatabase. */
-export interface DeclaredPort {
+export interface DeclaredAccountsPort {
   /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
-  declare(wanted: WantedAccounts): string | undefined;
+  declare(wanted: DesiredAccounts): string | undefined;
   declared(): AccountsReport;
 }
 
 /** Everything that the agent needs from a member's mysqld, in any topology. */
-export type MemberMysqld = OnlineConfig &
-  MemberControl &
-  DeclaredPort &
-  LoginsPort &
-  TablesPort &
-  LogsPort &
-  SitePort &
-  GonePort &
-  Pick<MysqlPort, "watchdog" | "stop" | "unfinished" | "snapshot">;
+export type MemberMysqld = DynamicOptionsControl &
+  MemberSettingsControl &
+  DeclaredAccountsPort &
+  AuthCacheWarmerPort &
+  DataVerificationPort &
+  MysqldDiagnosticsPort &
+  SiteSwitchoverPort &
+  UpgradeChecker &
+  Pick<MysqldActionPort, "watchdog" | "stop" | "findLongTransactions" | "snapshot">;

@@ -1,37 +1,39 @@
 /** Samples mysqld's connection usage and dirty pages every few seconds, for the status. */
-import { connectionsUsedUp, readConnectionsUsedUp } from "../mysqld/connectionsUsedUp";
-import { ownUsernames } from "../mysqld/gate";
-import type { Server } from "../mysqld/server";
+import { describeConnectionExhaustion, buildConnectionExhaustionQuery } from "../mysqld/connectionsUsedUp";
+import { readAgentUsernames } from "../mysqld/gate";
+import type { MysqldServer } from "../mysqld/server";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 
-const DIRTY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dirty'";
-const EVERY_MS = 5_000;
-const LIMIT_MS = 2_000;
+const DIRTY_BYTES_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dirty'";
+const INTERVAL_MS = 5_000;
+const QUERY_TIMEOUT_MS = 2_000;
 
-type Counted = Pick<MysqldSnapshot, "crowd" | "dirtyBytes">;
+type UsageSample = Pick<MysqldSnapshot, "crowd" | "dirtyBytes">;
 
-export class Counts {
-  last: Counted = {};
-  private countedAt = -Infinity;
+export class MysqldUsageSampler {
+  last: UsageSample = {};
+  private sampledAt = -Infinity;
 
-  constructor(private readonly server: Server) {}
+  constructor(private readonly server: MysqldServer) {}
 
-  forget(): void {
+  reset(): void {
     this.last = {};
-    this.countedAt = -Infinity;
+    this.sampledAt = -Infinity;
   }
 
   /** @throws the server's error */
-  async look(): Promise<void> {
+  async sampleIfDue(): Promise<void> {
     const now = performance.now();
-    if (now - this.countedAt < EVERY_MS) return;
-    this.countedAt = now;
+    if (now - this.sampledAt < INTERVAL_MS) return;
+    this.sampledAt = now;
     const session = this.server.session("observe");
-    const sql = readConnectionsUsedUp(await ownUsernames(this.server));
-    await this.server.readMembersPort("observe", LIMIT_MS);
+    const sql = buildConnectionExhaustionQuery(await readAgentUsernames(this.server));
+    await this.server.readMembersPort("observe", QUERY_TIMEOUT_MS);
     // If a user has switched the performance schema off, this stays unknown.
-    const crowd = await session.query(sql, LIMIT_MS).then(connectionsUsedUp, () => undefined);
-    const [dirty] = await session.query(DIRTY, LIMIT_MS);
+    const crowd = await session
+      .query(sql, QUERY_TIMEOUT_MS)
+      .then(describeConnectionExhaustion, () => undefined);
+    const [dirty] = await session.query(DIRTY_BYTES_QUERY, QUERY_TIMEOUT_MS);
     this.last = { crowd, dirtyBytes: Number(dirty?.["Value"] ?? 0) };
   }
 }

@@ -5,23 +5,32 @@
  * would purge the relay logs (mysql.md, Changing the source). The applier stops immediately, even during its
  * delay.
  */
-import { replicaStatus } from "../mysqld/server";
-import type { Row, Session } from "../mysqld/session";
-import { changeOwnChannel, delaySeconds, START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
+import { readReplicaStatus } from "../mysqld/server";
+import type { SqlRow, MysqlSession } from "../mysqld/session";
+import {
+  buildChangeDefaultChannelSql,
+  toSourceDelaySeconds,
+  START_APPLIER_SQL,
+  STOP_APPLIER_SQL,
+} from "../mysqld/sql";
 
 /**
  * Rounds `delayMs` up to whole seconds. Does nothing if the receiver is stopped; the `follow` action then
  * sets the delay.
  */
-export async function setDelay(session: Session, delayMs: number, seen?: Row): Promise<void> {
-  const seconds = delaySeconds(delayMs);
-  const status = seen ?? (await replicaStatus(session));
+export async function setReplicationDelay(
+  session: MysqlSession,
+  delayMs: number,
+  knownStatus?: SqlRow,
+): Promise<void> {
+  const seconds = toSourceDelaySeconds(delayMs);
+  const status = knownStatus ?? (await readReplicaStatus(session));
   if (status === undefined || Number(status["SQL_Delay"]) === seconds) return;
   if (status["Replica_IO_Running"] === "No") return;
-  await session.query(STOP_APPLIER);
+  await session.query(STOP_APPLIER_SQL);
   try {
-    await session.query(changeOwnChannel([`SOURCE_DELAY=${seconds}`]));
+    await session.query(buildChangeDefaultChannelSql([`SOURCE_DELAY=${seconds}`]));
   } finally {
-    await session.query(START_APPLIER);
+    await session.query(START_APPLIER_SQL);
   }
 }

@@ -1,30 +1,30 @@
 /** GTID set arithmetic for the mysqld actions. */
 import {
-  containsGtid,
-  filterGtid,
+  containsGtidSet,
+  filterGtidSet,
   formatGtidSet,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidText,
 } from "../../api/mysql/gtid";
-import type { Sets } from "../mysqld/options";
+import type { ReplicaGtidSets } from "../mysqld/options";
 
 /** The received set: retrieved ∪ executed. */
-export function receivedOf({ retrieved, executed }: Sets): GtidText {
-  return formatGtidSet(unionGtid(parseGtidSet(retrieved), parseGtidSet(executed)));
+export function computeReceivedGtids({ retrieved, executed }: ReplicaGtidSets): GtidText {
+  return formatGtidSet(unionGtidSets(parseGtidSet(retrieved), parseGtidSet(executed)));
 }
 
-export function leftToApply({ retrieved, executed }: Sets): boolean {
-  return !containsGtid(parseGtidSet(executed), parseGtidSet(retrieved));
+export function hasUnappliedTransactions({ retrieved, executed }: ReplicaGtidSets): boolean {
+  return !containsGtidSet(parseGtidSet(executed), parseGtidSet(retrieved));
 }
 
 /**
  * In `gtid_owned`, each number is followed by "#" and a thread id, and then by the next UUID without a comma.
  */
-export function ownedIn(owned: string): GtidText {
-  const apart = owned.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, ",$&");
-  return formatGtidSet(parseGtidSet(apart.replace(/#\d+/g, "")));
+export function parseOwnedGtids(owned: string): GtidText {
+  const separated = owned.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, ",$&");
+  return formatGtidSet(parseGtidSet(separated.replace(/#\d+/g, "")));
 }
 
 export interface ElectedLeader {
@@ -41,11 +41,11 @@ export interface ElectedLeader {
  * its barrier and its markers (protocol.md, Re-pointing). The leader's UUID is safe to trust because every
  * rewind generates a new one.
  */
-export function errantOf(
+export function findErrantGtids(
   received: GtidText,
   { electedSet, leaderUuid, clusterId, markers, term }: ElectedLeader,
 ): GtidText {
-  const beyond = subtractGtid(parseGtidSet(received), parseGtidSet(electedSet));
-  const foreign = filterGtid(beyond, (uuid) => uuid !== leaderUuid.toLowerCase());
-  return formatGtidSet(subtractGtid(foreign, parseGtidSet(`${clusterId}:${term},${markers}`)));
+  const beyond = subtractGtidSet(parseGtidSet(received), parseGtidSet(electedSet));
+  const foreign = filterGtidSet(beyond, (uuid) => uuid !== leaderUuid.toLowerCase());
+  return formatGtidSet(subtractGtidSet(foreign, parseGtidSet(`${clusterId}:${term},${markers}`)));
 }

@@ -1,61 +1,61 @@
 /** Manages a real mysqld for the Raft topology. agent/memberMysqld.ts calls `createRaftMysqld`. */
 import { readFile } from "node:fs/promises";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { openFenceSessions } from "../mysqld/boot";
-import { hasForeignTables } from "../mysqld/foreignTables";
-import { saveRunning } from "../mysqld/lastGoodOptions";
-import type { MysqlOptions } from "../mysqld/options";
-import type { Server } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
+import { hasForeignGrantTables } from "../mysqld/foreignTables";
+import { saveLastGoodConfigIfMissing } from "../mysqld/lastGoodOptions";
+import type { ManagedMysqldOptions } from "../mysqld/options";
+import type { MysqldServer } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
+import { START_APPLIER_SQL, STOP_APPLIER_SQL } from "../mysqld/sql";
 import { isStartupUnfinished, reapplyStartupSettings } from "../mysqld/startupSteps";
-import type { Event, Term, Verb } from "../raft/types";
-import { dataUnsafe } from "../store/record";
+import type { RaftEvent, RaftTerm, MysqldAction } from "../raft/types";
+import { mayHaveLostUnflushedData } from "../store/record";
 import { withTimeout } from "../timeout";
-import type { Epoch } from "../topology/member";
+import type { LeadershipEpoch } from "../topology/member";
 import { createDumpThreadPort } from "./acknowledgers/dumpThreads";
-import { AcknowledgerGuard } from "./acknowledgers/guard";
-import type { DelayControl, MemberMysqld } from "./control";
-import { setDelay } from "./delay";
-import { lookEarly, rehearseArm } from "./verbs/arm";
-import { KeptMysqld } from "./keptMysqld";
-import { untilNobodyComes } from "./lateWriters";
-import { CLIENTS_MS, Monitor } from "./monitor";
-import { Observer } from "./observer";
-import type { MysqlPort } from "./port";
-import { VerbRunner } from "./runner";
-import { OPEN_FOR_READERS } from "./verbs/follow";
-import { stopReplica } from "./verbs/stopReplica";
+import { ExternalSemiSyncGuard } from "./acknowledgers/guard";
+import type { ReplicationDelayControl, MemberMysqld } from "./control";
+import { setReplicationDelay } from "./delay";
+import { prefetchPromotionChecks, warmUpPromotionQueries } from "./verbs/arm";
+import { ManagedMysqld } from "./keptMysqld";
+import { waitUntilWritersAreRerouted } from "./lateWriters";
+import { CLIENT_HEAD_START_MS, PrimaryHealthMonitor } from "./monitor";
+import { ReplicationObserver } from "./observer";
+import type { MysqldActionPort } from "./port";
+import { MysqldActionRunner } from "./runner";
+import { DISABLE_OFFLINE_MODE_SQL } from "./verbs/follow";
+import { stopReplicationThreads } from "./verbs/stopReplica";
 
-export type { MysqlOptions, Secrets } from "../mysqld/options";
-export { cachedSecrets } from "../mysqld/secrets";
+export type { ManagedMysqldOptions, AccountSecrets } from "../mysqld/options";
+export { createCachedSecretsReader } from "../mysqld/secrets";
 
 /** Reads the kernel's boot id. If it has changed, unflushed writes were lost. */
 export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
 
-export type Mysql = MysqlPort & MemberMysqld & DelayControl;
+export type RaftMysqld = MysqldActionPort & MemberMysqld & ReplicationDelayControl;
 
 /** Connects to the supervisor. No event is delivered until `inspect` has returned. */
-export function createMysql(options: MysqlOptions): Mysql {
-  return new RealMysql(options);
+export function createRaftMysqld(options: ManagedMysqldOptions): RaftMysqld {
+  return new SemiSyncMysqld(options);
 }
 
-class RealMysql extends KeptMysqld implements Mysql {
-  private readonly guard: AcknowledgerGuard;
-  private readonly monitor: Monitor;
-  private readonly observer: Observer;
-  private readonly runner: VerbRunner;
-  private listener: ((event: Event) => void) | undefined;
+class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
+  private readonly guard: ExternalSemiSyncGuard;
+  private readonly monitor: PrimaryHealthMonitor;
+  private readonly observer: ReplicationObserver;
+  private readonly runner: MysqldActionRunner;
+  private listener: ((event: RaftEvent) => void) | undefined;
   /** Readers are admitted when this resolves. If it is undefined, they wait for the next `follow`. */
   private lateWriters: Promise<void> | undefined;
   /** The term for which clients have connected ahead of a switchover. */
-  private expected: Term | undefined;
-  private early: Event[] | undefined = [];
+  private switchoverTerm: RaftTerm | undefined;
+  private bufferedEvents: RaftEvent[] | undefined = [];
 
-  constructor(options: MysqlOptions) {
+  constructor(options: ManagedMysqldOptions) {
     super(options, {
       onExit: () => {
         this.monitor.stop();
@@ -64,40 +64,41 @@ class RealMysql extends KeptMysqld implements Mysql {
       },
       onShutdown: () => this.emit({ type: "shutdown" }),
     });
-    this.guard = new AcknowledgerGuard(createDumpThreadPort(this.server), options.log);
-    this.monitor = new Monitor(this.server, (event) => this.emit(event), this.guard);
-    this.observer = new Observer(
+    this.guard = new ExternalSemiSyncGuard(createDumpThreadPort(this.server), options.log);
+    this.monitor = new PrimaryHealthMonitor(this.server, (event) => this.emit(event), this.guard);
+    this.observer = new ReplicationObserver(
       this.server,
       (event) => this.emit(event),
       (error) => this.restartApplier(error),
     );
-    this.runner = new VerbRunner(this.server, this.monitor, (event) => this.onVerbEnd(event));
+    this.runner = new MysqldActionRunner(this.server, this.monitor, (event) => this.onActionEnd(event));
   }
 
-  start(term: Term, verb: Verb): void {
+  start(term: RaftTerm, verb: MysqldAction): void {
     if (verb.verb !== "readReceived" && verb.verb !== "closeAhead") this.observer.following = undefined;
-    if (verb.verb === "follow") this.lateWriters = untilNobodyComes(this.server);
+    if (verb.verb === "follow") this.lateWriters = waitUntilWritersAreRerouted(this.server);
     if (verb.verb === "closeAhead") this.lateWriters = undefined;
     this.runner.start(term, verb);
-    if (verb.verb === "stopReceiver" && verb.awaits !== undefined) lookEarly(this.server, term, verb.awaits);
+    if (verb.verb === "stopReceiver" && verb.awaits !== undefined)
+      prefetchPromotionChecks(this.server, term, verb.awaits);
   }
 
-  supersede(term: Term): void {
+  supersede(term: RaftTerm): void {
     this.runner.supersede(term);
   }
 
-  listen(listener: (event: Event) => void): void {
+  listen(listener: (event: RaftEvent) => void): void {
     this.listener = listener;
   }
 
   async inspect(): Promise<{ mysqld: "running" | "down"; writable: boolean; unsafeData: boolean }> {
-    const state = await this.server.state();
+    const state = await this.server.readProcessState();
     if (state.kind === "initialise") await this.server.kill(); // Left by a dead agent; it starts again.
-    if (state.kind === "serve") await this.takeOver();
+    if (state.kind === "serve") await this.adoptRunningMysqld();
     const isFenced = state.kind === "serve" && (await fenceIfStartupUnfinished(this.server, this.monitor));
     const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
-    const unsafeData = dataUnsafe(this.options.host.host, this.options.bootId);
-    const writable = running && !isFenced && (state.armed || (await this.mayWrite()));
+    const unsafeData = mayHaveLostUnflushedData(this.options.host.host, this.options.bootId);
+    const writable = running && !isFenced && (state.armed || (await this.mayBeWritable()));
     // Start observing here, because a running mysqld may be fenced and reused without a restart.
     if (running) this.observer.start();
     // `started` must be the first event the core sees.
@@ -115,33 +116,33 @@ class RealMysql extends KeptMysqld implements Mysql {
     await super.stop(how);
   }
 
-  protected openTerm(): Epoch | undefined {
+  protected openTerm(): LeadershipEpoch | undefined {
     return this.monitor.openTerm;
   }
 
-  protected seen(): MysqldSnapshot {
+  protected getLastObservation(): MysqldSnapshot {
     return this.observer.snapshot;
   }
 
-  protected aside(what: string, work: (session: Session) => Promise<void>): void {
-    this.runner.aside(what, work);
+  protected runSerialised(what: string, work: (session: MysqlSession) => Promise<void>): void {
+    this.runner.runInReceiverLane(what, work);
   }
 
   protected beforeStop(): Promise<void> {
-    return this.runner.endFollow();
+    return this.runner.cancelFollow();
   }
 
   protected override stopApplying(): Promise<void> {
-    return stopReplica(this.server.session("stopReceiver"), this.server.session("stopper"));
+    return stopReplicationThreads(this.server.session("stopReceiver"), this.server.session("stopper"));
   }
 
-  setLeaderHolds(term: Term, held: string): void {
+  setLeaderGtids(term: RaftTerm, held: string): void {
     this.observer.heard = { term, held, at: performance.now() };
   }
 
   expectReceivers(): void {
     this.server.hasOpenTurn = true;
-    this.observer.shortenLog();
+    this.observer.rotateLongBinlog();
   }
 
   override snapshot(): MysqldSnapshot {
@@ -153,56 +154,66 @@ class RealMysql extends KeptMysqld implements Mysql {
     if (this.server.delayMs === delayMs) return;
     this.server.delayMs = delayMs;
     if (this.server.runningPid === undefined) return;
-    this.runner.aside("failed to set the replication delay", (session) => setDelay(session, delayMs));
+    this.runner.runInReceiverLane("failed to set the replication delay", (session) =>
+      setReplicationDelay(session, delayMs),
+    );
   }
 
   slowCommits(delayMs: number | undefined): void {
-    this.keeper.slowCommits(delayMs);
+    this.optionManager.throttleCommits(delayMs);
   }
 
   private restartApplier(error: string): void {
     this.options.log("the replication applier stopped with an error; restarting it", { error });
-    this.runner.aside("failed to restart the replication applier", async (session) => {
+    this.runner.runInReceiverLane("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
       if (this.observer.following === undefined) return;
       // Account changes keep failing until a restart has repaired the grant tables.
-      if (await hasForeignTables(this.server, session)) await this.server.kill();
-      else await session.query(START_APPLIER);
+      if (await hasForeignGrantTables(this.server, session)) await this.server.kill();
+      else await session.query(START_APPLIER_SQL);
     });
   }
 
   /** Never rejects, because an unreachable mysqld must still be fenced. */
-  private async takeOver(): Promise<void> {
-    this.server.logins.takeOver();
-    const late = (): Error => new Error("mysqld is not responding");
-    const ended = withTimeout(this.server.endPreviousAgent(), this.server.limits.readOnlyMs, late);
+  private async adoptRunningMysqld(): Promise<void> {
+    this.server.logins.markUnknown();
+    const createTimeoutError = (): Error => new Error("mysqld is not responding");
+    const ended = withTimeout(
+      this.server.killPreviousAgentSessions(),
+      this.server.limits.readOnlyMs,
+      createTimeoutError,
+    );
     await ended.catch((error: unknown) =>
-      this.options.log("the previous agent's sessions have not been killed yet", { error: errorText(error) }),
+      this.options.log("the previous agent's sessions have not been killed yet", {
+        error: getErrorMessage(error),
+      }),
     );
     await openFenceSessions(this.server);
-    void saveRunning(this.options.paths.datadir, this.server.configFile).catch(() => undefined);
+    void saveLastGoodConfigIfMissing(this.options.paths.datadir, this.server.configFile).catch(
+      () => undefined,
+    );
   }
 
   /** mysqld counts as writable unless it is shown to be fenced. */
-  private async mayWrite(): Promise<boolean> {
+  private async mayBeWritable(): Promise<boolean> {
     const sql = "SELECT @@global.super_read_only ro, @@global.rpl_semi_sync_source_enabled semi";
     try {
       const row = await this.server.session("control").row(sql, this.server.limits.readOnlyMs);
       return Number(row["ro"]) !== 1 || Number(row["semi"]) !== 0;
     } catch (error) {
       this.options.log("failed to check whether mysqld is writable; assuming that it is", {
-        error: errorText(error),
+        error: getErrorMessage(error),
       });
       return true;
     }
   }
 
-  private onVerbEnd(event: Event): void {
-    this.observer.changed();
+  private onActionEnd(event: RaftEvent): void {
+    this.observer.markChanged();
     if (event.type === "mysqldReady") {
       this.server.startErrorReason = undefined;
       this.observer.start();
-      this.keeper.set();
+      this.optionManager.set();
     }
     if (event.type === "followed") {
       this.observer.following = event.term;
@@ -210,7 +221,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     }
     if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
-    if (event.type === "quiesced") this.writeDown();
+    if (event.type === "quiesced") this.updateDirtyPageFlushing();
     // Clients cannot log in from here on, so opening these sessions delays none of them.
     if (event.type === "quiesced" || event.type === "fenced") this.server.keepSessions("replica");
     this.emit(event);
@@ -218,44 +229,46 @@ class RealMysql extends KeptMysqld implements Mysql {
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
   }
 
-  private onOpened(term: Term): void {
-    this.opened(term === this.expected ? CLIENTS_MS : 0);
+  private onOpened(term: RaftTerm): void {
+    this.opened(term === this.switchoverTerm ? CLIENT_HEAD_START_MS : 0);
     if (this.server.wholeIn !== term) return;
-    const stop = async (session: Session): Promise<void> => {
-      if (this.monitor.openTerm === term) await session.query(`${STOP_APPLIER} FOR CHANNEL ''`);
+    const stop = async (session: MysqlSession): Promise<void> => {
+      if (this.monitor.openTerm === term) await session.query(`${STOP_APPLIER_SQL} FOR CHANNEL ''`);
     };
     setTimeout(
-      () => this.runner.aside("failed to stop the idle replication applier", stop),
-      CLIENTS_MS,
+      () => this.runner.runInReceiverLane("failed to stop the idle replication applier", stop),
+      CLIENT_HEAD_START_MS,
     ).unref();
   }
 
-  private expectClients(term: Term): void {
-    this.expected = term;
-    void rehearseArm(this.server);
+  private expectClients(term: RaftTerm): void {
+    this.switchoverTerm = term;
+    void warmUpPromotionQueries(this.server);
     void this.server.openSessions(["monitor"]).catch(() => undefined);
   }
 
   /** Handles a recent primary. On any other member, the `follow` action has already admitted readers. */
-  private openForReaders(term: Term): void {
+  private openForReaders(term: RaftTerm): void {
     if (this.server.lateMs === 0) return;
     const { lateWriters } = this;
-    const open = async (session: Session): Promise<void> => {
+    const open = async (session: MysqlSession): Promise<void> => {
       const isDue = this.observer.following === term && this.lateWriters === lateWriters;
-      if (isDue) await session.query(OPEN_FOR_READERS);
+      if (isDue) await session.query(DISABLE_OFFLINE_MODE_SQL);
     };
-    void lateWriters?.then(() => this.runner.aside("failed to turn off offline_mode for readers", open));
+    void lateWriters?.then(() =>
+      this.runner.runInReceiverLane("failed to turn off offline_mode for readers", open),
+    );
   }
 
-  private emit(event: Event): void {
-    if (this.early !== undefined) this.early.push(event);
+  private emit(event: RaftEvent): void {
+    if (this.bufferedEvents !== undefined) this.bufferedEvents.push(event);
     else this.listener?.(event);
   }
 
   private flush(): void {
-    const early = this.early ?? [];
-    this.early = undefined;
-    for (const event of early) this.emit(event);
+    const buffered = this.bufferedEvents ?? [];
+    this.bufferedEvents = undefined;
+    for (const event of buffered) this.emit(event);
   }
 }
 
@@ -264,13 +277,17 @@ class RealMysql extends KeptMysqld implements Mysql {
  * unfinished startup. Such a mysqld is therefore fenced here, before it is reported to the core.
  * @returns whether it was fenced, which may have killed it
  */
-async function fenceIfStartupUnfinished(server: Server, monitor: Monitor): Promise<boolean> {
+async function fenceIfStartupUnfinished(
+  server: MysqldServer,
+  monitor: PrimaryHealthMonitor,
+): Promise<boolean> {
   if (!(await isStartupUnfinished(server))) {
     reapplyStartupSettings(server);
     return false;
   }
   await server.withoutExitReports(
-    () => new Promise((resolve) => new VerbRunner(server, monitor, resolve).start(0, { verb: "fence" })),
+    () =>
+      new Promise((resolve) => new MysqldActionRunner(server, monitor, resolve).start(0, { verb: "fence" })),
   );
   await server.supervisor.request({ do: "arm", armed: false });
   return true;

@@ -4,9 +4,9 @@ import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { createMysql, type MysqlOptions } from ".";
+import { createRaftMysqld, type ManagedMysqldOptions } from ".";
 import { openFenceSessions } from "../mysqld/boot";
-import type { Server as Mysqld } from "../mysqld/server";
+import type { MysqldServer as Mysqld } from "../mysqld/server";
 
 let directory: string;
 const servers: Server[] = [];
@@ -22,7 +22,8 @@ afterEach(async () => {
   // finished.
   const exit = { pid: 7, kind: "serve", code: null, signal: "SIGKILL", wanted: false, watchdog: false };
   const notice = `${JSON.stringify({ notice: "exit", exit })}\n`;
-  for (const socket of supervisors.splice(0)) await new Promise<void>((told) => socket.end(notice, told));
+  for (const socket of supervisors.splice(0))
+    await new Promise<void>((resolve) => socket.end(notice, resolve));
   for (const socket of sockets.splice(0)) socket.destroy();
   for (const server of servers.splice(0)) server.close();
   await rm(directory, { recursive: true });
@@ -50,9 +51,9 @@ const supervisor = (): Promise<void> =>
     });
   });
 
-function agentsMysql(readOnlyMs = 100) {
+function createAgentMysqld(readOnlyMs = 100) {
   const at = (name: string): string => join(directory, name);
-  const options: Partial<MysqlOptions> = {
+  const options: Partial<ManagedMysqldOptions> = {
     bootId: "boot",
     paths: {
       socket: at("mysqld"),
@@ -71,7 +72,7 @@ function agentsMysql(readOnlyMs = 100) {
     limits: { readOnlyMs, observeMs: 60_000 },
     log: () => undefined,
   };
-  return createMysql(options as MysqlOptions);
+  return createRaftMysqld(options as ManagedMysqldOptions);
 }
 
 const found = { mysqld: "running", writable: true, unsafeData: false };
@@ -84,7 +85,7 @@ test("a new agent opens the fencing sessions before any fence is requested", asy
     socket.destroy();
   });
   // The timeout is long enough for every connection to be rejected, even on a busy machine.
-  expect(await agentsMysql(10_000).inspect()).toEqual(found);
+  expect(await createAgentMysqld(10_000).inspect()).toEqual(found);
   // One connection kills the previous agent's sessions, and two are for the fence.
   expect(connections).toBeGreaterThanOrEqual(3);
 });
@@ -93,17 +94,17 @@ test("an unresponsive mysqld does not delay the agent's start", async () => {
   await supervisor();
   await listen("mysqld", () => undefined);
   const startedAt = performance.now();
-  expect(await agentsMysql().inspect()).toEqual(found);
+  expect(await createAgentMysqld().inspect()).toEqual(found);
   expect(performance.now() - startedAt).toBeLessThan(5_000); // This is the connection timeout.
 });
 
 test("waits for the fencing sessions, and opens the failover sessions in the background", async () => {
-  const asked: string[] = [];
+  const calls: string[] = [];
   const server = {
     limits: { readOnlyMs: 100 },
-    openSessions: (purposes: readonly string[]) => Promise.resolve(void asked.push(...purposes)),
-    keepSessions: (of: string) => void asked.push(of),
+    openSessions: (purposes: readonly string[]) => Promise.resolve(void calls.push(...purposes)),
+    keepSessions: (of: string) => void calls.push(of),
   };
   await openFenceSessions(server as unknown as Mysqld);
-  expect(asked).toEqual(["control", "fence", "replica"]);
+  expect(calls).toEqual(["control", "fence", "replica"]);
 });

@@ -3,116 +3,132 @@
  * Subclasses decide which member may write.
  */
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
-import type { WantedAccounts } from "../../api/wire/users";
-import { keepCertificates } from "../mysqld/certificate";
-import { EventScheduler } from "../mysqld/eventScheduler";
-import { explain, type Planned } from "../mysqld/explain";
-import { ownUsernames } from "../mysqld/gate";
-import { lookForGone } from "../mysqld/gone";
-import { OptionKeeper } from "../mysqld/optionKeeper";
-import type { MysqlOptions } from "../mysqld/options";
-import { withFormerPasswords } from "../mysqld/secrets";
-import { Server, type ServerListener } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
+import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
+import type { DesiredAccounts } from "../../api/wire/users";
+import { watchMysqldCertificates } from "../mysqld/certificate";
+import { EventSchedulerManager } from "../mysqld/eventScheduler";
+import { explainAsApplicationUser, type ExplainResult } from "../mysqld/explain";
+import { readAgentUsernames } from "../mysqld/gate";
+import { findUpgradeIncompatibilities } from "../mysqld/gone";
+import { DynamicOptionManager } from "../mysqld/optionKeeper";
+import type { ManagedMysqldOptions } from "../mysqld/options";
+import { trackPreviousPasswords } from "../mysqld/secrets";
+import { MysqldServer, type MysqldLifecycleListener } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { limitTemporaryFiles } from "../mysqld/spill";
 import { stopMysqld } from "../mysqld/stop";
-import { watchTablespaces } from "../mysqld/tablespaces";
-import { BACKUP_LOCKS, TRANSACTIONS, unfinished, type Unfinished } from "../mysqld/unfinished";
-import { LinkSession } from "../site/askLink";
-import { SiteKeeper } from "../site/keeper";
-import type { OutputSettings } from "../supervisor/printed";
-import { endRemoteRoot } from "../systemAccounts/rootAccess";
-import { keepAccounts } from "../systemAccounts/systemAccounts";
-import type { Epoch } from "../topology/member";
-import { DeclaredAccounts } from "../users/keeper";
-import { letInKnown, type LoginsPort } from "../users/logins/keeper";
-import type { MemberMysqld, SiteIntent, TableReader } from "./control";
+import { watchTablespaceEncryption } from "../mysqld/tablespaces";
+import {
+  BACKUP_LOCKS_QUERY,
+  OPEN_TRANSACTIONS_QUERY,
+  summariseLongTransactions,
+  type LongTransactionSummary,
+} from "../mysqld/unfinished";
+import { ReplicationLinkSession } from "../site/askLink";
+import { SiteRoleManager } from "../site/keeper";
+import type { PodLogSettings } from "../supervisor/printed";
+import { watchRemoteRootSessions } from "../systemAccounts/rootAccess";
+import { startSystemAccountSync } from "../systemAccounts/systemAccounts";
+import type { LeadershipEpoch } from "../topology/member";
+import { DeclaredAccountsReconciler } from "../users/keeper";
+import { startAuthCacheWarmer, type AuthCacheWarmerPort } from "../users/logins/keeper";
+import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
 
-const LOOK_LIMIT_MS = 2_000;
+const DIAGNOSTIC_TIMEOUT_MS = 2_000;
 /** Used if the supervisor has not announced a shutdown deadline. */
-const STOP_LIMIT_MS = 40_000;
+const DEFAULT_STOP_TIMEOUT_MS = 40_000;
 
-export abstract class KeptMysqld implements MemberMysqld {
-  protected readonly server: Server;
-  protected readonly keeper: OptionKeeper;
-  protected readonly scheduler: EventScheduler;
-  protected readonly site: SiteKeeper;
+export abstract class ManagedMysqld implements MemberMysqld {
+  protected readonly server: MysqldServer;
+  protected readonly optionManager: DynamicOptionManager;
+  protected readonly scheduler: EventSchedulerManager;
+  protected readonly site: SiteRoleManager;
   /** Provisions the accounts from the Secrets if this member is the primary. */
   private readonly provision: () => Promise<void>;
-  private readonly shutRootOut: () => Promise<void>;
-  private readonly accounts: DeclaredAccounts;
-  readonly know: LoginsPort["know"];
-  readonly tables: TableReader = this.readerOf("verify");
-  readonly about: TableReader = this.readerOf("about");
-  readonly often: TableReader = this.readerOf("observe");
+  private readonly disconnectRemoteRoot: () => Promise<void>;
+  private readonly accounts: DeclaredAccountsReconciler;
+  readonly addPasswords: AuthCacheWarmerPort["addPasswords"];
+  readonly tables: SqlBatchRunner = this.createBatchRunner("verify");
+  readonly about: SqlBatchRunner = this.createBatchRunner("about");
+  readonly often: SqlBatchRunner = this.createBatchRunner("observe");
   private stopped = false;
   /** When the pod will be killed, in monotonic milliseconds. Undefined unless it is terminating. */
-  private endsAt: number | undefined;
+  private shutdownDeadline: number | undefined;
 
   /** Returns the term in which clients may write here, if there is one. */
-  protected abstract openTerm(): Epoch | undefined;
-  protected abstract seen(): MysqldSnapshot;
+  protected abstract openTerm(): LeadershipEpoch | undefined;
+  protected abstract getLastObservation(): MysqldSnapshot;
   /** Runs work that must not interleave with the topology's own statements. Errors are logged. */
-  protected abstract aside(what: string, work: (session: Session) => Promise<void>): void;
+  protected abstract runSerialised(
+    failureMessage: string,
+    work: (session: MysqlSession) => Promise<void>,
+  ): void;
   /** Resolves when nothing is running that could relax mysqld's durability again. */
   protected abstract beforeStop(): Promise<void>;
 
   constructor(
-    protected readonly options: MysqlOptions,
-    listener: ServerListener,
+    protected readonly options: ManagedMysqldOptions,
+    listener: MysqldLifecycleListener,
   ) {
-    this.server = new Server(
-      { ...options, secrets: withFormerPasswords(options.secrets) },
+    this.server = new MysqldServer(
+      { ...options, secrets: trackPreviousPasswords(options.secrets) },
       {
         onExit: (exit) => {
           options.log("mysqld exited", { ...exit });
           listener.onExit(exit);
         },
         onShutdown: (limitMs) => {
-          this.endsAt = performance.now() + limitMs;
-          this.writeDown();
+          this.shutdownDeadline = performance.now() + limitMs;
+          this.updateDirtyPageFlushing();
           listener.onShutdown(limitMs);
         },
       },
     );
-    this.site = new SiteKeeper(this.server, {
+    this.site = new SiteRoleManager(this.server, {
       openTerm: () => (this.server.handsOver ? undefined : this.openTerm()),
       changed: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
       prepare: (session, writes) => this.prepareSite(session, writes),
     });
-    const writesTerm = (): Epoch | undefined => this.writesTerm();
-    this.provision = keepAccounts(this.server, writesTerm);
-    this.shutRootOut = endRemoteRoot(this.server);
-    this.accounts = new DeclaredAccounts(this.server, writesTerm);
-    const answers = (): boolean => this.seen().version !== undefined;
-    this.know = letInKnown(this.server, answers);
-    keepCertificates(this.server, answers);
-    this.scheduler = new EventScheduler(this.server);
-    this.keeper = new OptionKeeper(this.server, (what, work) => this.aside(what, work));
+    const writesTerm = (): LeadershipEpoch | undefined => this.writesTerm();
+    this.provision = startSystemAccountSync(this.server, writesTerm);
+    this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
+    this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm);
+    const isResponsive = (): boolean => this.getLastObservation().version !== undefined;
+    this.know = startAuthCacheWarmer(this.server, isResponsive);
+    watchMysqldCertificates(this.server, isResponsive);
+    this.scheduler = new EventSchedulerManager(this.server);
+    this.optionManager = new DynamicOptionManager(this.server, (failureMessage, work) =>
+      this.runSerialised(failureMessage, work),
+    );
     limitTemporaryFiles(this.server);
     const { keyring, limits } = this.server;
-    if (keyring) setInterval(() => void keyring.followSecret(), limits.filesMs).unref();
-    if (keyring) watchTablespaces(this.server, answers);
+    if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
+    if (keyring) watchTablespaceEncryption(this.server, isResponsive);
   }
 
   /** Like `openTerm`, but undefined while a remote cluster is the writer. */
-  private writesTerm(): Epoch | undefined {
+  private writesTerm(): LeadershipEpoch | undefined {
     return this.site.isClosed ? undefined : this.openTerm();
   }
 
-  private readerOf(purpose: string): TableReader {
-    return { ask: (statements, limitMs) => this.server.session(purpose).batch(statements, limitMs) };
+  private createBatchRunner(purpose: string): SqlBatchRunner {
+    return { runBatch: (statements, limitMs) => this.server.session(purpose).batch(statements, limitMs) };
   }
 
   async watchdog(armed: boolean): Promise<void> {
     await this.server.supervisor.request({ do: "arm", armed });
   }
 
-  async stop({ clean, limitMs = this.leftMs() }: { clean: boolean; limitMs?: number }): Promise<void> {
+  async stop({
+    clean,
+    limitMs = this.getShutdownRemainingMs(),
+  }: {
+    clean: boolean;
+    limitMs?: number;
+  }): Promise<void> {
     await stopMysqld(this.server, {
       clean,
       limitMs,
@@ -126,19 +142,21 @@ export abstract class KeptMysqld implements MemberMysqld {
     return Promise.resolve();
   }
 
-  private leftMs(): number {
-    return this.endsAt === undefined ? STOP_LIMIT_MS : Math.max(0, this.endsAt - performance.now());
+  private getShutdownRemainingMs(): number {
+    return this.shutdownDeadline === undefined
+      ? DEFAULT_STOP_TIMEOUT_MS
+      : Math.max(0, this.shutdownDeadline - performance.now());
   }
 
-  gone(series: string): ReturnType<typeof lookForGone> {
-    return lookForGone(this.server.session("look"), series);
+  checkUpgrade(series: string): ReturnType<typeof findUpgradeIncompatibilities> {
+    return findUpgradeIncompatibilities(this.server.session("look"), series);
   }
 
-  async unfinished(): Promise<Unfinished | undefined> {
-    const statements = [TRANSACTIONS, BACKUP_LOCKS, "SHOW PROCESSLIST"];
-    const answers = await this.server.session("look").batch(statements, LOOK_LIMIT_MS);
+  async findLongTransactions(): Promise<LongTransactionSummary | undefined> {
+    const statements = [OPEN_TRANSACTIONS_QUERY, BACKUP_LOCKS_QUERY, "SHOW PROCESSLIST"];
+    const answers = await this.server.session("look").batch(statements, DIAGNOSTIC_TIMEOUT_MS);
     const [transactions = [], locks = [], list = []] = answers;
-    return unfinished({ transactions, locks, list }, await ownUsernames(this.server));
+    return summariseLongTransactions({ transactions, locks, list }, await readAgentUsernames(this.server));
   }
 
   snapshot(): MysqldSnapshot {
@@ -147,12 +165,12 @@ export abstract class KeptMysqld implements MemberMysqld {
     const openTerm = this.openTerm();
     const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
     return {
-      ...this.seen(),
+      ...this.getLastObservation(),
       pid,
       membersPort,
       certificates,
       certificateEndsAt,
-      options: this.keeper.taken,
+      options: this.optionManager.status,
       ...(lastEnd && { lastEnd: { ...lastEnd, errors: [...lastEnd.errors] } }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
       accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
@@ -172,11 +190,11 @@ export abstract class KeptMysqld implements MemberMysqld {
     const { event_scheduler: events, max_binlog_cache_size: commits, ...online } = config;
     this.server.askedCommitLimit = commits === undefined ? undefined : Number(commits);
     this.scheduler.asked = events;
-    this.keeper.want(online);
+    this.optionManager.setDesired(online);
   }
 
-  declare(wanted: WantedAccounts): string | undefined {
-    return this.accounts.take(wanted);
+  declare(wanted: DesiredAccounts): string | undefined {
+    return this.accounts.setDesiredState(wanted);
   }
 
   declared(): AccountsReport {
@@ -186,7 +204,7 @@ export abstract class KeptMysqld implements MemberMysqld {
   setRootAccess({ remote }: { readonly remote: boolean }): void {
     if (this.server.remoteRoot === remote) return;
     this.server.remoteRoot = remote;
-    void this.provision().then(() => this.shutRootOut());
+    void this.provision().then(() => this.disconnectRemoteRoot());
   }
 
   setReadOnly(readOnly: boolean): void {
@@ -196,19 +214,19 @@ export abstract class KeptMysqld implements MemberMysqld {
   setSite({ clusterIds, follows }: SiteIntent): void {
     this.server.clusterIds = clusterIds;
     this.server.followedSite = follows;
-    this.site.hear(follows?.deposed);
+    this.site.recordDemotion(follows?.deposed);
   }
 
-  orderSite(request: SiteRequest): Promise<SiteAnswer> {
-    return this.site.obey(request);
+  handleSiteRequest(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+    return this.site.handleCommand(request);
   }
 
-  openLink(): Promise<LinkSession> {
-    return LinkSession.open(this.server);
+  openLink(): Promise<ReplicationLinkSession> {
+    return ReplicationLinkSession.open(this.server);
   }
 
   /** Called before this cluster gives the writer role to a remote cluster, and before it takes that role. */
-  protected prepareSite(_session: Session, _writes: boolean): Promise<void> {
+  protected prepareSite(_session: MysqlSession, _writes: boolean): Promise<void> {
     return Promise.resolve();
   }
 
@@ -234,44 +252,44 @@ export abstract class KeptMysqld implements MemberMysqld {
 
   setStopped(stopped: boolean): void {
     this.stopped = stopped;
-    this.writeDown();
+    this.updateDirtyPageFlushing();
   }
 
   /**
    * A mysqld that is about to stop flushes its dirty pages as soon as no client can write, because a shutdown
    * with gigabytes of them takes minutes. If the stop is cancelled, its options are restored.
    */
-  protected writeDown(): void {
-    const leaves = this.stopped || this.endsAt !== undefined;
-    this.keeper.flush(leaves && this.openTerm() === undefined);
+  protected updateDirtyPageFlushing(): void {
+    const willStop = this.stopped || this.shutdownDeadline !== undefined;
+    this.optionManager.setFlushing(willStop && this.openTerm() === undefined);
   }
 
   async tryBundle(path: string): Promise<void> {
     await this.server.supervisor.request({ do: "bundle", path });
   }
 
-  explain(statement: string, database: string | undefined): Promise<Planned> {
-    return explain(this.options, statement, database);
+  explain(statement: string, database: string | undefined): Promise<ExplainResult> {
+    return explainAsApplicationUser(this.options, statement, database);
   }
 
-  async ownUsers(): Promise<readonly string[]> {
-    return [...(await ownUsernames(this.server)), LINK_USERNAME];
+  async listOwnUsers(): Promise<readonly string[]> {
+    return [...(await readAgentUsernames(this.server)), LINK_USERNAME];
   }
 
-  isBorrowed(id: number, user: string): boolean {
+  isExcludedLogin(id: number, user: string): boolean {
     return this.server.borrowed.has(id, user);
   }
 
-  async setOutput(settings: OutputSettings): Promise<void> {
+  async setOutput(settings: PodLogSettings): Promise<void> {
     const { supervisor } = this.server;
     await supervisor
       .request({ do: "output", settings })
       .catch((error: unknown) =>
-        this.options.log("failed to change the format of the pod's log", { error: errorText(error) }),
+        this.options.log("failed to change the format of the pod's log", { error: getErrorMessage(error) }),
       );
   }
 
-  async refusedBundle(): Promise<string | undefined> {
-    return (await this.server.state()).refusedBundle;
+  async readBundleRejection(): Promise<string | undefined> {
+    return (await this.server.readProcessState()).refusedBundle;
   }
 }

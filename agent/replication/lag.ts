@@ -1,8 +1,8 @@
 /** Estimates a replica's lag from successive observations of mysqld. */
-import { containsGtid, type GtidSet } from "../../api/mysql/gtid";
+import { containsGtidSet, type GtidSet } from "../../api/mysql/gtid";
 
 /** Within this time of connecting, a receiver has fetched at least part of its backlog. */
-const BACKLOG_SHOWS_MS = 2_000;
+const BACKLOG_VISIBLE_AFTER_MS = 2_000;
 /**
  * A replica with no more lag than this has caught up: while clients write there is always something to apply.
  */
@@ -10,7 +10,7 @@ const CAUGHT_UP_MS = 1_000;
 /**
  * Lag below `lagMs` that remains after `afterMs` is caused by the load, and lasts as long as the load does.
  */
-const STEADY = { afterMs: 60_000, lagMs: 10_000 } as const;
+const STEADY_STATE = { afterMs: 60_000, lagMs: 10_000 } as const;
 
 /** A received set that is not fully executed yet. `at` uses only this member's clock. */
 interface Sample {
@@ -18,7 +18,7 @@ interface Sample {
   readonly received: GtidSet;
 }
 
-export interface Lag {
+export interface ReplicationLagState {
   readonly ms: number;
   /** The replica has caught up at least once since mysqld started. */
   readonly caughtUp: boolean;
@@ -29,9 +29,9 @@ export interface Lag {
   readonly connection?: { readonly since: number; readonly caughtUp: boolean };
 }
 
-export const UNKNOWN_LAG: Lag = { ms: 0, caughtUp: false, samples: [] };
+export const UNKNOWN_REPLICATION_LAG: ReplicationLagState = { ms: 0, caughtUp: false, samples: [] };
 
-export interface Look {
+export interface ReplicationLagObservation {
   readonly at: number;
   readonly connected: boolean;
   /** A writable member is the primary, so it has no lag. */
@@ -45,19 +45,22 @@ export interface Look {
 }
 
 /** How far the applier is behind, plus how long the receiver has been disconnected. */
-export function afterLook(before: Lag, look: Look): Lag {
-  const { at, connected } = look;
-  const connectedAt = connected || look.writable ? at : before.connectedAt;
-  const awayMs = connectedAt === undefined ? 0 : Math.round(at - connectedAt);
-  const samples = sampled(before.samples, look);
+export function updateReplicationLag(
+  before: ReplicationLagState,
+  observation: ReplicationLagObservation,
+): ReplicationLagState {
+  const { at, connected } = observation;
+  const connectedAt = connected || observation.writable ? at : before.connectedAt;
+  const disconnectedMs = connectedAt === undefined ? 0 : Math.round(at - connectedAt);
+  const samples = updateSamples(before.samples, observation);
   const { since, caughtUp } = before.connection ?? { since: at, caughtUp: false };
   // Once the replica has caught up, Seconds_Behind_Source would only add clock jumps and replayed old
   // timestamps.
-  const ms = behindMs(samples, at, caughtUp ? 0 : look.behindSeconds) + awayMs;
-  const isDone = caughtUp || hasAll(look) || hasCaughtUp(at - since, ms);
+  const ms = computeApplierLagMs(samples, at, caughtUp ? 0 : observation.behindSeconds) + disconnectedMs;
+  const isDone = caughtUp || hasAllSourceGtids(observation) || hasCaughtUp(at - since, ms);
   return {
     ms,
-    caughtUp: before.caughtUp || look.writable || (connected && isDone),
+    caughtUp: before.caughtUp || observation.writable || (connected && isDone),
     samples,
     connectedAt,
     connection: connected ? { since, caughtUp: isDone } : undefined,
@@ -65,26 +68,29 @@ export function afterLook(before: Lag, look: Look): Lag {
 }
 
 /** The source's report may be slightly out of date. */
-const hasAll = ({ at, executed, source }: Look): boolean =>
-  source !== undefined && at - source.at < CAUGHT_UP_MS && containsGtid(executed, source.held);
+const hasAllSourceGtids = ({ at, executed, source }: ReplicationLagObservation): boolean =>
+  source !== undefined && at - source.at < CAUGHT_UP_MS && containsGtidSet(executed, source.held);
 
 const hasCaughtUp = (connectedMs: number, ms: number): boolean =>
-  (connectedMs >= BACKLOG_SHOWS_MS && ms < CAUGHT_UP_MS) ||
-  (connectedMs >= STEADY.afterMs && ms < STEADY.lagMs);
+  (connectedMs >= BACKLOG_VISIBLE_AFTER_MS && ms < CAUGHT_UP_MS) ||
+  (connectedMs >= STEADY_STATE.afterMs && ms < STEADY_STATE.lagMs);
 
 /**
  * Keeps the oldest sample that is not executed yet and those after it. Unchanged sets are not sampled again.
  */
-function sampled(samples: readonly Sample[], { at, received, executed }: Look): readonly Sample[] {
+function updateSamples(
+  samples: readonly Sample[],
+  { at, received, executed }: ReplicationLagObservation,
+): readonly Sample[] {
   const last = samples.at(-1);
-  const news = last === undefined || !containsGtid(last.received, received) ? [{ at, received }] : [];
-  return [...samples, ...news].filter((sample) => !containsGtid(executed, sample.received));
+  const added = last === undefined || !containsGtidSet(last.received, received) ? [{ at, received }] : [];
+  return [...samples, ...added].filter((sample) => !containsGtidSet(executed, sample.received));
 }
 
 /**
  * After a restart the samples are recent even if the backlog is old, so Seconds_Behind_Source is used too.
  * Applying that backlog may take many seconds, for which writers would wait after a switchover.
  */
-function behindMs([oldest]: readonly Sample[], now: number, behindSeconds: number): number {
+function computeApplierLagMs([oldest]: readonly Sample[], now: number, behindSeconds: number): number {
   return oldest === undefined ? 0 : Math.max(Math.round(now - oldest.at), (behindSeconds - 1) * 1_000);
 }

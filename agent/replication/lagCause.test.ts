@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { causeOf } from "./lagCause";
+import { describeLagCause } from "./lagCause";
 
 const lock = { name: "shop.orders", type: "TABLE", id: 36, user: "app", since: 1_766_406_960 };
 
@@ -20,4 +20,4 @@ test.each([
     says: "is scanning table lab.t to apply row changes, because the table has no primary key",
   },
   { name: "nothing if the lag is due to load", rows: [[], [], []], says: undefined },
-])("the lag diagnosis reports $name", ({ rows, says }) => expect(causeOf(rows)).toBe(says));
+])("the lag diagnosis reports $name", ({ rows, says }) => expect(describeLagCause(rows)).toBe(says));

@@ -3,14 +3,14 @@
  * without a key that the applier has to scan. The queries run only while the replica lags, and need the
  * Performance Schema.
  */
-import { errorText } from "../../api/kinds/errorText";
-import type { Server } from "../mysqld/server";
-import type { Row } from "../mysqld/session";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { MysqldServer } from "../mysqld/server";
+import type { SqlRow } from "../mysqld/session";
 
 /** A lag of a second or two is normal under load. */
-const FROM_MS = 5_000;
-const LOOK_MS = 10_000;
-const LIMIT_MS = 2_000;
+const MIN_LAG_MS = 5_000;
+const CHECK_INTERVAL_MS = 10_000;
+const QUERY_TIMEOUT_MS = 2_000;
 
 const WORKERS = "SELECT thread_id FROM performance_schema.replication_applier_status_by_worker";
 
@@ -47,12 +47,12 @@ const NO_KEY = `SELECT CONCAT_WS('.', g.object_schema, g.object_name) name FROM 
     AND g.owner_thread_id IN (${WORKERS}) AND NOT EXISTS (SELECT 1 FROM information_schema.statistics s
       WHERE s.table_schema = g.object_schema AND s.table_name = g.object_name AND s.non_unique = 0) LIMIT 1`;
 
-export const CAUSES = [TABLE_LOCK, ROW_LOCK, NO_KEY] as const;
+export const LAG_CAUSE_QUERIES = [TABLE_LOCK, ROW_LOCK, NO_KEY] as const;
 
 /** Returns text that follows the member's name, or undefined if no cause was found. */
-export function causeOf([table, rows, noKey]: readonly (readonly Row[])[]): string | undefined {
+export function describeLagCause([table, rows, noKey]: readonly (readonly SqlRow[])[]): string | undefined {
   const lock = table?.[0] ?? rows?.[0];
-  if (lock) return waitingFor(lock);
+  if (lock) return describeLockWait(lock);
   const [found] = noKey ?? [];
   return (
     found &&
@@ -60,49 +60,52 @@ export function causeOf([table, rows, noKey]: readonly (readonly Row[])[]): stri
   );
 }
 
-function waitingFor({ name, type, id, user, since }: Row): string {
+function describeLockWait({ name, type, id, user, since }: SqlRow): string {
   const what = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
     String(type)
   ];
   const from =
-    since === null || since === undefined ? "" : `, in a transaction since ${timeOf(Number(since))}`;
-  const whom = `connection ${String(id)} (user ${String(user)}${from})`;
-  return `is waiting for ${what ?? "a lock"} held by ${whom}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
+    since === null || since === undefined ? "" : `, in a transaction since ${formatUtcTime(Number(since))}`;
+  const holder = `connection ${String(id)} (user ${String(user)}${from})`;
+  return `is waiting for ${what ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
 }
 
-const timeOf = (seconds: number): string => `${new Date(seconds * 1_000).toISOString().slice(11, 16)}Z`;
+const formatUtcTime = (seconds: number): string =>
+  `${new Date(seconds * 1_000).toISOString().slice(11, 16)}Z`;
 
-export class LagCause {
-  private lookedAt = -Infinity;
+export class LagCauseDetector {
+  private checkedAt = -Infinity;
   private busy = false;
   private cause: string | undefined;
 
-  constructor(private readonly server: Server) {}
+  constructor(private readonly server: MysqldServer) {}
 
   /**
    * Returns the last cause found and refreshes it in the background. `lagMs` is undefined on a primary, and
    * `delayMs` is the configured replication delay.
    */
-  of(lagMs: number | undefined, delayMs: number): string | undefined {
-    if (lagMs === undefined || lagMs < FROM_MS || delayMs > 0) {
+  getCause(lagMs: number | undefined, delayMs: number): string | undefined {
+    if (lagMs === undefined || lagMs < MIN_LAG_MS || delayMs > 0) {
       this.cause = undefined;
       return undefined;
     }
     const now = performance.now();
-    if (now - this.lookedAt >= LOOK_MS && !this.busy) {
-      this.lookedAt = now;
+    if (now - this.checkedAt >= CHECK_INTERVAL_MS && !this.busy) {
+      this.checkedAt = now;
       this.busy = true;
-      void this.look().finally(() => (this.busy = false));
+      void this.check().finally(() => (this.busy = false));
     }
     return this.cause;
   }
 
-  private async look(): Promise<void> {
+  private async check(): Promise<void> {
     try {
-      this.cause = causeOf(await this.server.session("look").batch(CAUSES, LIMIT_MS));
+      this.cause = describeLagCause(
+        await this.server.session("look").batch(LAG_CAUSE_QUERIES, QUERY_TIMEOUT_MS),
+      );
     } catch (error) {
       this.server.options.log("failed to determine the cause of the replication lag", {
-        error: errorText(error),
+        error: getErrorMessage(error),
       });
     }
   }

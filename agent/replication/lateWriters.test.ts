@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { untilNobodyComes } from "./lateWriters";
+import { waitUntilWritersAreRerouted } from "./lateWriters";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -18,7 +18,7 @@ test.each<[string, (ms: number) => number, number]>([
     },
     session: () => ({ row: async () => ({ Value: refusedAfter(passed()) }) }) as never,
   };
-  const opened = untilNobodyComes(server).then(passed);
+  const opened = waitUntilWritersAreRerouted(server).then(passed);
   await vi.runAllTimersAsync();
   expect(await opened).toBe(closedMs);
 });

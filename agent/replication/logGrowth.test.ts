@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { graceMs, growthAfter, type LogGrowth } from "./logGrowth";
+import { computeLargeCommitGraceMs, updateBinlogGrowth, type BinlogGrowth } from "./logGrowth";
 
 const MB = 2 ** 20;
 
 /**
  * Feeds in binary log sizes in MB. A trailing "-" means that nothing has committed since the previous sample.
  */
-const looks = (...all: readonly string[]): LogGrowth | undefined =>
-  all.reduce<LogGrowth | undefined>(
-    (last, look) => growthAfter(last, parseInt(look) * MB, !look.endsWith("-")),
+const applySamples = (...all: readonly string[]): BinlogGrowth | undefined =>
+  all.reduce<BinlogGrowth | undefined>(
+    (last, sample) => updateBinlogGrowth(last, parseInt(sample) * MB, !sample.endsWith("-")),
     undefined,
   );
 
@@ -24,5 +24,5 @@ test.each([
   { name: "the large commit has completed", seen: ["100", "400-", "400", "400"], seconds: 0 },
   { name: "a large commit goes to a new file", seen: ["127", "127", "80-"], seconds: 20 },
 ])("the disk gets $seconds extra seconds when $name", ({ seen, seconds }) => {
-  expect(graceMs(looks(...seen))).toBe(seconds * 1_000);
+  expect(computeLargeCommitGraceMs(applySamples(...seen))).toBe(seconds * 1_000);
 });

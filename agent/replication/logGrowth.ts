@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 
 /** The size of the newest binary log. */
-export interface LogGrowth {
+export interface BinlogGrowth {
   /** The size when commits last completed. Later bytes may not be on disk yet. */
   readonly before: number;
   readonly bytes: number;
@@ -19,26 +19,30 @@ export interface LogGrowth {
  */
 const LARGE_BYTES = 64 * 2 ** 20;
 /** A slower disk counts as hung. */
-const SLOWEST_BYTES = 4 * 2 ** 20;
+const MIN_BYTES_PER_SECOND = 4 * 2 ** 20;
 
 /**
  * `last` is undefined for the first sample. `hasCommitted` means that commits have completed since the last
  * one.
  */
-export function growthAfter(last: LogGrowth | undefined, bytes: number, passed: boolean): LogGrowth {
+export function updateBinlogGrowth(
+  last: BinlogGrowth | undefined,
+  bytes: number,
+  hasCommitted: boolean,
+): BinlogGrowth {
   if (last === undefined) return { before: bytes, bytes };
   const isNewFile = bytes < last.bytes;
   if (isNewFile) return { before: 0, bytes };
-  return { before: passed ? last.bytes : last.before, bytes };
+  return { before: hasCommitted ? last.bytes : last.before, bytes };
 }
 
-export function graceMs(growth: LogGrowth | undefined): number {
+export function computeLargeCommitGraceMs(growth: BinlogGrowth | undefined): number {
   const grown = growth === undefined ? 0 : growth.bytes - growth.before;
-  return grown < LARGE_BYTES ? 0 : (grown / SLOWEST_BYTES) * 1_000;
+  return grown < LARGE_BYTES ? 0 : (grown / MIN_BYTES_PER_SECOND) * 1_000;
 }
 
 /** @throws Error if there is no binary log yet */
-export async function newestLog(datadir: string): Promise<string> {
+export async function findNewestBinlogPath(datadir: string): Promise<string> {
   const names = (await readFile(resolve(datadir, "binlog.index"), "utf8")).trimEnd().split("\n");
   return resolve(datadir, names.at(-1) ?? "");
 }

@@ -4,23 +4,23 @@ import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { CLIENTS_MS, Monitor } from "./monitor";
-import type { Server } from "../mysqld/server";
-import type { Row } from "../mysqld/session";
+import { CLIENT_HEAD_START_MS, PrimaryHealthMonitor } from "./monitor";
+import type { MysqldServer } from "../mysqld/server";
+import type { SqlRow } from "../mysqld/session";
 
 const STATUS = "Rpl_semi_sync_source_";
-const off: Row[] = [{ Variable_name: `${STATUS}status`, Value: "OFF" }];
+const off: SqlRow[] = [{ Variable_name: `${STATUS}status`, Value: "OFF" }];
 const guard = { check: async () => undefined, reset: () => undefined };
 /** A generous timeout, so that a slow machine does not fail the test. */
-const PATIENT = { timeout: 10_000 };
+const WAIT_OPTIONS = { timeout: 10_000 };
 
 /**
  * Starts monitoring an open primary and waits for the first status query. The test decides when to respond.
  */
-async function asked(armedWith: number) {
-  let answer: (rows: readonly Row[]) => void = () => undefined;
+async function startMonitor(armedWith: number) {
+  let answer: (rows: readonly SqlRow[]) => void = () => undefined;
   const kill = vi.fn(() => Promise.resolve());
-  const query = vi.fn(() => new Promise<readonly Row[]>((resolve) => (answer = resolve)));
+  const query = vi.fn(() => new Promise<readonly SqlRow[]>((resolve) => (answer = resolve)));
   const server = {
     armedWith,
     barrierBegun: false,
@@ -29,15 +29,15 @@ async function asked(armedWith: number) {
     session: () => ({ query, batch: async () => [await query()], abort: () => undefined }),
     kill,
   };
-  const monitor = new Monitor(server as unknown as Server, () => undefined, guard);
+  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
   monitor.start(3);
   monitor.opened();
-  await vi.waitFor(() => expect(query).toHaveBeenCalled(), PATIENT);
+  await vi.waitFor(() => expect(query).toHaveBeenCalled(), WAIT_OPTIONS);
   return {
     server,
     kill,
     /** Responds, waits until the monitor has handled the response, and stops it. */
-    async answers(rows: readonly Row[]) {
+    async answers(rows: readonly SqlRow[]) {
       answer(rows);
       await new Promise((resolve) => setImmediate(resolve));
       monitor.stop();
@@ -61,7 +61,7 @@ test.each([
   },
   { name: "does not kill mysqld if semi-sync is meant to be off", asked: 0, answered: 0, kills: 0 },
 ])("$name", async ({ asked: before, answered, kills }) => {
-  const { server, kill, answers } = await asked(before);
+  const { server, kill, answers } = await startMonitor(before);
   server.armedWith = answered;
   await answers(off);
   expect(kill).toHaveBeenCalledTimes(kills);
@@ -76,12 +76,12 @@ test("reports an unresponsive primary as stalled, once", async () => {
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
   const emit = vi.fn();
-  const monitor = new Monitor(server as unknown as Server, emit, guard);
+  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
   monitor.start(3);
   await new Promise((resolve) => setTimeout(resolve, 60));
   expect(emit, "a primary that has not opened yet is subject to other timeouts").not.toHaveBeenCalled();
   monitor.opened();
-  await vi.waitFor(() => expect(emit).toHaveBeenCalled(), PATIENT);
+  await vi.waitFor(() => expect(emit).toHaveBeenCalled(), WAIT_OPTIONS);
   await new Promise((resolve) => setTimeout(resolve, 60));
   monitor.stop();
   expect(emit.mock.calls).toEqual([[{ type: "stalled", term: 3 }]]);
@@ -108,10 +108,10 @@ test.each([
       return { query: async () => on, batch: async () => [on], abort: () => undefined };
     },
   };
-  const monitor = new Monitor(server as unknown as Server, () => undefined, guard);
+  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
   monitor.start(3);
   monitor.opened();
-  await vi.advanceTimersByTimeAsync(CLIENTS_MS - 1);
+  await vi.advanceTimersByTimeAsync(CLIENT_HEAD_START_MS - 1);
   expect([...used]).toEqual(["monitor", ...early]);
   await vi.advanceTimersByTimeAsync(50);
   expect(used).toContain("probe");
@@ -126,7 +126,7 @@ describe("when a client's lock blocks the probe", () => {
   afterEach(() => rm(directory, { recursive: true }));
 
   /** Monitors an open primary whose probe fails with "Lock wait timeout exceeded". */
-  function locked() {
+  function startLockedMonitor() {
     const on = [
       { Variable_name: `${STATUS}status`, Value: "ON" },
       { Variable_name: `${STATUS}wait_sessions`, Value: "0" },
@@ -146,14 +146,14 @@ describe("when a client's lock blocks the probe", () => {
       }),
     };
     const emit = vi.fn();
-    const monitor = new Monitor(server as unknown as Server, emit, guard);
+    const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
     monitor.start(3);
     monitor.opened();
     return { monitor, emit };
   }
 
   test("reports no stall if a file can be written to the disk", async () => {
-    const { monitor, emit } = locked();
+    const { monitor, emit } = startLockedMonitor();
     await new Promise((resolve) => setTimeout(resolve, 500));
     monitor.stop();
     expect(emit).not.toHaveBeenCalled();
@@ -162,7 +162,7 @@ describe("when a client's lock blocks the probe", () => {
   test("reports a stall if the disk hangs", async () => {
     const file = join(directory, "probe");
     execFileSync("mkfifo", [file]); // Opening it for writing blocks until there is a reader.
-    const { monitor, emit } = locked();
+    const { monitor, emit } = startLockedMonitor();
     await vi.waitFor(() => expect(emit).toHaveBeenCalledWith({ type: "stalled", term: 3 }));
     monitor.stop();
     await (await open(file, "r")).close();

@@ -5,19 +5,30 @@
  */
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errorText } from "../../api/kinds/errorText";
-import type { Event, Term } from "../raft/types";
-import { freeBytes, writeThrough } from "../store/diskFull";
-import type { AcknowledgerGuard } from "./acknowledgers/guard";
-import { BlockedWritesWatch, type Blocked } from "./blockedWrites";
-import { commitLimit, setCommitLimit } from "./commitLimit";
-import { graceMs, growthAfter, newestLog, type LogGrowth } from "./logGrowth";
-import { NO_NUDGE, NUDGE_SLOTS, onStatus, type NudgeState, type SemiSyncStatus } from "./nudge";
-import type { Server } from "../mysqld/server";
-import { errorNumber, isGone, LOCK_WAIT_TIMEOUT, type Row } from "../mysqld/session";
-import { nudge } from "../mysqld/sql";
-import { isOneOfTwo } from "../site/rows";
-import { SITE_SESSION } from "../site/sql";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { RaftEvent, RaftTerm } from "../raft/types";
+import { readFreeDiskBytes, probeDiskWrite } from "../store/diskFull";
+import type { ExternalSemiSyncGuard } from "./acknowledgers/guard";
+import { BlockedWritesWatcher, type WriteBlocker } from "./blockedWrites";
+import { computeCommitSizeLimit, buildSetCommitSizeLimitSql } from "./commitLimit";
+import {
+  computeLargeCommitGraceMs,
+  updateBinlogGrowth,
+  findNewestBinlogPath,
+  type BinlogGrowth,
+} from "./logGrowth";
+import {
+  INITIAL_NUDGE_STATE,
+  MAX_PENDING_NUDGES,
+  planSemiSyncNudge,
+  type SemiSyncNudgeState,
+  type SemiSyncStatus,
+} from "./nudge";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, isMysqldDownError, ER_LOCK_WAIT_TIMEOUT, type SqlRow } from "../mysqld/session";
+import { buildSemiSyncNudgeSql } from "../mysqld/sql";
+import { isSourceOrReplicaCluster } from "../site/rows";
+import { SITE_SESSION_NAME } from "../site/sql";
 
 /** The probe has its own row, so it never waits for a nudge's lock. */
 const PROBE_SLOT = 101;
@@ -25,51 +36,53 @@ const PROBE_SLOT = 101;
  * FLUSH TABLES WITH READ LOCK can block the probe indefinitely, so the probe uses MySQL's shortest lock
  * timeout.
  */
-const IMPATIENT = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
+const SHORT_LOCK_TIMEOUTS = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
 /** With less free space than this, the next commits will not fit. */
-const ROOM_BYTES = 2 ** 20;
-const LOOK_MS = 500;
-const LIMIT_MS = 2_000;
+const MIN_FREE_BYTES = 2 ** 20;
+const DISK_CHECK_INTERVAL_MS = 500;
+const QUERY_TIMEOUT_MS = 2_000;
 /** The interval between repeated `stalled` events. */
-const AGAIN_MS = 10_000;
+const STALL_REPEAT_MS = 10_000;
 /** A new primary defers its own work this long, so that waiting clients can log in and commit first. */
-export const CLIENTS_MS = 150;
+export const CLIENT_HEAD_START_MS = 150;
 
-export class Monitor {
-  private term: Term = 0;
+export class PrimaryHealthMonitor {
+  private term: RaftTerm = 0;
   /** When the probe that has not committed yet was started. */
   private probeAt: number | undefined;
   private probedAt = -Infinity;
   /** Since when another session's lock has blocked the probe. */
   private lockedAt: number | undefined;
-  private silentAt: number | undefined;
-  private toldAt = -Infinity;
+  private unresponsiveSince: number | undefined;
+  private stallReportedAt = -Infinity;
   /** The free bytes on the volume at the last check. */
   private free = Infinity;
-  private lookedAt = -Infinity;
-  private log: string | undefined;
-  private growth: LogGrowth | undefined;
+  private diskCheckedAt = -Infinity;
+  private binlogPath: string | undefined;
+  private growth: BinlogGrowth | undefined;
   /** Commits have completed since the binary log was last measured. */
-  private passed = false;
-  private readonly blocks: BlockedWritesWatch;
+  private hasCommitted = false;
+  private readonly blockedWrites: BlockedWritesWatcher;
   /** The commit size limit that was last set, in bytes. */
   private limit: number | undefined;
   private limiting = false;
   private timer: NodeJS.Timeout | undefined;
-  private state: NudgeState = NO_NUDGE;
+  private state: SemiSyncNudgeState = INITIAL_NUDGE_STATE;
   private isOpen = false;
   private openedAt = -Infinity;
   private busy = false;
   /** Nudges that have not committed yet, by slot. */
-  private readonly hanging = new Set<number>();
+  private readonly pendingNudges = new Set<number>();
   private last: SemiSyncStatus | undefined;
 
   constructor(
-    private readonly server: Server,
-    private readonly emit: (event: Event) => void,
-    private readonly guard: Pick<AcknowledgerGuard, "check" | "reset">,
+    private readonly server: MysqldServer,
+    private readonly emit: (event: RaftEvent) => void,
+    private readonly guard: Pick<ExternalSemiSyncGuard, "check" | "reset">,
   ) {
-    this.blocks = new BlockedWritesWatch(server, (by) => this.emit({ type: "blocked", term: this.term, by }));
+    this.blockedWrites = new BlockedWritesWatcher(server, (by) =>
+      this.emit({ type: "blocked", term: this.term, by }),
+    );
   }
 
   /** The number of waiting commits at the last poll. */
@@ -82,25 +95,31 @@ export class Monitor {
   }
 
   /** What is blocking all writes, if anything. */
-  get blocked(): Blocked | undefined {
-    return this.blocks.now;
+  get blocked(): WriteBlocker | undefined {
+    return this.blockedWrites.current;
   }
 
   /** The term in which clients may write here, if there is one. */
-  get openTerm(): Term | undefined {
+  get openTerm(): RaftTerm | undefined {
     return this.isOpen && !this.server.quiesced ? this.term : undefined;
   }
 
   private get isFull(): boolean {
-    return this.free < ROOM_BYTES;
+    return this.free < MIN_FREE_BYTES;
   }
 
-  start(term: Term): void {
+  start(term: RaftTerm): void {
     this.term = term;
-    this.toldAt = -Infinity;
+    this.stallReportedAt = -Infinity;
     if (this.timer !== undefined) return;
-    this.state = NO_NUDGE;
-    this.probeAt = this.silentAt = this.lockedAt = this.log = this.growth = this.limit = undefined;
+    this.state = INITIAL_NUDGE_STATE;
+    this.probeAt =
+      this.unresponsiveSince =
+      this.lockedAt =
+      this.binlogPath =
+      this.growth =
+      this.limit =
+        undefined;
     this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
     this.free = Infinity;
     this.readFree().catch(() => undefined);
@@ -110,9 +129,9 @@ export class Monitor {
    * The limit is set in the batch that opens the primary, because a session keeps the limit of its first
    * write.
    */
-  firstLimit(): string[] {
-    this.limit = this.limitAfter(undefined);
-    return this.limit === undefined ? [] : [setCommitLimit(this.limit)];
+  buildInitialLimitSql(): string[] {
+    this.limit = this.computeLimit(undefined);
+    return this.limit === undefined ? [] : [buildSetCommitSizeLimitSql(this.limit)];
   }
 
   /** From here on, semi-sync must stay on and the probe must commit. */
@@ -120,7 +139,8 @@ export class Monitor {
     this.isOpen = true;
     this.openedAt = performance.now();
     // This many replicas have acknowledged the barrier, so they need no nudge.
-    if (this.state === NO_NUDGE) this.state = { ...NO_NUDGE, clients: this.server.armedWith };
+    if (this.state === INITIAL_NUDGE_STATE)
+      this.state = { ...INITIAL_NUDGE_STATE, clients: this.server.armedWith };
   }
 
   stop(): void {
@@ -128,17 +148,17 @@ export class Monitor {
     this.timer = undefined;
     if (this.isOpen) this.server.ledUntil = performance.now();
     this.isOpen = false;
-    this.blocks.forget();
+    this.blockedWrites.reset();
     this.guard.reset();
     if (this.probeAt !== undefined)
       this.server.session("probe").abort(new Error("this member is no longer the primary"));
     this.probeAt = undefined;
     // The site session could reopen a mysqld that is being fenced.
-    if (isOneOfTwo(this.server))
-      this.server.session(SITE_SESSION).abort(new Error("this member is no longer the primary"));
+    if (isSourceOrReplicaCluster(this.server))
+      this.server.session(SITE_SESSION_NAME).abort(new Error("this member is no longer the primary"));
     // On a replica the limit would stop the applier.
     if (this.limiting) this.server.session("limit").abort(new Error("this member is no longer the primary"));
-    for (const slot of this.hanging)
+    for (const slot of this.pendingNudges)
       this.server.session(`nudge${slot}`).abort(new Error("this member is no longer the primary"));
   }
 
@@ -146,19 +166,19 @@ export class Monitor {
     if (this.busy) return;
     this.busy = true;
     const { armedWith } = this.server;
-    const askedAt = performance.now();
+    const queriedAt = performance.now();
     try {
       const [rows = [], replicas] = await this.server
         .session("monitor")
         .batch(["SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'", "SHOW REPLICAS"], 1_000);
-      this.silentAt = undefined;
+      this.unresponsiveSince = undefined;
       if (this.timer === undefined) return;
-      const status = statusOf(rows);
+      const status = parseSemiSyncStatus(rows);
       const fingerprint = JSON.stringify([status.clients, replicas]);
       void this.guard.check({ fingerprint, isEnforced: status.on });
       await this.onStatus(status, armedWith);
     } catch (error) {
-      this.silentAt ??= askedAt;
+      this.unresponsiveSince ??= queriedAt;
       if (this.timer !== undefined) await this.onFailure(error);
     } finally {
       this.busy = false;
@@ -171,9 +191,11 @@ export class Monitor {
    * that stays unresponsive is reported as stalled.
    */
   private async onFailure(error: unknown): Promise<void> {
-    this.server.options.log("failed to read the primary's semi-sync status", { error: errorText(error) });
+    this.server.options.log("failed to read the primary's semi-sync status", {
+      error: getErrorMessage(error),
+    });
     if (!this.isOpen) return;
-    if (!isGone(error)) return this.tellStalled();
+    if (!isMysqldDownError(error)) return this.reportIfStalled();
     this.stop();
     this.server.options.log(
       "mysqld is shutting down while it is the primary; killing it so that it cannot confirm unreplicated commits",
@@ -184,76 +206,77 @@ export class Monitor {
   /**
    * @param armedWithAtQuery k when the query was sent. A response from before semi-sync was enabled is stale.
    */
-  private async onStatus(status: SemiSyncStatus, askedWith: number): Promise<void> {
+  private async onStatus(status: SemiSyncStatus, armedWithAtQuery: number): Promise<void> {
     this.last = status;
-    if (this.isOpen && askedWith > 0 && this.server.armedWith > 0 && !status.on) {
+    if (this.isOpen && armedWithAtQuery > 0 && this.server.armedWith > 0 && !status.on) {
       this.stop();
       this.server.options.log(
         "semi-sync was turned off on the primary; killing mysqld so that it cannot confirm unreplicated commits",
       );
       return this.server.kill();
     }
-    const [state, write] = onStatus(this.state, status, {
+    const [state, write] = planSemiSyncNudge(this.state, status, {
       now: performance.now(),
       nudgeMs: this.server.limits.nudgeMs,
     });
-    this.passed ||= state.acknowledged !== this.state.acknowledged;
+    this.hasCommitted ||= state.acknowledged !== this.state.acknowledged;
     this.state = state;
     if (write && this.server.barrierBegun) this.nudge();
-    if (this.isOpen && performance.now() - this.openedAt >= CLIENTS_MS) {
-      this.lookAtDisk();
+    if (this.isOpen && performance.now() - this.openedAt >= CLIENT_HEAD_START_MS) {
+      this.checkDisk();
       this.probe();
       const { probeAt, lockedAt } = this;
-      this.blocks.watch({
+      this.blockedWrites.watch({
         since: earliest(state.stalledAt, probeAt, lockedAt),
         isLock: lockedAt !== undefined && state.stalledAt === undefined,
       });
     }
-    this.tellStalled();
+    this.reportIfStalled();
   }
 
   /**
    * On a full disk mysqld waits for space indefinitely, so a stall is reported sooner than on a slow disk.
    */
-  private lookAtDisk(): void {
+  private checkDisk(): void {
     const now = performance.now();
-    if (now - this.lookedAt < LOOK_MS) return;
-    this.lookedAt = now;
+    if (now - this.diskCheckedAt < DISK_CHECK_INTERVAL_MS) return;
+    this.diskCheckedAt = now;
     void this.readFree()
       .then(() => this.limitCommits())
       .catch(() => undefined);
-    this.lookAtLog(this.server.options.paths.datadir).catch(() => undefined);
+    this.measureBinlog(this.server.options.paths.datadir).catch(() => undefined);
   }
 
   private async readFree(): Promise<void> {
-    this.free = await freeBytes(this.server.options.paths.datadir);
+    this.free = await readFreeDiskBytes(this.server.options.paths.datadir);
   }
 
   /**
    * An idle primary keeps measuring the same file. A new one matters only after a commit or while the probe
    * waits.
    */
-  private async lookAtLog(datadir: string): Promise<void> {
-    const { passed } = this;
-    this.passed = false;
-    if (passed || this.probeAt !== undefined || this.log === undefined) this.log = await newestLog(datadir);
-    const { size } = await stat(this.log);
-    this.growth = growthAfter(this.growth, size, passed);
+  private async measureBinlog(datadir: string): Promise<void> {
+    const { hasCommitted: passed } = this;
+    this.hasCommitted = false;
+    if (passed || this.probeAt !== undefined || this.binlogPath === undefined)
+      this.binlogPath = await findNewestBinlogPath(datadir);
+    const { size } = await stat(this.binlogPath);
+    this.growth = updateBinlogGrowth(this.growth, size, passed);
   }
 
   /** Without replicas, a transaction need not fit on any other volume, so only the user's limit applies. */
-  private limitAfter(last: number | undefined): number | undefined {
+  private computeLimit(last: number | undefined): number | undefined {
     const { armedWith, askedCommitLimit: asked } = this.server;
-    return commitLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
+    return computeCommitSizeLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
   }
 
   private async limitCommits(): Promise<void> {
-    const limit = this.limitAfter(this.limit);
+    const limit = this.computeLimit(this.limit);
     if (limit === undefined || this.server.armedWith < 0 || !this.isOpen || this.limiting) return;
     this.limiting = true;
     this.limit = limit;
     try {
-      await this.server.session("limit").query(setCommitLimit(limit), LIMIT_MS);
+      await this.server.session("limit").query(buildSetCommitSizeLimitSql(limit), QUERY_TIMEOUT_MS);
     } catch {
       this.limit = undefined; // The next disk check tries again.
     } finally {
@@ -268,7 +291,10 @@ export class Monitor {
   private probe(): void {
     const now = performance.now();
     const isUrgent = this.isFull || this.lockedAt !== undefined;
-    if (this.probeAt !== undefined || now - this.probedAt < (isUrgent ? LOOK_MS : this.server.limits.probeMs))
+    if (
+      this.probeAt !== undefined ||
+      now - this.probedAt < (isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeMs)
+    )
       return;
     this.probedAt = this.probeAt = now;
     void this.writeProbe(now).finally(() => (this.probeAt = undefined));
@@ -281,14 +307,14 @@ export class Monitor {
   private async writeProbe(at: number): Promise<void> {
     let isLocked = false;
     try {
-      await this.server.session("probe").batch([IMPATIENT, nudge(PROBE_SLOT)]);
-      this.passed = true;
+      await this.server.session("probe").batch([SHORT_LOCK_TIMEOUTS, buildSemiSyncNudgeSql(PROBE_SLOT)]);
+      this.hasCommitted = true;
     } catch (error) {
-      isLocked = errorNumber(error) === LOCK_WAIT_TIMEOUT;
+      isLocked = getMysqlErrorNumber(error) === ER_LOCK_WAIT_TIMEOUT;
     }
     this.lockedAt = isLocked ? (this.lockedAt ?? at) : undefined;
     if (isLocked)
-      await writeThrough(join(dirname(this.server.options.paths.datadir), "probe")).catch(() => undefined);
+      await probeDiskWrite(join(dirname(this.server.options.paths.datadir), "probe")).catch(() => undefined);
   }
 
   /**
@@ -296,11 +322,11 @@ export class Monitor {
    * event is repeated until the core steps down, because the stall may outlast whatever the core was waiting
    * for.
    */
-  private tellStalled(): void {
+  private reportIfStalled(): void {
     const now = performance.now();
-    if (!this.isStalled(now)) this.toldAt = -Infinity;
-    else if (now - this.toldAt >= AGAIN_MS) {
-      this.toldAt = now;
+    if (!this.isStalled(now)) this.stallReportedAt = -Infinity;
+    else if (now - this.stallReportedAt >= STALL_REPEAT_MS) {
+      this.stallReportedAt = now;
       this.emit({ type: "stalled", term: this.term });
     }
   }
@@ -308,15 +334,15 @@ export class Monitor {
   private isStalled(now: number): boolean {
     const { stalledMs, fullMs } = this.server.limits;
     const limitMs = this.isOpen && this.isFull ? fullMs : stalledMs;
-    const { movedAt } = this.blocks;
+    const { movedAt } = this.blockedWrites;
     // A large commit that is sent to replicas holds up the probe, too.
     const isLate = (since = Infinity, moreMs = 0): boolean =>
       now - Math.max(since, movedAt) >= limitMs + moreMs;
-    const diskMs = this.isFull ? 0 : graceMs(this.growth);
+    const diskMs = this.isFull ? 0 : computeLargeCommitGraceMs(this.growth);
     return (
       isLate(this.state.stalledAt) ||
       isLate(this.probeAt, diskMs) ||
-      now - (this.silentAt ?? Infinity) >= limitMs
+      now - (this.unresponsiveSince ?? Infinity) >= limitMs
     );
   }
 
@@ -325,23 +351,25 @@ export class Monitor {
    * transaction.
    */
   private nudge(): void {
-    const slot = Array.from({ length: NUDGE_SLOTS }, (_, at) => at).find((at) => !this.hanging.has(at));
+    const slot = Array.from({ length: MAX_PENDING_NUDGES }, (_, at) => at).find(
+      (at) => !this.pendingNudges.has(at),
+    );
     if (slot === undefined) return;
-    this.hanging.add(slot);
+    this.pendingNudges.add(slot);
     void this.server
       .session(`nudge${slot}`)
-      .query(nudge(slot))
+      .query(buildSemiSyncNudgeSql(slot))
       .catch(() => undefined)
-      .finally(() => this.hanging.delete(slot));
+      .finally(() => this.pendingNudges.delete(slot));
   }
 }
 
-function earliest(...moments: readonly (number | undefined)[]): number | undefined {
-  const known = moments.filter((at) => at !== undefined);
+function earliest(...times: readonly (number | undefined)[]): number | undefined {
+  const known = times.filter((at) => at !== undefined);
   return known.length === 0 ? undefined : Math.min(...known);
 }
 
-export function statusOf(rows: readonly Row[]): SemiSyncStatus {
+export function parseSemiSyncStatus(rows: readonly SqlRow[]): SemiSyncStatus {
   const values = new Map(
     rows.map((row) => [String(row["Variable_name"]).toLowerCase(), String(row["Value"])]),
   );

@@ -20,7 +20,7 @@ export interface SemiSyncStatus {
   readonly waits?: AcknowledgementWaits;
 }
 
-export interface NudgeState {
+export interface SemiSyncNudgeState {
   readonly clients: number;
   readonly acknowledged: number;
   /** Since when commits have waited without progress. Undefined if none is waiting. */
@@ -30,18 +30,23 @@ export interface NudgeState {
   readonly nudges: number;
 }
 
-export const NO_NUDGE: NudgeState = { clients: 0, acknowledged: 0, nudgedAt: -Infinity, nudges: 0 };
+export const INITIAL_NUDGE_STATE: SemiSyncNudgeState = {
+  clients: 0,
+  acknowledged: 0,
+  nudgedAt: -Infinity,
+  nudges: 0,
+};
 /** More would only pile up. A primary without a quorum steps down long before it reaches this limit. */
-export const NUDGE_SLOTS = 8;
+export const MAX_PENDING_NUDGES = 8;
 
 /**
  * Returns the next state and whether to nudge now. `nudgeMs` is how long a commit may wait without progress.
  */
-export function onStatus(
-  state: NudgeState,
+export function planSemiSyncNudge(
+  state: SemiSyncNudgeState,
   status: SemiSyncStatus,
   { now, nudgeMs }: { readonly now: number; readonly nudgeMs: number },
-): readonly [NudgeState, nudge: boolean] {
+): readonly [SemiSyncNudgeState, nudge: boolean] {
   const changed = status.clients !== state.clients;
   const progress = status.acknowledged !== state.acknowledged || status.waiting === 0;
   const stalledAt = status.waiting === 0 ? undefined : progress ? now : (state.stalledAt ?? now);

@@ -2,78 +2,85 @@
  * Polls mysqld to give the core hints (`observed`) and to fill the status (`snapshot`). Safety never depends
  * on it.
  */
-import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
-import { glance } from "../glance";
-import type { Event, Term } from "../raft/types";
-import { NO_RESTARTS, onApplier, type ApplierRestarts } from "./applierRestart";
-import { Counts } from "./counts";
-import { afterLook, UNKNOWN_LAG, type Look } from "./lag";
-import { LagCause } from "./lagCause";
-import { ARE_HELD } from "../mysqld/heldLogins";
+import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
+import { pollOnSharedTimer } from "../glance";
+import type { RaftEvent, RaftTerm } from "../raft/types";
+import { NO_APPLIER_RESTARTS, planApplierRestart, type ApplierRestartState } from "./applierRestart";
+import { MysqldUsageSampler } from "./counts";
+import { updateReplicationLag, UNKNOWN_REPLICATION_LAG, type ReplicationLagObservation } from "./lag";
+import { LagCauseDetector } from "./lagCause";
+import { LOGINS_HELD_SQL_CONDITION } from "../mysqld/heldLogins";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { onExecutedCount, SHORT_LOG, type LogFile } from "./rotation";
-import { clean, isPurged, ofMembers, runs, withoutValues, type Server } from "../mysqld/server";
-import { ACCESS_DENIED, type Row } from "../mysqld/session";
-import { receivedOf } from "./gtidSets";
-import { replicationAccount } from "../mysqld/sql";
+import { planBinlogRotation, MIN_TRANSACTIONS_FOR_ROTATION, type BinlogRotationState } from "./rotation";
+import {
+  stripGtidWhitespace,
+  hasSourcePurgedBinlogs,
+  findDefaultChannel,
+  isChannelRunning,
+  redactMysqlError,
+  type MysqldServer,
+} from "../mysqld/server";
+import { ER_ACCESS_DENIED, type SqlRow } from "../mysqld/session";
+import { computeReceivedGtids } from "./gtidSets";
+import { getReplicationAccount } from "../mysqld/sql";
 
-const SEEN = `SELECT @@global.gtid_executed executed, @@global.gtid_purged purged, @@global.super_read_only readOnly, @@global.offline_mode OR ${ARE_HELD} offline, @@global.server_uuid uuid, @@version version`;
-const LIMIT_MS = 2_000;
+const STATE_QUERY = `SELECT @@global.gtid_executed executed, @@global.gtid_purged purged, @@global.super_read_only readOnly, @@global.offline_mode OR ${LOGINS_HELD_SQL_CONDITION} offline, @@global.server_uuid uuid, @@version version`;
+const QUERY_TIMEOUT_MS = 2_000;
 
-export class Observer {
+export class ReplicationObserver {
   snapshot: MysqldSnapshot = {};
-  private lag = UNKNOWN_LAG;
-  private endLooks: (() => void) | undefined;
+  private lag = UNKNOWN_REPLICATION_LAG;
+  private stopPolling: (() => void) | undefined;
   private busy = false;
   /** The member is healthy and nothing was written since the previous poll, so the next poll is skipped. */
   private isCalm = false;
-  private care: ApplierRestarts = NO_RESTARTS;
-  private file: LogFile | undefined;
+  private restarts: ApplierRestartState = NO_APPLIER_RESTARTS;
+  private file: BinlogRotationState | undefined;
   private rotating = false;
-  private readonly counts: Counts;
-  private readonly cause: LagCause;
+  private readonly usage: MysqldUsageSampler;
+  private readonly lagCause: LagCauseDetector;
 
   /** @param restart queues a restart of the applier, which stopped with the given error */
   constructor(
-    private readonly server: Server,
-    private readonly emit: (event: Event) => void,
+    private readonly server: MysqldServer,
+    private readonly emit: (event: RaftEvent) => void,
     private readonly restart: (error: string) => void,
   ) {
-    this.cause = new LagCause(server);
-    this.counts = new Counts(server);
+    this.lagCause = new LagCauseDetector(server);
+    this.usage = new MysqldUsageSampler(server);
   }
 
   /**
    * The term whose leader the receiver is connected to. Undefined while an action is changing the receiver,
    * or if it should stay stopped.
    */
-  following: Term | undefined;
+  following: RaftTerm | undefined;
 
   /** The GTIDs that the leader last reported, and when, in monotonic milliseconds. */
-  heard: { readonly term: Term; readonly held: string; readonly at: number } | undefined;
+  heard: { readonly term: RaftTerm; readonly held: string; readonly at: number } | undefined;
 
   start(): void {
-    this.endLooks ??= glance(() => void this.tick(), this.server.limits.observeMs);
+    this.stopPolling ??= pollOnSharedTimer(() => void this.tick(), this.server.limits.observeMs);
   }
 
   stop(): void {
-    this.endLooks?.();
-    this.endLooks = undefined;
+    this.stopPolling?.();
+    this.stopPolling = undefined;
     this.following = undefined;
-    this.lag = UNKNOWN_LAG;
+    this.lag = UNKNOWN_REPLICATION_LAG;
     this.snapshot = {};
     this.file = undefined;
-    this.counts.forget();
+    this.usage.reset();
   }
 
   /** Ensures that the next poll is not skipped. */
-  changed(): void {
+  markChanged(): void {
     this.isCalm = false;
   }
 
   /** Call this when other members are about to replicate from this one. */
-  shortenLog(): void {
-    if (this.following !== undefined) this.lookAfterLog(SHORT_LOG);
+  rotateLongBinlog(): void {
+    if (this.following !== undefined) this.rotateBinlogIfDue(MIN_TRANSACTIONS_FOR_ROTATION);
   }
 
   private async tick(): Promise<void> {
@@ -84,21 +91,24 @@ export class Observer {
     try {
       const session = this.server.session("observe");
       const { following } = this;
-      const [channels = [], [seen] = []] = await session.batch(["SHOW REPLICA STATUS", SEEN], LIMIT_MS);
-      const status = ofMembers(channels);
-      if (this.endLooks === undefined || seen === undefined) return;
-      this.onSeen(status, seen);
-      const lost = await this.isLost(status);
+      const [channels = [], [seen] = []] = await session.batch(
+        ["SHOW REPLICA STATUS", STATE_QUERY],
+        QUERY_TIMEOUT_MS,
+      );
+      const status = findDefaultChannel(channels);
+      if (this.stopPolling === undefined || seen === undefined) return;
+      this.updateSnapshot(status, seen);
+      const lost = await this.isReceiverLost(status);
       // The loss is reported once. A receiver that shows "Connecting" retries automatically.
       if (following !== undefined && following === this.following && lost) {
         this.following = undefined;
-        this.emit({ type: "receiverLost", term: following, purged: isPurged(status) });
+        this.emit({ type: "receiverLost", term: following, purged: hasSourcePurgedBinlogs(status) });
       }
       if (following !== undefined && following === this.following) {
-        this.lookAfterApplier(status);
-        this.lookAfterLog(this.server.limits.logTransactions);
+        this.restartApplierIfDue(status);
+        this.rotateBinlogIfDue(this.server.limits.logTransactions);
       }
-      await this.counts.look();
+      await this.usage.sampleIfDue();
     } catch {
       // mysqld is starting, stopping or busy. The next poll tries again.
     } finally {
@@ -106,8 +116,8 @@ export class Observer {
     }
   }
 
-  private async isLost(status: Row | undefined): Promise<boolean> {
-    if (status?.["Replica_IO_Running"] === "No" || this.isElsewhere(status)) return true;
+  private async isReceiverLost(status: SqlRow | undefined): Promise<boolean> {
+    if (status?.["Replica_IO_Running"] === "No" || this.hasSourcePortChanged(status)) return true;
     return this.isLockedOut(status);
   }
 
@@ -115,60 +125,63 @@ export class Observer {
    * Whether the primary now accepts members on a different port. The old port may soon present a certificate
    * from another CA.
    */
-  private isElsewhere(status: Row | undefined): boolean {
+  private hasSourcePortChanged(status: SqlRow | undefined): boolean {
     const { source, options } = this.server;
     if (source === undefined || status === undefined) return false;
     return Number(status["Source_Port"]) !== options.locate(source).port;
   }
 
   /** MySQL retries indefinitely, even with a password that has been rotated twice since. */
-  private async isLockedOut(status: Row | undefined): Promise<boolean> {
-    if (Number(status?.["Last_IO_Errno"]) !== ACCESS_DENIED) return false;
-    const { password } = replicationAccount(await this.server.options.secrets());
+  private async isLockedOut(status: SqlRow | undefined): Promise<boolean> {
+    if (Number(status?.["Last_IO_Errno"]) !== ER_ACCESS_DENIED) return false;
+    const { password } = getReplicationAccount(await this.server.options.secrets());
     return password !== this.server.receiverPassword;
   }
 
-  private onSeen(status: Row | undefined, seen: Row): void {
-    const executed = clean(seen["executed"]);
-    const received = receivedOf({ retrieved: clean(status?.["Retrieved_Gtid_Set"]), executed });
+  private updateSnapshot(status: SqlRow | undefined, seen: SqlRow): void {
+    const executed = stripGtidWhitespace(seen["executed"]);
+    const received = computeReceivedGtids({
+      retrieved: stripGtidWhitespace(status?.["Retrieved_Gtid_Set"]),
+      executed,
+    });
     const readOnly = Number(seen["readOnly"]) === 1;
     const offline = Number(seen["offline"]) === 1;
     // After a clone, the lag samples of the old data no longer apply.
-    if (String(seen["uuid"]) !== this.snapshot.serverUuid) this.lag = UNKNOWN_LAG;
-    this.lag = afterLook(this.lag, {
+    if (String(seen["uuid"]) !== this.snapshot.serverUuid) this.lag = UNKNOWN_REPLICATION_LAG;
+    this.lag = updateReplicationLag(this.lag, {
       at: performance.now(),
       connected: status?.["Replica_IO_Running"] === "Yes",
       writable: !readOnly,
       received: parseGtidSet(received),
       executed: parseGtidSet(executed),
       behindSeconds: Number(status?.["Seconds_Behind_Source"] ?? 0),
-      source: this.sourceHolds(),
+      source: this.getSourceReport(),
     });
     const { ms, caughtUp } = this.lag;
     const lagMs = readOnly ? ms : undefined;
     // A delayed replica accepts direct queries, but is in no Service and is never a donor.
-    const serving = !offline && (!readOnly || runs(status)) && this.server.delayMs === 0;
+    const serving = !offline && (!readOnly || isChannelRunning(status)) && this.server.delayMs === 0;
     this.isCalm = serving && received === this.snapshot.executed;
     this.snapshot = {
       version: String(seen["version"]),
       serverUuid: String(seen["uuid"]),
       executed,
       received,
-      purged: clean(seen["purged"]),
+      purged: stripGtidWhitespace(seen["purged"]),
       lagMs,
-      lagsFor: this.cause.of(lagMs, this.server.delayMs),
+      lagsFor: this.lagCause.getCause(lagMs, this.server.delayMs),
       caughtUp,
       readOnly,
       offline,
-      ...this.counts.last,
+      ...this.usage.last,
       sourcePort: status && Number(status["Source_Port"]),
-      replication: replicationOf(status),
+      replication: summariseReplication(status),
     };
     const { address } = this.server.options;
     this.emit({ type: "observed", received, health: { serving, lagMs: lagMs ?? 0, address } });
   }
 
-  private sourceHolds(): Look["source"] {
+  private getSourceReport(): ReplicationLagObservation["source"] {
     const { heard, lag } = this;
     if (lag.connection?.caughtUp === true) return undefined; // The report is needed only to catch up.
     return heard !== undefined && heard.term === this.following
@@ -176,11 +189,11 @@ export class Observer {
       : undefined;
   }
 
-  private lookAfterApplier(status: Row | undefined): void {
+  private restartApplierIfDue(status: SqlRow | undefined): void {
     const failed = status?.["Replica_SQL_Running"] === "No" && Number(status["Last_SQL_Errno"]) !== 0;
-    const [care, start] = onApplier(this.care, { now: performance.now(), failed });
-    this.care = care;
-    if (start) this.restart(withoutValues(status?.["Last_SQL_Error"]));
+    const [restarts, start] = planApplierRestart(this.restarts, { now: performance.now(), failed });
+    this.restarts = restarts;
+    if (start) this.restart(redactMysqlError(status?.["Last_SQL_Error"]));
   }
 
   /**
@@ -188,9 +201,9 @@ export class Observer {
    * no timeout: it first flushes to disk, which a KILL would not shorten, and actions wait for killed
    * statements.
    */
-  private lookAfterLog(transactions: number): void {
-    const executed = countGtid(parseGtidSet(this.snapshot.executed ?? ""));
-    const [file, rotate] = onExecutedCount(this.file, executed, transactions);
+  private rotateBinlogIfDue(transactions: number): void {
+    const executed = countGtids(parseGtidSet(this.snapshot.executed ?? ""));
+    const [file, rotate] = planBinlogRotation(this.file, executed, transactions);
     this.file = file;
     if (!rotate || this.rotating) return;
     this.rotating = true;
@@ -202,7 +215,7 @@ export class Observer {
   }
 }
 
-function replicationOf(status: Row | undefined): MysqldSnapshot["replication"] {
+function summariseReplication(status: SqlRow | undefined): MysqldSnapshot["replication"] {
   if (status === undefined) return undefined;
   const errors = [status["Last_IO_Error"], status["Last_SQL_Error"]].filter(
     (text) => text !== "" && text !== undefined,
@@ -210,6 +223,6 @@ function replicationOf(status: Row | undefined): MysqldSnapshot["replication"] {
   return {
     receiver: String(status["Replica_IO_Running"]),
     applier: String(status["Replica_SQL_Running"]),
-    error: errors.length === 0 ? undefined : errors.map(withoutValues).join("; "),
+    error: errors.length === 0 ? undefined : errors.map(redactMysqlError).join("; "),
   };
 }

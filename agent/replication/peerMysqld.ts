@@ -3,17 +3,17 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { MemberId } from "../raft/types";
-import { connect } from "../mysqld/connect";
-import type { Account, MysqlOptions } from "../mysqld/options";
-import { ACCESS_DENIED, errorNumber } from "../mysqld/session";
-import { replicationAccount } from "../mysqld/sql";
+import { connectToMysqld } from "../mysqld/connect";
+import type { MysqlCredentials, ManagedMysqldOptions } from "../mysqld/options";
+import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "../mysqld/session";
+import { getReplicationAccount } from "../mysqld/sql";
 import { withTimeout } from "../timeout";
-import { ownedIn } from "./gtidSets";
+import { parseOwnedGtids } from "./gtidSets";
 
-const ANSWER_MS = 5_000;
-const READ_HELD = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed";
+const QUERY_TIMEOUT_MS = 5_000;
+const GTIDS_QUERY = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed";
 
-interface Answer {
+interface PeerGtids {
   readonly executed: GtidText;
   /** The transactions in progress. A commit that is waiting for an acknowledgement appears only here. */
   readonly owned: GtidText;
@@ -25,23 +25,23 @@ interface Answer {
  * Logs in with the replication account, runs the optional statement `first`, and reads the peer's GTIDs.
  * @throws the connection's or the server's error; Error on a timeout
  */
-export async function askPeerMysqld(
-  options: MysqlOptions,
+export async function queryPeerGtids(
+  options: ManagedMysqldOptions,
   member: MemberId,
   first?: string,
-): Promise<Answer> {
-  const { previousPassword, ...account } = replicationAccount(await options.secrets());
-  return ask(options, { member, first }, account).catch((error: unknown) => {
-    if (previousPassword === undefined || errorNumber(error) !== ACCESS_DENIED) throw error;
-    return ask(options, { member, first }, { ...account, password: previousPassword });
+): Promise<PeerGtids> {
+  const { previousPassword, ...account } = getReplicationAccount(await options.secrets());
+  return queryWithAccount(options, { member, first }, account).catch((error: unknown) => {
+    if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
+    return queryWithAccount(options, { member, first }, { ...account, password: previousPassword });
   });
 }
 
-async function ask(
-  options: MysqlOptions,
+async function queryWithAccount(
+  options: ManagedMysqldOptions,
   { member, first }: { readonly member: MemberId; readonly first: string | undefined },
-  account: Account,
-): Promise<Answer> {
+  account: MysqlCredentials,
+): Promise<PeerGtids> {
   const { username: user, password } = account;
   const { agentTls } = options.paths;
   const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
@@ -49,16 +49,18 @@ async function ask(
     agentTls === undefined
       ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
-  const connection = await connect({ ...options.locate(member), user, password, ssl });
+  const connection = await connectToMysqld({ ...options.locate(member), user, password, ssl });
   try {
-    const asked = Promise.resolve(first && connection.query(first)).then(() => connection.query(READ_HELD));
+    const result = Promise.resolve(first && connection.query(first)).then(() =>
+      connection.query(GTIDS_QUERY),
+    );
     const [rows] = await withTimeout(
-      asked,
-      ANSWER_MS,
-      () => new Error(`the member's mysqld did not respond within ${ANSWER_MS} ms`),
+      result,
+      QUERY_TIMEOUT_MS,
+      () => new Error(`the member's mysqld did not respond within ${QUERY_TIMEOUT_MS} ms`),
     );
     const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
-    return { executed, owned: ownedIn(owned), password };
+    return { executed, owned: parseOwnedGtids(owned), password };
   } finally {
     connection.destroy();
   }

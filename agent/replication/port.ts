@@ -3,20 +3,20 @@
  * a real server, and the simulation has its own implementation.
  */
 import type { GtidText } from "../../api/mysql/gtid";
-import type { Event, Term, Verb } from "../raft/types";
+import type { RaftEvent, RaftTerm, MysqldAction } from "../raft/types";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import type { Unfinished } from "../mysqld/unfinished";
+import type { LongTransactionSummary } from "../mysqld/unfinished";
 
-export interface MysqlPort {
+export interface MysqldActionPort {
   /**
    * Starts an action for `term`. Its result or failure reaches the listener exactly once as an event, and is
    * never thrown. Actions of the same kind run one after the other.
    */
-  start(term: Term, verb: Verb): void;
+  start(term: RaftTerm, verb: MysqldAction): void;
   /** Kills the statements of terms before `term`. Their actions end as `failed`. */
-  supersede(term: Term): void;
+  supersede(term: RaftTerm): void;
   /** Registers the only listener for action results, `mysqldExited`, `mysqldReady` and `observed`. */
-  listen(listener: (event: Event) => void): void;
+  listen(listener: (event: RaftEvent) => void): void;
   /** Reports the state of mysqld when the agent starts. */
   inspect(): Promise<{
     readonly mysqld: "running" | "down";
@@ -31,7 +31,7 @@ export interface MysqlPort {
    */
   watchdog(armed: boolean): Promise<void>;
   /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
-  setLeaderHolds(term: Term, held: GtidText): void;
+  setLeaderGtids(term: RaftTerm, held: GtidText): void;
   /** Other members are about to repoint to this one, and a long binary log would delay them (rotation.ts). */
   expectReceivers(): void;
   /**
@@ -43,7 +43,7 @@ export interface MysqlPort {
    * Returns the long transactions and locks that a switchover would interrupt, if any.
    * @throws Error if mysqld does not respond
    */
-  unfinished(): Promise<Unfinished | undefined>;
+  findLongTransactions(): Promise<LongTransactionSummary | undefined>;
   /** A snapshot for status pages; never for decisions of the core. */
   snapshot(): MysqldSnapshot;
 }

@@ -9,20 +9,20 @@
  * An armed primary is never rotated this way. A rotation blocks all commits until the earlier ones are
  * acknowledged, including the nudge that would recover a lost acknowledgement.
  */
-export interface LogFile {
+export interface BinlogRotationState {
   /** The number of executed transactions when the file was started or first seen. */
   readonly from: number;
 }
 
 /** Scanning this many transactions takes about as long as a rotation. */
-export const SHORT_LOG = 2_000;
+export const MIN_TRANSACTIONS_FOR_ROTATION = 2_000;
 
 /** Returns the next state, and whether to rotate now. */
-export function onExecutedCount(
-  file: LogFile | undefined,
+export function planBinlogRotation(
+  file: BinlogRotationState | undefined,
   executed: number,
   limit: number,
-): readonly [LogFile, rotate: boolean] {
+): readonly [BinlogRotationState, rotate: boolean] {
   if (file === undefined || executed < file.from) return [{ from: executed }, false];
   return executed - file.from < limit ? [file, false] : [{ from: executed }, true];
 }

@@ -5,59 +5,64 @@
  * When the term advances, an action of an older term ends as `failed` and its statement is killed.
  * `startMysqld`, `rewind`, `clone` and `fence` are not bound to a term (agent/raft/types.ts, 3).
  */
-import { errorText } from "../../api/kinds/errorText";
-import type { Event, Term, Verb, VerbName } from "../raft/types";
-import { classifyMysqldStartError, DataLost } from "../mysqld/boot";
-import type { Monitor } from "./monitor";
-import type { Server } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
-import { handlers } from "./verbs";
-import { Superseded, type Handler, type VerbContext } from "./verbs/context";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../raft/types";
+import { classifyMysqldStartError, DataDirectoryLostError } from "../mysqld/boot";
+import type { PrimaryHealthMonitor } from "./monitor";
+import type { MysqldServer } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/session";
+import { mysqldActionHandlers } from "./verbs";
+import { ActionSupersededError, type MysqldActionHandler, type MysqldActionContext } from "./verbs/context";
 
-const UNBOUND: ReadonlySet<VerbName> = new Set<VerbName>(["startMysqld", "rewind", "clone", "fence"]);
+const TERM_INDEPENDENT_ACTIONS: ReadonlySet<MysqldActionName> = new Set<MysqldActionName>([
+  "startMysqld",
+  "rewind",
+  "clone",
+  "fence",
+]);
 
 /** Actions on the receiver keep their order, because a late STOP would undo a `follow`. */
-const LANES: { readonly [Name in VerbName]?: string } = {
+const LANES: { readonly [Name in MysqldActionName]?: string } = {
   stopReceiver: "receiver",
   follow: "receiver",
   exclude: "accounts",
   admit: "accounts",
 };
-const laneOf = (name: VerbName): string => LANES[name] ?? name;
+const getLane = (name: MysqldActionName): string => LANES[name] ?? name;
 
 /** For each action, the others that it cancels because they could undo its work. */
-const ENDS: { readonly [Name in VerbName]?: readonly VerbName[] } = {
+const CANCELS: { readonly [Name in MysqldActionName]?: readonly MysqldActionName[] } = {
   fence: ["drain", "arm", "barrier", "open", "quiesce", "mark", "follow", "setAcks", "exclude", "admit"],
   stopReceiver: ["follow"],
   follow: ["closeAhead"],
 };
 
-interface Running {
-  readonly name: VerbName;
-  readonly term: Term;
+interface RunningAction {
+  readonly name: MysqldActionName;
+  readonly term: RaftTerm;
   readonly abort: AbortController;
   ended: Promise<void>;
 }
 
-export class VerbRunner {
-  private readonly running = new Set<Running>();
+export class MysqldActionRunner {
+  private readonly running = new Set<RunningAction>();
   private readonly lanes = new Map<string, Promise<void>>();
-  private floor: Term = 0;
+  private minimumTerm: RaftTerm = 0;
 
   constructor(
-    private readonly server: Server,
-    private readonly monitor: Monitor,
-    private readonly emit: (event: Event) => void,
+    private readonly server: MysqldServer,
+    private readonly monitor: PrimaryHealthMonitor,
+    private readonly emit: (event: RaftEvent) => void,
   ) {}
 
-  start(term: Term, verb: Verb): void {
+  start(term: RaftTerm, action: MysqldAction): void {
     // Cancel when the new action is requested, not when it starts, so that a cancelled one cannot start in
     // between.
-    for (const other of this.running) if (ENDS[verb.verb]?.includes(other.name)) this.end(other);
-    const lane = laneOf(verb.verb);
+    for (const other of this.running) if (CANCELS[action.verb]?.includes(other.name)) this.cancel(other);
+    const lane = getLane(action.verb);
     const before = this.lanes.get(lane) ?? Promise.resolve();
-    const running: Running = { name: verb.verb, term, abort: new AbortController(), ended: before };
-    running.ended = before.then(() => this.run(running, verb));
+    const running: RunningAction = { name: action.verb, term, abort: new AbortController(), ended: before };
+    running.ended = before.then(() => this.run(running, action));
     this.lanes.set(lane, running.ended);
     this.running.add(running);
   }
@@ -65,34 +70,36 @@ export class VerbRunner {
   /**
    * Queues other work on the receiver or applier behind the actions. Errors are logged with `failureMessage`.
    */
-  aside(what: string, work: (session: Session) => Promise<void>): void {
+  runInReceiverLane(failureMessage: string, work: (session: MysqlSession) => Promise<void>): void {
     const before = this.lanes.get("receiver") ?? Promise.resolve();
     const done = before.then(() => work(this.server.session("aside")));
-    const log = (error: unknown): void => this.server.options.log(what, { error: errorText(error) });
+    const log = (error: unknown): void =>
+      this.server.options.log(failureMessage, { error: getErrorMessage(error) });
     this.lanes.set("receiver", done.catch(log));
   }
 
-  supersede(term: Term): void {
-    this.floor = Math.max(this.floor, term);
+  supersede(term: RaftTerm): void {
+    this.minimumTerm = Math.max(this.minimumTerm, term);
     for (const running of this.running)
-      if (running.term < this.floor && !UNBOUND.has(running.name)) this.end(running);
+      if (running.term < this.minimumTerm && !TERM_INDEPENDENT_ACTIONS.has(running.name))
+        this.cancel(running);
   }
 
   /** Call this before stopping mysqld. Resolves when no `follow` action is running. */
-  async endFollow(): Promise<void> {
+  async cancelFollow(): Promise<void> {
     const following = [...this.running].filter(({ name }) => name === "follow");
-    for (const running of following) this.end(running);
+    for (const running of following) this.cancel(running);
     await Promise.all(following.map(({ ended }) => ended));
   }
 
   /** The actions that are running or queued, for the status. */
-  get names(): VerbName[] {
+  get names(): MysqldActionName[] {
     return [...this.running].map(({ name }) => name);
   }
 
-  private end(running: Running): void {
+  private cancel(running: RunningAction): void {
     if (running.abort.signal.aborted) return;
-    const reason = new Superseded();
+    const reason = new ActionSupersededError();
     running.abort.abort(reason);
     this.server.session(running.name).abort(reason);
   }
@@ -101,28 +108,33 @@ export class VerbRunner {
    * Waits until the actions that `current` cancelled are gone, on the server too. Later actions are ignored,
    * because they may be waiting for `current`.
    */
-  private async othersEnded(of: Running): Promise<void> {
+  private async waitForCancelledActions(current: RunningAction): Promise<void> {
     const all = [...this.running];
-    const earlier = all.slice(0, all.indexOf(of)).filter(({ name }) => ENDS[of.name]?.includes(name));
+    const earlier = all
+      .slice(0, all.indexOf(current))
+      .filter(({ name }) => CANCELS[current.name]?.includes(name));
     await Promise.all(earlier.map(({ ended }) => ended));
-    await this.server.settled();
+    await this.server.waitForKilledStatements();
   }
 
-  private async run(running: Running, verb: Verb): Promise<void> {
+  private async run(running: RunningAction, action: MysqldAction): Promise<void> {
     const { term, name } = running;
-    let events: Event | readonly Event[];
+    let events: RaftEvent | readonly RaftEvent[];
     try {
-      this.assertWanted(running);
-      if (!UNBOUND.has(name)) await this.server.settled();
-      this.assertWanted(running);
+      this.throwIfSuperseded(running);
+      if (!TERM_INDEPENDENT_ACTIONS.has(name)) await this.server.waitForKilledStatements();
+      this.throwIfSuperseded(running);
       // Each handler takes the action of the same name, but TypeScript cannot infer that through the index.
-      events = await (handlers[name] as Handler<VerbName>)(this.context(running), verb);
+      events = await (mysqldActionHandlers[name] as MysqldActionHandler<MysqldActionName>)(
+        this.createContext(running),
+        action,
+      );
     } catch (error) {
       // These actions read the keyring before they start mysqld.
       if (name === "rewind" || name === "clone")
         this.server.startErrorReason = classifyMysqldStartError(error);
-      const lost = error instanceof DataLost && { dataLost: true as const };
-      events = { type: "failed", term, verb: name, reason: errorText(error), ...lost };
+      const lost = error instanceof DataDirectoryLostError && { dataLost: true as const };
+      events = { type: "failed", term, verb: name, reason: getErrorMessage(error), ...lost };
     }
     // Remove the action before emitting its result. The next action would otherwise cancel it and close its
     // session.
@@ -135,11 +147,12 @@ export class VerbRunner {
       this.emit({ type: "mysqldExited" });
   }
 
-  private assertWanted({ abort, term, name }: Running): void {
-    if (abort.signal.aborted || (term < this.floor && !UNBOUND.has(name))) throw new Superseded();
+  private throwIfSuperseded({ abort, term, name }: RunningAction): void {
+    if (abort.signal.aborted || (term < this.minimumTerm && !TERM_INDEPENDENT_ACTIONS.has(name)))
+      throw new ActionSupersededError();
   }
 
-  private context(running: Running): VerbContext {
+  private createContext(running: RunningAction): MysqldActionContext {
     const { server, monitor } = this;
     const session = server.session(running.name);
     return {
@@ -147,19 +160,19 @@ export class VerbRunner {
       monitor,
       term: running.term,
       session,
-      check: () => this.assertWanted(running),
+      check: () => this.throwIfSuperseded(running),
       query: async (sql) => {
         const rows = await session.query(sql);
-        this.assertWanted(running);
+        this.throwIfSuperseded(running);
         return rows;
       },
       batch: async (statements) => {
         const answers = await session.batch(statements);
-        this.assertWanted(running);
+        this.throwIfSuperseded(running);
         return answers;
       },
       emit: this.emit,
-      othersEnded: () => this.othersEnded(running),
+      othersEnded: () => this.waitForCancelledActions(running),
     };
   }
 }

@@ -7,14 +7,14 @@
  */
 
 /** The bytes sent to a semi-sync replica since it connected. */
-export interface Sent {
+export interface BytesSentToReplica {
   /** The replica's server UUID. */
   readonly replica: string;
   readonly connection: string;
   readonly bytes: number;
 }
 
-interface Course {
+interface ReplicaProgress {
   readonly connection: string;
   /** The connection's byte count when the wait began. */
   readonly before: number;
@@ -22,8 +22,8 @@ interface Course {
   readonly most: number;
 }
 
-export interface SendProgress {
-  readonly replicas: ReadonlyMap<string, Course>;
+export interface CommitSendProgress {
+  readonly replicas: ReadonlyMap<string, ReplicaProgress>;
   /** When progress was last seen, in monotonic milliseconds. */
   readonly movedAt?: number;
 }
@@ -32,14 +32,14 @@ export interface SendProgress {
  * An idle connection's heartbeats, about 100 bytes per second, must never add up to this within the stall
  * timeout. The slowest usable link carries it in about a second.
  */
-export const STEP_BYTES = 32 * 1024;
+export const MIN_SEND_PROGRESS_BYTES = 32 * 1024;
 
 /** `last` is undefined for the first sample of a wait. */
-export function sendProgressAfter(
-  last: SendProgress | undefined,
-  sent: readonly Sent[],
+export function updateCommitSendProgress(
+  last: CommitSendProgress | undefined,
+  sent: readonly BytesSentToReplica[],
   now: number,
-): SendProgress {
+): CommitSendProgress {
   const replicas = new Map(last?.replicas);
   let movedAt = last?.movedAt;
   for (const { replica, connection, bytes } of sent) {
@@ -47,13 +47,13 @@ export function sendProgressAfter(
     // Everything sent over a connection that was opened during the wait counts towards it.
     const before = known?.connection === connection ? known.before : last === undefined ? bytes : 0;
     const most = known?.most ?? 0;
-    const moves = bytes - before >= most + STEP_BYTES;
-    replicas.set(replica, { connection, before, most: moves ? bytes - before : most });
-    if (moves) movedAt = now;
+    const hasProgressed = bytes - before >= most + MIN_SEND_PROGRESS_BYTES;
+    replicas.set(replica, { connection, before, most: hasProgressed ? bytes - before : most });
+    if (hasProgressed) movedAt = now;
   }
   return { replicas, movedAt };
 }
 
 /** Returns the most bytes that any one replica has been sent since the wait began. */
-export const sentBytes = ({ replicas }: SendProgress): number =>
+export const getMaxBytesSent = ({ replicas }: CommitSendProgress): number =>
   Math.max(0, ...[...replicas.values()].map(({ most }) => most));

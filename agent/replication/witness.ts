@@ -2,18 +2,18 @@
  * The mysqld interface for a witness, which never runs mysqld. It still uses the supervisor for shutdowns and
  * bundle updates.
  */
-import type { Event } from "../raft/types";
-import type { Mysql } from ".";
+import type { RaftEvent } from "../raft/types";
+import type { RaftMysqld } from ".";
 import { SupervisorClient } from "../mysqld/supervisorClient";
 
-export interface WitnessOptions {
+export interface WitnessMysqldOptions {
   readonly supervisorSocket: string;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
 /** Connects to the supervisor. Every action fails, but the core requests none from a witness. */
-export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): Mysql {
-  let listener: (event: Event) => void = () => undefined;
+export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqldOptions): RaftMysqld {
+  let listener: (event: RaftEvent) => void = () => undefined;
   const supervisor = new SupervisorClient(supervisorSocket, {
     onExit: () => undefined,
     onShutdown: () => listener({ type: "shutdown" }),
@@ -32,36 +32,36 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     },
     beat: () => undefined,
     watchdog: () => Promise.resolve(),
-    setLeaderHolds: () => undefined,
+    setLeaderGtids: () => undefined,
     expectReceivers: () => undefined,
     stop: () => Promise.resolve(),
-    unfinished: () => Promise.resolve(undefined),
+    findLongTransactions: () => Promise.resolve(undefined),
     snapshot: () => ({}),
     applyOnlineConfig: () => undefined,
     declare: () => "a witness has no mysqld",
     declared: () => ({ isComplete: false, users: [], databases: [] }),
-    know: () => 0,
-    tables: { ask: () => Promise.reject(new Error("a witness has no tables")) },
-    about: { ask: () => Promise.reject(new Error("a witness has no mysqld")) },
-    often: { ask: () => Promise.reject(new Error("a witness has no mysqld")) },
+    addPasswords: () => 0,
+    tables: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },
+    about: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
+    often: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
     explain: () => Promise.resolve({ noPlan: "a witness has no mysqld" }),
-    ownUsers: () => Promise.resolve([]),
-    isBorrowed: () => false,
+    listOwnUsers: () => Promise.resolve([]),
+    isExcludedLogin: () => false,
     async setOutput(settings) {
       await supervisor.request({ do: "output", settings }).catch(() => undefined);
     },
-    gone: () => Promise.resolve([]),
+    checkUpgrade: () => Promise.resolve([]),
     setDelay: () => undefined,
-    slowCommits: () => undefined,
+    throttleCommits: () => undefined,
     setRootAccess: () => undefined,
     setReadOnly: () => undefined,
     setSite: () => undefined,
     openLink: () => Promise.reject(new Error("a witness has no replication link")),
-    orderSite: () => Promise.reject(new Error("a witness has no mysqld")),
+    handleSiteRequest: () => Promise.reject(new Error("a witness has no mysqld")),
     setStopped: () => undefined,
     async tryBundle(path) {
       await supervisor.request({ do: "bundle", path });
     },
-    refusedBundle: async () => (await supervisor.request({ do: "state" })).refusedBundle,
+    readBundleRejection: async () => (await supervisor.request({ do: "state" })).refusedBundle,
   };
 }

@@ -2,7 +2,7 @@
  * Describes why the applier stopped, for the cluster's status. MySQL's messages quote statements, password
  * hashes and row values, so only the parts that are known to be identifiers are passed on. Pure.
  */
-import type { Row } from "../mysqld/session";
+import type { SqlRow } from "../mysqld/session";
 
 export interface ApplierError {
   /** Absent when the applier failed between transactions, for example on a damaged relay log. */
@@ -23,7 +23,7 @@ const STATEMENT_TYPE =
  * @param status the channel's row of SHOW REPLICA STATUS
  * @param worker the row of READ_WORKER_ERROR; absent when the coordinator itself failed
  */
-export function parseApplierError(status: Row, worker: Row | undefined): ApplierError | undefined {
+export function parseApplierError(status: SqlRow, worker: SqlRow | undefined): ApplierError | undefined {
   const errno = Number(worker?.["errno"] ?? status["Last_SQL_Errno"] ?? 0);
   if (errno === 0) return undefined;
   const text = String(worker?.["message"] ?? status["Last_SQL_Error"]);

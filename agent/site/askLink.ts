@@ -5,46 +5,47 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
-import { ASK, type LinkQuestion } from "../../api/wire/link";
-import { messageInText, type GenericSchema, type MessageOf } from "../../api/wire/schema";
-import { connect } from "../mysqld/connect";
-import type { Server } from "../mysqld/server";
-import { errorNumber } from "../mysqld/session";
-import { replicationAccount } from "../mysqld/sql";
+import { LINK_QUERY_PREFIX, type LinkQuery } from "../../api/wire/link";
+import { parseWireMessageJson, type GenericSchema, type InferMessage } from "../../api/wire/schema";
+import { connectToMysqld } from "../mysqld/connect";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber } from "../mysqld/session";
+import { getReplicationAccount } from "../mysqld/sql";
 import { withTimeout } from "../timeout";
 
-const ANSWER_MS = 12_000;
+const RESPONSE_TIMEOUT_MS = 12_000;
 
-type Asking = Pick<Server, "followedSite" | "options">;
+type LinkContext = Pick<MysqldServer, "followedSite" | "options">;
 
-export class LinkSession {
+export class ReplicationLinkSession {
   private constructor(private readonly connection: Connection) {}
 
   /** @throws if the link does not respond. */
-  static async open({ followedSite, options }: Asking): Promise<LinkSession> {
+  static async open({ followedSite, options }: LinkContext): Promise<ReplicationLinkSession> {
     const { host, port } = followedSite ?? {};
     if (host === undefined) throw new Error("the cluster has no replication link");
-    const { username: user, password } = replicationAccount(await options.secrets());
+    const { username: user, password } = getReplicationAccount(await options.secrets());
     const [ca, cert, key] = await Promise.all(
       ["ca.crt", "tls.crt", "tls.key"].map((name) => readFile(join(options.paths.agentTls ?? "", name))),
     );
-    const connection = await connect({ host, port, user, password, ssl: { ca, cert, key } });
-    return new LinkSession(connection);
+    const connection = await connectToMysqld({ host, port, user, password, ssl: { ca, cert, key } });
+    return new ReplicationLinkSession(connection);
   }
 
   /** @throws the source's error, or an error that also closes the session if the link does not respond. */
-  async ask<Schema extends GenericSchema>(
-    question: LinkQuestion,
+  async query<Schema extends GenericSchema>(
+    request: LinkQuery,
     schema: Schema,
-    limitMs = ANSWER_MS,
-  ): Promise<MessageOf<Schema>> {
-    const asked = this.connection.query(`${ASK}${JSON.stringify(question)}`);
-    const late = (): Error => new Error(`the replication link did not respond within ${limitMs / 1_000} s`);
-    const [rows] = await withTimeout(asked, limitMs, late).catch((error: unknown) => {
-      if (errorNumber(error) === undefined) this.connection.destroy();
+    limitMs = RESPONSE_TIMEOUT_MS,
+  ): Promise<InferMessage<Schema>> {
+    const pending = this.connection.query(`${LINK_QUERY_PREFIX}${JSON.stringify(request)}`);
+    const createTimeoutError = (): Error =>
+      new Error(`the replication link did not respond within ${limitMs / 1_000} s`);
+    const [rows] = await withTimeout(pending, limitMs, createTimeoutError).catch((error: unknown) => {
+      if (getMysqlErrorNumber(error) === undefined) this.connection.destroy();
       throw error;
     });
-    const answer = messageInText(schema, String((rows as { answer: string }[])[0]?.answer));
+    const answer = parseWireMessageJson(schema, String((rows as { answer: string }[])[0]?.answer));
     if (typeof answer === "string") throw new Error(`invalid response from the replication link: ${answer}`);
     return answer;
   }
@@ -55,11 +56,11 @@ export class LinkSession {
 }
 
 /** Sends one request on a new connection. @throws as `ReplicationLinkSession.query` does. */
-export async function askLink<Schema extends GenericSchema>(
-  server: Asking,
-  question: LinkQuestion,
+export async function queryReplicationLink<Schema extends GenericSchema>(
+  server: LinkContext,
+  request: LinkQuery,
   schema: Schema,
-): Promise<MessageOf<Schema>> {
-  const session = await LinkSession.open(server);
-  return session.ask(question, schema).finally(() => session.close());
+): Promise<InferMessage<Schema>> {
+  const session = await ReplicationLinkSession.open(server);
+  return session.query(request, schema).finally(() => session.close());
 }

@@ -1,23 +1,25 @@
 /** Waits until transactions from the other cluster have been applied. */
-import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import { clean } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
-import { untilExecuted } from "../mysqld/sql";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { stripGtidWhitespace } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/session";
+import { buildWaitForGtidsQuery } from "../mysqld/sql";
 
-const LIMIT_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 
 /** Returns the number of transactions that are still missing after `forMs`. */
-export async function awaitExecuted(
-  session: Session,
+export async function waitForExecutedGtids(
+  session: MysqlSession,
   { gtids, forMs }: { readonly gtids: string; readonly forMs: number },
 ): Promise<number> {
   const until = performance.now() + forMs;
   for (;;) {
     const [, [row] = []] = await session.batch(
-      [untilExecuted(gtids, 0.2), "SELECT @@global.gtid_executed executed"],
-      LIMIT_MS,
+      [buildWaitForGtidsQuery(gtids, 0.2), "SELECT @@global.gtid_executed executed"],
+      QUERY_TIMEOUT_MS,
     );
-    const missing = countGtid(subtractGtid(parseGtidSet(gtids), parseGtidSet(clean(row?.["executed"]))));
+    const missing = countGtids(
+      subtractGtidSet(parseGtidSet(gtids), parseGtidSet(stripGtidWhitespace(row?.["executed"]))),
+    );
     if (missing === 0 || performance.now() >= until) return missing;
   }
 }

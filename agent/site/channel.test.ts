@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { channelOf, type Channel } from "./channel";
+import { parseSiteChannelState, type SiteChannelState } from "./channel";
 
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";
 
 test("the reported lag does not grow on a replica cluster that stays three seconds behind", () => {
-  let channel: Channel | undefined;
+  let channel: SiteChannelState | undefined;
   for (let second = 4; second < 100; second++) {
     const row = {
       Channel_Name: "site",
@@ -14,7 +14,7 @@ test("the reported lag does not grow on a replica cluster that stays three secon
       Retrieved_Gtid_Set: `${UUID}:1-${second}`,
       Executed_Gtid_Set: `${UUID}:1-${second - 3}`,
     };
-    channel = channelOf([row], channel, 1_000 * second);
+    channel = parseSiteChannelState([row], channel, 1_000 * second);
     expect(channel).toMatchObject({ lagMs: 3_000, backlog: 3 });
   }
 });

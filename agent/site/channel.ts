@@ -1,10 +1,16 @@
 /** Derives the state of the replication channel from the leader to its replication link. */
-import { containsGtid, countGtid, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
-import { clean, isPurged, withoutValues } from "../mysqld/server";
-import type { Row } from "../mysqld/session";
-import { SITE_CHANNEL } from "./sql";
+import {
+  containsGtidSet,
+  countGtids,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../api/mysql/gtid";
+import { stripGtidWhitespace, hasSourcePurgedBinlogs, redactMysqlError } from "../mysqld/server";
+import type { SqlRow } from "../mysqld/session";
+import { SITE_CHANNEL_NAME } from "./sql";
 
-export interface Channel {
+export interface SiteChannelState {
   /** True if the channel is connected and recently received transactions have been applied. */
   readonly isCurrent: boolean;
   readonly lagMs?: number;
@@ -31,36 +37,48 @@ export interface Channel {
 }
 
 /** Some lag is tolerated because transactions are always in flight between two polls. */
-export const CURRENT_MS = 2_000;
+export const MAX_CAUGHT_UP_LAG_MS = 2_000;
 
 /** Finds the site channel in the result of SHOW REPLICA STATUS. */
-export const siteIn = (status: readonly Row[]): Row | undefined =>
-  status.find((row) => row["Channel_Name"] === SITE_CHANNEL);
+export const findSiteChannelRow = (status: readonly SqlRow[]): SqlRow | undefined =>
+  status.find((row) => row["Channel_Name"] === SITE_CHANNEL_NAME);
 
-export function channelOf(
-  status: readonly Row[],
-  before: Channel | undefined,
+export function parseSiteChannelState(
+  status: readonly SqlRow[],
+  before: SiteChannelState | undefined,
   now: number,
-): Channel | undefined {
-  const row = siteIn(status);
+): SiteChannelState | undefined {
+  const row = findSiteChannelRow(status);
   if (row === undefined) return undefined;
   const threads = [row["Replica_IO_Running"], row["Replica_SQL_Running"]];
   const isConnected = threads.every((thread) => thread === "Yes");
   const isEnded = threads.includes("No");
-  const came = parseGtidSet(clean(row["Retrieved_Gtid_Set"]));
-  const executed = parseGtidSet(clean(row["Executed_Gtid_Set"]));
-  const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtid(subtractGtid(came, executed)) : 0;
+  const came = parseGtidSet(stripGtidWhitespace(row["Retrieved_Gtid_Set"]));
+  const executed = parseGtidSet(stripGtidWhitespace(row["Executed_Gtid_Set"]));
+  const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtids(subtractGtidSet(came, executed)) : 0;
   const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
-  const seen = { isEnded, came, executed, backlog, delayMs, ...behindAfter({ came, executed }, before, now) };
+  const seen = {
+    isEnded,
+    came,
+    executed,
+    backlog,
+    delayMs,
+    ...trackBacklogAge({ came, executed }, before, now),
+  };
   if (!isConnected)
-    return { ...seen, isCurrent: false, ...problemIn(row), ...(isPurged(row) && { isPurged: true }) };
+    return {
+      ...seen,
+      isCurrent: false,
+      ...readReceiverError(row),
+      ...(hasSourcePurgedBinlogs(row) && { isPurged: true }),
+    };
   // A delayed replica always has a backlog.
-  const lagMs = lagOf(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
-  return { ...seen, isCurrent: lagMs <= CURRENT_MS + delayMs, lagMs };
+  const lagMs = computeLagMs(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
+  return { ...seen, isCurrent: lagMs <= MAX_CAUGHT_UP_LAG_MS + delayMs, lagMs };
 }
 
 /** What a leader has received from the source, across channel resets. Commit times are Unix milliseconds. */
-export interface Heard {
+export interface SourceCommitTimes {
   /** When a new transaction last arrived, or when replication started, in monotonic milliseconds. */
   readonly at: number;
   /** The time of the newest received commit, and the GTIDs received up to it. */
@@ -72,37 +90,37 @@ export interface Heard {
 /**
  * `committedAt` is the time of the last received commit, or 0 if there is none. Read it before the channel.
  */
-export function heardAfter(
-  before: Heard,
-  { came, executed }: Channel,
+export function updateSourceCommitTimes(
+  before: SourceCommitTimes,
+  { came, executed }: SiteChannelState,
   committedAt: number,
   now: number,
-): Heard {
+): SourceCommitTimes {
   const isNew = committedAt > (before.newest?.committedAt ?? 0);
-  const heard = isNew ? { ...before, at: now, newest: { committedAt, came } } : before;
-  const done = [heard.newest, before.newest].find((one) => one && containsGtid(executed, one.came));
-  return done ? { ...heard, hasUntil: done.committedAt } : heard;
+  const times = isNew ? { ...before, at: now, newest: { committedAt, came } } : before;
+  const done = [times.newest, before.newest].find((one) => one && containsGtidSet(executed, one.came));
+  return done ? { ...times, hasUntil: done.committedAt } : times;
 }
 
-function behindAfter(
+function trackBacklogAge(
   { came, executed }: Readonly<Record<"came" | "executed", GtidSet>>,
-  before: Channel | undefined,
+  before: SiteChannelState | undefined,
   now: number,
-): Pick<Channel, "awaited" | "behindSince"> {
-  if (containsGtid(executed, came)) return {};
+): Pick<SiteChannelState, "awaited" | "behindSince"> {
+  if (containsGtidSet(executed, came)) return {};
   const { awaited, behindSince } = before ?? {};
   // Once the awaited set is applied, only later transactions are waiting.
-  return awaited === undefined || containsGtid(executed, awaited)
+  return awaited === undefined || containsGtidSet(executed, awaited)
     ? { awaited: came, behindSince: now }
     : { awaited, behindSince };
 }
 
-function lagOf(row: Row, behindSince: number | undefined, now: number): number {
+function computeLagMs(row: SqlRow, behindSince: number | undefined, now: number): number {
   if (behindSince === undefined) return 0;
   return Math.max(Number(row["Seconds_Behind_Source"] ?? 0) * 1_000, Math.round(now - behindSince));
 }
 
 /** The receiver's error. The applier's may contain data, and is described by applierError.ts. */
-function problemIn({ Last_IO_Error: error }: Row): Pick<Channel, "problem"> {
-  return typeof error === "string" && error !== "" ? { problem: withoutValues(error) } : {};
+function readReceiverError({ Last_IO_Error: error }: SqlRow): Pick<SiteChannelState, "problem"> {
+  return typeof error === "string" && error !== "" ? { problem: redactMysqlError(error) } : {};
 }

@@ -1,7 +1,7 @@
 /** How a leader interprets the primary of a MySQL cluster in another Kubernetes cluster. */
 import { expect, test } from "vitest";
-import { depositionIn } from "../../api/wire/site";
-import { farAnswer } from "./far";
+import { detectForcedDemotion } from "../../api/wire/site";
+import { buildRemoteSiteResponse } from "./far";
 
 const [A, B] = ["aaaaaaaa-0000-4000-8000-000000000001", "bbbbbbbb-0000-4000-8000-000000000002"];
 const row = (epoch: number, writer: string, how = "given", gtids = "") => ({
@@ -13,10 +13,14 @@ const row = (epoch: number, writer: string, how = "given", gtids = "") => ({
 });
 /** Returns cluster A's view of cluster B. */
 const read = (rows: ReturnType<typeof row>[], more = {}) =>
-  farAnswer({ gtids: `${A}:1-7`, purged: "", rows, asks: [], isReadOnly: false, ...more }, `${A}:1-9`, {
-    ids: [A],
-    other: B,
-  });
+  buildRemoteSiteResponse(
+    { gtids: `${A}:1-7`, purged: "", rows, asks: [], isReadOnly: false, ...more },
+    `${A}:1-9`,
+    {
+      ids: [A],
+      other: B,
+    },
+  );
 
 test.each([
   ["follows", [row(0, A)], true],
@@ -42,11 +46,11 @@ test("skips a remote cluster's rolled-back GTIDs first, and none once it replica
 });
 
 test("only a forced promotion in a later epoch demotes the writer", () => {
-  const word = (rows: ReturnType<typeof row>[], epoch: number) =>
-    depositionIn(read(rows).status, { ids: [A], epoch });
-  expect(word([row(1, B, "taken")], 0)).toEqual({ epoch: 1, writer: B });
-  expect(word([row(1, B, "taken")], 2)).toBeUndefined();
-  expect(word([row(1, B, "taken"), row(2, A)], 0)).toBeUndefined();
-  expect(word([row(1, A, "taken")], 0)).toBeUndefined();
-  expect(word([row(1, B)], 0)).toBeUndefined();
+  const findDemotion = (rows: ReturnType<typeof row>[], epoch: number) =>
+    detectForcedDemotion(read(rows).status, { ids: [A], epoch });
+  expect(findDemotion([row(1, B, "taken")], 0)).toEqual({ epoch: 1, writer: B });
+  expect(findDemotion([row(1, B, "taken")], 2)).toBeUndefined();
+  expect(findDemotion([row(1, B, "taken"), row(2, A)], 0)).toBeUndefined();
+  expect(findDemotion([row(1, A, "taken")], 0)).toBeUndefined();
+  expect(findDemotion([row(1, B)], 0)).toBeUndefined();
 });

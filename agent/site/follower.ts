@@ -1,48 +1,54 @@
 /** Manages the replication channel from a leader to its cluster's replication link. */
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { FEED, type Feed } from "../../api/wire/link";
-import { OUTSIDE_ID } from "../../api/wire/outside";
-import type { Server } from "../mysqld/server";
-import type { Row, Session } from "../mysqld/session";
-import { replicationAccount } from "../mysqld/sql";
+import { LINK_FEED_STATUS_SCHEMA, type LinkFeedStatus } from "../../api/wire/link";
+import { EXTERNAL_SERVER_ID } from "../../api/wire/outside";
+import type { MysqldServer } from "../mysqld/server";
+import type { SqlRow, MysqlSession } from "../mysqld/session";
+import { getReplicationAccount } from "../mysqld/sql";
 import { parseApplierError, type ApplierError } from "./applierError";
-import { askLink } from "./askLink";
-import { noteEmpty } from "./note";
-import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
+import { queryReplicationLink } from "./askLink";
+import { injectEmptyTransactions } from "./note";
+import {
+  parseSiteChannelState,
+  updateSourceCommitTimes,
+  findSiteChannelRow,
+  type SiteChannelState,
+  type SourceCommitTimes,
+} from "./channel";
 import { ReplicationProgress } from "./progress";
 import {
-  delaySite,
-  DOUBT_PASSWORDS,
-  followSite,
-  LEAVE_SITE,
-  READ_CAME_AT,
+  buildSetSiteDelaySql,
+  INVALIDATE_PASSWORD_DIGESTS_SQL,
+  buildStartSiteChannelSql,
+  REMOVE_SITE_CHANNEL_SQL,
+  SELECT_LAST_RECEIVED_COMMIT_TIME_SQL,
   READ_WORKER_ERROR,
-  READ_WORKERS,
-  SITE_SESSION,
+  SELECT_APPLIER_WORKERS_SQL,
+  SITE_SESSION_NAME,
 } from "./sql";
 
 /** The time that one poll may spend on skipping transactions. */
-const NOTE_MS = 1_000;
-const LIMIT_MS = 10_000;
+const SKIP_BUDGET_MS = 1_000;
+const QUERY_TIMEOUT_MS = 10_000;
 /** Intervals between probes of the source. Each probe opens a connection there. */
 const PROBE_MS = { current: 5_000, otherwise: 2_000 };
 
-export class Follower {
+export class SiteChannelManager {
   /** The state at the last poll, or undefined if there is no channel. */
-  channel: Channel | undefined;
-  heard: Heard = { at: performance.now() };
+  channel: SiteChannelState | undefined;
+  heard: SourceCommitTimes = { at: performance.now() };
   /** Set while the link reads the source's binary log archive. */
-  archive: Feed["archive"];
+  archive: LinkFeedStatus["archive"];
   private link: string | undefined;
   private progress: ReplicationProgress | undefined;
   private probedAt = -Infinity;
   private isProbing = false;
 
-  constructor(private readonly server: Server) {}
+  constructor(private readonly server: MysqldServer) {}
 
-  private get session(): Session {
-    return this.server.session(SITE_SESSION);
+  private get session(): MysqlSession {
+    return this.server.session(SITE_SESSION_NAME);
   }
 
   /**
@@ -50,36 +56,40 @@ export class Follower {
    * `skippableGtids` are source transactions that change nothing here. They may be in no binary log of the
    * source's current primary, if that member was cloned.
    */
-  async keep(empty = ""): Promise<void> {
+  async reconcile(skippableGtids = ""): Promise<void> {
     const progress = (this.progress ??= new ReplicationProgress(performance.now()));
-    const channel = await this.look(progress);
+    const channel = await this.readChannel(progress);
     void this.probeSource(progress);
-    if (channel?.isPurged) await noteEmpty(this.session, parseGtidSet(empty), NOTE_MS);
-    await this.mend(channel);
+    if (channel?.isPurged)
+      await injectEmptyTransactions(this.session, parseGtidSet(skippableGtids), SKIP_BUDGET_MS);
+    await this.ensureChannel(channel);
   }
 
-  private async mend(channel: Channel | undefined): Promise<void> {
+  private async ensureChannel(channel: SiteChannelState | undefined): Promise<void> {
     const { server, session } = this;
     const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};
     const { agentTls: tls = "" } = server.options.paths;
     if (channel && !channel.isEnded && channel.delayMs !== delayMs)
-      return void (await session.batch(delaySite(delayMs, await this.workers()), LIMIT_MS));
+      return void (await session.batch(
+        buildSetSiteDelaySql(delayMs, await this.readWorkerCount()),
+        QUERY_TIMEOUT_MS,
+      ));
     // Without a link address, leave any existing channel running.
     if (host === undefined || port === undefined) return;
     const link = `${host}:${port}`;
-    if (channel && (this.goesOn(channel, link) || !this.takeRetry())) return;
-    if (channel) await session.batch(LEAVE_SITE, LIMIT_MS);
-    await session.query(DOUBT_PASSWORDS, LIMIT_MS);
+    if (channel && (this.shouldKeepChannel(channel, link) || !this.takeRetry())) return;
+    if (channel) await session.batch(REMOVE_SITE_CHANNEL_SQL, QUERY_TIMEOUT_MS);
+    await session.query(INVALIDATE_PASSWORD_DIGESTS_SQL, QUERY_TIMEOUT_MS);
     this.link = link;
-    const account = replicationAccount(await server.options.secrets());
-    const workers = await this.workers();
+    const account = getReplicationAccount(await server.options.secrets());
+    const workers = await this.readWorkerCount();
     await session.batch(
-      followSite({ host, port, delayMs }, account, {
+      buildStartSiteChannelSql({ host, port, delayMs }, account, {
         tls,
         workers,
-        outside: clusterId === OUTSIDE_ID ? server.followedSite : undefined,
+        outside: clusterId === EXTERNAL_SERVER_ID ? server.followedSite : undefined,
       }),
-      LIMIT_MS,
+      QUERY_TIMEOUT_MS,
     );
     server.options.log("started replicating from the source through the replication link", { link });
   }
@@ -93,11 +103,15 @@ export class Follower {
     this.isProbing = true;
     this.probedAt = performance.now();
     try {
-      const { archive, source } = await askLink(this.server, { about: "feed", withSource: true }, FEED);
+      const { archive, source } = await queryReplicationLink(
+        this.server,
+        { about: "feed", withSource: true },
+        LINK_FEED_STATUS_SCHEMA,
+      );
       this.archive = archive;
       progress.recordSource(source, performance.now());
     } catch (error) {
-      progress.recordSource({ error: errorText(error) }, performance.now());
+      progress.recordSource({ error: getErrorMessage(error) }, performance.now());
     } finally {
       this.isProbing = false;
     }
@@ -107,7 +121,7 @@ export class Follower {
    * Received transactions are applied before a reset, because the source may never send them again. Delayed
    * replicas are the exception.
    */
-  private goesOn({ isEnded, backlog, delayMs }: Channel, link: string): boolean {
+  private shouldKeepChannel({ isEnded, backlog, delayMs }: SiteChannelState, link: string): boolean {
     return (this.link === link && !isEnded) || (backlog > 0 && delayMs === 0);
   }
 
@@ -115,34 +129,39 @@ export class Follower {
     return this.progress?.takeRetry(performance.now()) ?? true;
   }
 
-  private async workers(): Promise<number> {
-    return Number((await this.session.row(READ_WORKERS, LIMIT_MS))["workers"]);
+  private async readWorkerCount(): Promise<number> {
+    return Number((await this.session.row(SELECT_APPLIER_WORKERS_SQL, QUERY_TIMEOUT_MS))["workers"]);
   }
 
-  private async look(progress: ReplicationProgress): Promise<Channel | undefined> {
+  private async readChannel(progress: ReplicationProgress): Promise<SiteChannelState | undefined> {
     const [[came] = [], status = []] = await this.session.batch(
-      [READ_CAME_AT, "SHOW REPLICA STATUS"],
-      LIMIT_MS,
+      [SELECT_LAST_RECEIVED_COMMIT_TIME_SQL, "SHOW REPLICA STATUS"],
+      QUERY_TIMEOUT_MS,
     );
     const now = performance.now();
-    const channel = channelOf(status, this.channel, now);
-    const error = await this.readApplierError(siteIn(status));
+    const channel = parseSiteChannelState(status, this.channel, now);
+    const error = await this.readApplierError(findSiteChannelRow(status));
     this.channel = channel && progress.assess(channel, error, now);
     if (this.channel)
-      this.heard = heardAfter(this.heard, this.channel, 1_000 * Number(came?.["seconds"] ?? 0), now);
+      this.heard = updateSourceCommitTimes(
+        this.heard,
+        this.channel,
+        1_000 * Number(came?.["seconds"] ?? 0),
+        now,
+      );
     return this.channel;
   }
 
-  private async readApplierError(status: Row | undefined): Promise<ApplierError | undefined> {
+  private async readApplierError(status: SqlRow | undefined): Promise<ApplierError | undefined> {
     if (!status || Number(status["Last_SQL_Errno"] ?? 0) === 0) return undefined;
-    const [worker] = await this.session.query(READ_WORKER_ERROR, LIMIT_MS);
+    const [worker] = await this.session.query(READ_WORKER_ERROR, QUERY_TIMEOUT_MS);
     return parseApplierError(status, worker);
   }
 
-  async leave(): Promise<void> {
+  async removeChannel(): Promise<void> {
     const { session } = this;
-    if (siteIn(await session.query("SHOW REPLICA STATUS", LIMIT_MS)))
-      await session.batch(LEAVE_SITE, LIMIT_MS);
+    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
+      await session.batch(REMOVE_SITE_CHANNEL_SQL, QUERY_TIMEOUT_MS);
     this.channel = this.link = this.progress = undefined;
   }
 }

@@ -5,84 +5,97 @@
  * and recreated clusters.
  */
 import { describe, expect, test } from "vitest";
-import { isOver, onRows, phaseOf, whyNot, type Order, type Phase } from "./phase";
-import { rowThatGives, type SiteRow } from "./writer";
+import {
+  hasWritePauseExpired,
+  advanceSitePhase,
+  deriveSitePhase,
+  findSiteCommandBlocker,
+  type SiteSwitchoverCommand,
+  type SiteRolePhase,
+} from "./phase";
+import { buildSiteSwitchoverRow, type WriterHistoryRow } from "./writer";
 
 const IDS = ["a", "b"] as const;
 type Id = (typeof IDS)[number];
-const otherOf = (id: Id): Id => (id === "a" ? "b" : "a");
+const getPeerId = (id: Id): Id => (id === "a" ? "b" : "a");
 
 /** A client's write, by its number, or a row that names the writer. */
-type Entry = number | SiteRow;
+type Entry = number | WriterHistoryRow;
 
 interface Site {
   /** The entries that a majority of the cluster's members have, in order. */
   readonly log: readonly Entry[];
-  readonly phase: Phase;
+  readonly phase: SiteRolePhase;
   /** Written by the leader, and not acknowledged by any other member yet. */
-  readonly coming?: SiteRow;
+  readonly coming?: WriterHistoryRow;
 }
-type World = Readonly<Record<Id, Site>>;
+type ModelState = Readonly<Record<Id, Site>>;
 
-const rowsOf = ({ log }: Site): SiteRow[] => log.filter((entry) => typeof entry === "object");
+const getRows = ({ log }: Site): WriterHistoryRow[] => log.filter((entry) => typeof entry === "object");
 
-const WRITES_MAX = 2;
-const EPOCHS_MAX = 3;
+const MAX_WRITES = 2;
+const MAX_EPOCHS = 3;
 
-const BEGINNING: World = {
+const INITIAL_STATE: ModelState = {
   a: { log: [], phase: { is: "writes" } },
   // b starts as a replica cluster because of INITIAL_ROW.
   b: { log: [], phase: { is: "follows" } },
 };
-const MARK: SiteRow = { epoch: 0, writer: "a", former: "b" };
+const INITIAL_ROW: WriterHistoryRow = { epoch: 0, writer: "a", former: "b" };
 
-function nexts(world: World): World[] {
-  return IDS.flatMap((id) => nextsAt(world, id));
+function listTransitions(world: ModelState): ModelState[] {
+  return IDS.flatMap((id) => listTransitionsAt(world, id));
 }
 
-function nextsAt(world: World, id: Id): World[] {
-  const [site, other] = [world[id], world[otherOf(id)]];
+function listTransitionsAt(world: ModelState, id: Id): ModelState[] {
+  const [site, other] = [world[id], world[getPeerId(id)]];
   const { log, phase, coming } = site;
   // b wrote the initial row itself, so it is not in the replicated log.
-  const rows = [...rowsOf(site), MARK];
-  const to = (next: Site): World => ({ ...world, [id]: next });
-  const obeys = (order: Order): boolean => whyNot(phase, order) === undefined;
+  const rows = [...getRows(site), INITIAL_ROW];
+  const to = (next: Site): ModelState => ({ ...world, [id]: next });
+  const accepts = (order: SiteSwitchoverCommand): boolean =>
+    findSiteCommandBlocker(phase, order) === undefined;
   const writes = log.filter((entry) => typeof entry === "number").length;
-  const found: World[] = [];
-  if (phase.is === "writes" && writes < WRITES_MAX) found.push(to({ ...site, log: [...log, writes] }));
-  if (obeys("close")) found.push(to({ ...site, phase: { is: "closed", until: 1 } }));
-  if (obeys("reopen") || isOver(phase, 1)) found.push(to({ ...site, phase: { is: "writes" } }));
-  if (obeys("give") && rowsOf(site).length < EPOCHS_MAX)
-    found.push(to({ ...site, phase: { is: "gives" }, coming: rowThatGives(rows, id, otherOf(id)) }));
+  const found: ModelState[] = [];
+  if (phase.is === "writes" && writes < MAX_WRITES) found.push(to({ ...site, log: [...log, writes] }));
+  if (accepts("close")) found.push(to({ ...site, phase: { is: "closed", until: 1 } }));
+  if (accepts("reopen") || hasWritePauseExpired(phase, 1))
+    found.push(to({ ...site, phase: { is: "writes" } }));
+  if (accepts("give") && getRows(site).length < MAX_EPOCHS)
+    found.push(
+      to({ ...site, phase: { is: "gives" }, coming: buildSiteSwitchoverRow(rows, id, getPeerId(id)) }),
+    );
   if (coming) found.push(to({ log: [...log, coming], phase }));
   // The leader polls only committed rows.
-  found.push(to({ ...site, phase: onRows(phase, rows, [id]) }));
+  found.push(to({ ...site, phase: advanceSitePhase(phase, rows, [id]) }));
   // The leader fails. An unacknowledged row may or may not survive.
   for (const survived of coming ? [[], [coming]] : [[]]) {
     const kept = { log: [...log, ...survived] };
-    found.push(to({ ...kept, phase: phaseOf([...rowsOf({ ...site, ...kept }), MARK], [id]) }));
+    found.push(
+      to({ ...kept, phase: deriveSitePhase([...getRows({ ...site, ...kept }), INITIAL_ROW], [id]) }),
+    );
   }
   const next = other.log[log.length];
   if (phase.is === "follows" && next !== undefined) found.push(to({ ...site, log: [...log, next] }));
   return found;
 }
 
-const keyOf = (world: World): string => JSON.stringify(world);
+const serialiseState = (world: ModelState): string => JSON.stringify(world);
 
-function allWorlds(): Map<string, { readonly world: World; readonly nexts: readonly string[] }> {
-  const all = new Map<string, { world: World; nexts: string[] }>();
-  const left = [BEGINNING];
+function exploreStates(): Map<string, { readonly world: ModelState; readonly nexts: readonly string[] }> {
+  const all = new Map<string, { world: ModelState; nexts: string[] }>();
+  const left = [INITIAL_STATE];
   for (let world = left.pop(); world; world = left.pop()) {
-    if (all.has(keyOf(world))) continue;
-    const after = nexts(world);
-    all.set(keyOf(world), { world, nexts: after.map(keyOf) });
+    if (all.has(serialiseState(world))) continue;
+    const after = listTransitions(world);
+    all.set(serialiseState(world), { world, nexts: after.map(serialiseState) });
     left.push(...after);
   }
   return all;
 }
 
 describe("in every interleaving of a switchover between two clusters", () => {
-  const all = allWorlds();
+  const all = exploreStates();
   const worlds = [...all.values()].map(({ world }) => world);
 
   test("the model reaches more than 300 states", () => {

@@ -5,78 +5,90 @@
  * Every statement that could make mysqld writable runs in one session, which fencing and switchovers kill
  * before they make mysqld read-only (I5).
  */
-import { errorText } from "../../api/kinds/errorText";
-import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import type { Deposed, SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
-import type { Epoch } from "../topology/member";
-import { closeGate } from "../mysqld/gate";
-import { clean, type Server } from "../mysqld/server";
-import { errorNumber, type Session } from "../mysqld/session";
-import { awaitExecuted } from "./awaitExecuted";
-import { FarSite } from "./far";
-import { refuseWrites } from "../mysqld/sql";
-import { oneAtATime } from "../oneAtATime";
-import { Follower } from "./follower";
-import { noteEmpty } from "./note";
-import { askOutside, CutOver } from "./outside";
-import { isOver, isReplica, onRows, phaseOf, whyNot, type Phase } from "./phase";
-import { Return } from "./return";
-import { isOneOfTwo, isToBegin, readDeposed, readSiteRows } from "./rows";
-import { noteWriter, READ_GTIDS, SITE_SESSION, SITE_TABLE } from "./sql";
-import { statusOf } from "./status";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import type {
+  DemotionNotice,
+  WriterRoleResponse,
+  WriterRoleRequest,
+  SiteReplicationStatus,
+} from "../../api/wire/site";
+import type { LeadershipEpoch } from "../topology/member";
+import { closeMysqldToClients } from "../mysqld/gate";
+import { stripGtidWhitespace, type MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/session";
+import { waitForExecutedGtids } from "./awaitExecuted";
+import { RemoteClusterMonitor } from "./far";
+import { buildSetReadOnlySql } from "../mysqld/sql";
+import { createSerialQueue } from "../oneAtATime";
+import { SiteChannelManager } from "./follower";
+import { injectEmptyTransactions } from "./note";
+import { queryExternalSource, MigrationCutover } from "./outside";
 import {
-  deposedBy,
-  highestEpoch,
-  lastBy,
-  lastOf,
-  newerOf,
-  rowThatGives,
-  rowThatTakes,
-  type SiteRow,
+  hasWritePauseExpired,
+  isReplicaClusterPhase,
+  advanceSitePhase,
+  deriveSitePhase,
+  findSiteCommandBlocker,
+  type SiteRolePhase,
+} from "./phase";
+import { SiteFailback } from "./return";
+import { isSourceOrReplicaCluster, isNewReplicaCluster, loadSiteDemotion, readSiteWriterRows } from "./rows";
+import { buildInsertSiteRowSql, SELECT_GTID_SETS_SQL, SITE_SESSION_NAME, CREATE_SITE_TABLE_SQL } from "./sql";
+import { buildSiteStatus } from "./status";
+import {
+  findPendingSiteDemotion,
+  getHighestSiteEpoch,
+  findLatestSiteRowByKind,
+  findLatestSiteRow,
+  pickLatestDemotion,
+  buildSiteSwitchoverRow,
+  buildForcedPromotionRow,
+  type WriterHistoryRow,
 } from "./writer";
 
-const LOOK_MS = 1_000;
-const LIMIT_MS = 10_000;
+const POLL_INTERVAL_MS = 1_000;
+const QUERY_TIMEOUT_MS = 10_000;
 /** The timeout for one step of a command. It is short because clients are waiting to write. */
-const STEP_MS = 2_000;
-const ASKING_MS = 50;
-const DUPLICATE = 1062;
+const STEP_TIMEOUT_MS = 2_000;
+const PROMOTION_POLL_INTERVAL_MS = 50;
+const ER_DUP_ENTRY = 1062;
 
-export interface SiteEvents {
+export interface SiteRoleHooks {
   /** Returns the term in which this member is the active leader, if it is. */
-  openTerm(): Epoch | undefined;
+  openTerm(): LeadershipEpoch | undefined;
   /** Called when clients gain or lose the ability to write. */
   changed(writes: boolean): void;
   /** Lets the topology prepare before the cluster starts or stops accepting writes. */
-  prepare(session: Session, writes: boolean): Promise<void>;
+  prepare(session: MysqlSession, writes: boolean): Promise<void>;
 }
 
-export class Refused extends Error {}
+export class SiteCommandRejectedError extends Error {}
 
-export class SiteKeeper {
+export class SiteRoleManager {
   /** Undefined if this member is not the leader, or its cluster is neither a source nor a replica cluster. */
-  phase: Phase | undefined;
-  private rows: readonly SiteRow[] = [];
-  private follower: Follower;
-  private term: Epoch | undefined;
+  phase: SiteRolePhase | undefined;
+  private rows: readonly WriterHistoryRow[] = [];
+  private channelManager: SiteChannelManager;
+  private term: LeadershipEpoch | undefined;
   private problem: string | undefined;
   /** The row that makes the other cluster the writer. */
-  private given: SiteRow | undefined;
+  private switchoverRow: WriterHistoryRow | undefined;
   /** Set once this leader has blocked writes for a failback. */
-  private returning: Return | undefined;
-  private cutOver: CutOver | undefined;
-  private far: FarSite;
+  private failback: SiteFailback | undefined;
+  private cutOver: MigrationCutover | undefined;
+  private remoteCluster: RemoteClusterMonitor;
   /** Serialises work, so that each task sees the phase that the previous one left. */
-  private readonly inTurn = oneAtATime();
-  private looking = false;
+  private readonly enqueue = createSerialQueue();
+  private isPolling = false;
 
   constructor(
-    private readonly server: Server,
-    private readonly events: SiteEvents,
+    private readonly server: MysqldServer,
+    private readonly events: SiteRoleHooks,
   ) {
-    this.follower = new Follower(server);
-    this.far = new FarSite(server);
-    setInterval(() => this.tick(), LOOK_MS).unref();
+    this.channelManager = new SiteChannelManager(server);
+    this.remoteCluster = new RemoteClusterMonitor(server);
+    setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
   }
 
   /** True if the cluster's role prevents clients from writing. */
@@ -84,25 +96,25 @@ export class SiteKeeper {
     return this.phase !== undefined && this.phase.is !== "writes";
   }
 
-  get status(): SiteStatus | undefined {
+  get status(): SiteReplicationStatus | undefined {
     const { phase, rows, server } = this;
-    const { channel, heard, archive } = this.follower;
+    const { channel, heard, archive } = this.channelManager;
     if (phase === undefined || this.events.openTerm() !== this.term) return undefined;
-    const problem = this.returning?.obstacle ?? this.problem;
-    const far = server.followedSite?.isFar === true ? this.far.seen : undefined;
+    const problem = this.failback?.obstacle ?? this.problem;
+    const far = server.followedSite?.isFar === true ? this.remoteCluster.seen : undefined;
     const clock = { now: performance.now(), wall: Date.now() };
-    return statusOf({ phase, rows, channel, heard, problem, archive, far }, server, clock);
+    return buildSiteStatus({ phase, rows, channel, heard, problem, archive, far }, server, clock);
   }
 
   /** Records that the other cluster was promoted by force, and blocks writes immediately. */
-  hear(word: Deposed | undefined): void {
+  recordDemotion(demotion: DemotionNotice | undefined): void {
     const { deposed } = this.server;
-    this.server.deposed = newerOf(deposed, word);
+    this.server.deposed = pickLatestDemotion(deposed, demotion);
     if (this.server.deposed !== deposed) this.tick();
   }
 
-  private byRows(): Phase {
-    return phaseOf(this.rows, this.server.clusterIds, this.server);
+  private derivePhase(): SiteRolePhase {
+    return deriveSitePhase(this.rows, this.server.clusterIds, this.server);
   }
 
   /**
@@ -111,298 +123,335 @@ export class SiteKeeper {
    */
   opened(): void {
     const { siteRows: rows } = this.server;
-    this.forget();
+    this.reset();
     this.term = this.events.openTerm();
-    if (!isOneOfTwo(this.server)) return;
+    if (!isSourceOrReplicaCluster(this.server)) return;
     this.rows = rows;
-    this.phase = isToBegin(this.server, rows) ? { is: "follows" } : this.byRows();
+    this.phase = isNewReplicaCluster(this.server, rows) ? { is: "follows" } : this.derivePhase();
     this.tick();
   }
 
   /** Called when this member is no longer the leader. The caller must have killed the site session. */
-  forget(): void {
-    this.cutOver?.want(0);
-    this.phase = this.term = this.problem = this.returning = this.cutOver = undefined;
-    this.follower = new Follower(this.server);
-    this.far = new FarSite(this.server);
+  reset(): void {
+    this.cutOver?.requestFor(0);
+    this.phase = this.term = this.problem = this.failback = this.cutOver = undefined;
+    this.channelManager = new SiteChannelManager(this.server);
+    this.remoteCluster = new RemoteClusterMonitor(this.server);
     this.rows = [];
   }
 
   /** @throws SiteCommandRejectedError, or another error if mysqld does not respond. */
-  async obey(request: SiteRequest): Promise<SiteAnswer> {
-    if (this.events.openTerm() === undefined) throw new Refused("this member is not the primary");
-    if (request.do === "await") return this.awaitAll(request);
-    if (request.do === "return") return this.comeBack(request);
-    if (request.do === "ask") return this.ofOutside(request.check);
-    if (request.do === "cutOver") return this.wantCutOver(request.forMs);
-    if (request.do === "far") return this.far.await(request.gtids, request.forMs);
-    return this.inTurn(async () => {
-      this.phase ??= this.byRows();
-      if (request.do === "want") return this.want(request.forMs);
-      if (request.do === "take") return this.answer(await this.take(request.epoch));
+  async handleCommand(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+    if (this.events.openTerm() === undefined)
+      throw new SiteCommandRejectedError("this member is not the primary");
+    if (request.do === "await") return this.waitForGtids(request);
+    if (request.do === "return") return this.handleFailbackCommand(request);
+    if (request.do === "ask") return this.reportExternalSource(request.check);
+    if (request.do === "cutOver") return this.requestCutover(request.forMs);
+    if (request.do === "far") return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
+    return this.enqueue(async () => {
+      this.phase ??= this.derivePhase();
+      if (request.do === "want") return this.requestPromotion(request.forMs);
+      if (request.do === "take") return this.buildResponse(await this.forcePromotion(request.epoch));
       if (request.do === "reopen" && request.confirmedEpoch !== undefined)
         return this.confirm(request.confirmedEpoch);
-      if (request.do === "note") return this.answer(await this.note(request.gtids, request.forMs));
-      const reason = whyNot(this.phase, request.do);
-      if (reason !== undefined) throw new Refused(reason);
-      if (request.do === "close") await this.close(request.forMs);
-      else if (request.do === "reopen") await this.open();
-      else await this.give(request);
-      return this.answer();
+      if (request.do === "note")
+        return this.buildResponse(await this.skipGtids(request.gtids, request.forMs));
+      const reason = findSiteCommandBlocker(this.phase, request.do);
+      if (reason !== undefined) throw new SiteCommandRejectedError(reason);
+      if (request.do === "close") await this.pauseWrites(request.forMs);
+      else if (request.do === "reopen") await this.allowWrites();
+      else await this.transferWriterRole(request);
+      return this.buildResponse();
     });
   }
 
-  private async answer(missing = 0): Promise<SiteAnswer> {
+  private async buildResponse(missing = 0): Promise<WriterRoleResponse> {
     const { status } = this;
     if (status === undefined)
-      throw new Refused("this member is not the primary of a source or replica cluster");
+      throw new SiteCommandRejectedError("this member is not the primary of a source or replica cluster");
     // Avoid the site session, which a failback may occupy for minutes.
-    const { executed, purged } = await this.server.session("siteWait").row(READ_GTIDS, STEP_MS);
-    const { gtids: base } = lastBy("taken", this.rows, this.server.clusterIds) ?? {};
+    const { executed, purged } = await this.server
+      .session("siteWait")
+      .row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS);
+    const { gtids: base } = findLatestSiteRowByKind("taken", this.rows, this.server.clusterIds) ?? {};
     const clusterUuids = this.server.options.clusterUuids?.();
-    return { status, gtids: clean(executed), purged: clean(purged), base, missing, clusterUuids };
+    return {
+      status,
+      gtids: stripGtidWhitespace(executed),
+      purged: stripGtidWhitespace(purged),
+      base,
+      missing,
+      clusterUuids,
+    };
   }
 
-  private get session(): Session {
-    return this.server.session(SITE_SESSION);
+  private get session(): MysqlSession {
+    return this.server.session(SITE_SESSION_NAME);
   }
 
   private tick(): void {
     const term = this.events.openTerm();
     if (term === undefined || term !== this.term) return;
     // A source has a phase as soon as the controller has read its GTIDs, but no table to poll.
-    if ((!this.isClosed && !isOneOfTwo(this.server)) || this.looking) return;
-    this.looking = true;
-    void this.inTurn(() => this.look())
+    if ((!this.isClosed && !isSourceOrReplicaCluster(this.server)) || this.isPolling) return;
+    this.isPolling = true;
+    void this.enqueue(() => this.reconcile())
       .then(
         () => (this.problem = undefined),
         (error: unknown) => {
-          if (this.term === term) this.problem = errorText(error);
+          if (this.term === term) this.problem = getErrorMessage(error);
         },
       )
       .finally(() => {
-        this.looking = false;
+        this.isPolling = false;
         // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
         // waiting to write.
-        if (this.phase?.is === "follows" && performance.now() < this.far.asksUntil)
-          setTimeout(() => this.tick(), ASKING_MS).unref();
+        if (this.phase?.is === "follows" && performance.now() < this.remoteCluster.asksUntil)
+          setTimeout(() => this.tick(), PROMOTION_POLL_INTERVAL_MS).unref();
       });
   }
 
   /** Reads `porpoise.site` and acts on the role that it assigns to this cluster. */
-  private async look(): Promise<void> {
+  private async reconcile(): Promise<void> {
     const { server, events } = this;
-    if (this.phase && isReplica(this.phase)) await readDeposed(server);
+    if (this.phase && isReplicaClusterPhase(this.phase)) await loadSiteDemotion(server);
     if (events.openTerm() === undefined) return;
-    this.rows = await readSiteRows(this.session, LIMIT_MS);
+    this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
     // A leader without a phase opened as a cluster on its own, so clients can write.
     const before = this.phase ?? { is: "writes" };
     // A new replica cluster has no row yet that records its role.
-    const phase = isToBegin(server, this.rows)
+    const phase = isNewReplicaCluster(server, this.rows)
       ? before
-      : onRows(before, this.rows, server.clusterIds, server);
-    if (phase.is !== "returns") this.returning = undefined;
-    const isNamed = isReplica(before) && phase.is === "writes";
-    if (isNamed || isOver(phase, performance.now())) return this.open();
+      : advanceSitePhase(before, this.rows, server.clusterIds, server);
+    if (phase.is !== "returns") this.failback = undefined;
+    const isNamed = isReplicaClusterPhase(before) && phase.is === "writes";
+    if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
     // The phase changes afterwards, so that a failure to close is retried.
-    if (phase.is === "follows" && ["writes", "closed"].includes(before.is)) await this.shut();
+    if (phase.is === "follows" && ["writes", "closed"].includes(before.is)) await this.blockWrites();
     this.phase = phase;
-    await this.actAs(phase);
-    if (server.followedSite?.isFar === true) await this.far.letRead(this.session);
+    await this.runPhase(phase);
+    if (server.followedSite?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
   }
 
-  private async actAs({ is: phase }: Phase): Promise<void> {
+  private async runPhase({ is: phase }: SiteRolePhase): Promise<void> {
     const { server, rows } = this;
-    if (phase === "gives") return this.giveAgain();
-    if (phase === "returns") return this.goBack();
+    if (phase === "gives") return this.retryTransfer();
+    if (phase === "returns") return this.advanceFailback();
     if (phase === "writes" && server.followedSite?.isFar === true)
-      this.far.watch(lastOf(rows, server.clusterIds)?.epoch ?? 0, (word) => this.hear(word));
+      this.remoteCluster.watch(findLatestSiteRow(rows, server.clusterIds)?.epoch ?? 0, (demotion) =>
+        this.recordDemotion(demotion),
+      );
     if (phase !== "follows") return;
-    if (isToBegin(server, rows)) await this.begin();
-    const last = lastOf(this.rows, server.clusterIds);
-    if (last !== undefined) await this.follower.keep(last.how === undefined ? last.gtids : undefined);
+    if (isNewReplicaCluster(server, rows)) await this.recordInitialRole();
+    const last = findLatestSiteRow(this.rows, server.clusterIds);
+    if (last !== undefined)
+      await this.channelManager.reconcile(last.how === undefined ? last.gtids : undefined);
   }
 
-  private async confirm(epoch: number): Promise<SiteAnswer> {
-    await this.look();
+  private async confirm(epoch: number): Promise<WriterRoleResponse> {
+    await this.reconcile();
     const { status } = this;
-    if (status?.phase === "unconfirmed" && status.epoch === epoch) await this.open();
-    return this.answer();
+    if (status?.phase === "unconfirmed" && status.epoch === epoch) await this.allowWrites();
+    return this.buildResponse();
   }
 
-  private async want(forMs: number): Promise<SiteAnswer> {
-    if (this.phase?.is === "follows") await this.far.ask(this.session, highestEpoch(this.rows), forMs);
-    return this.answer();
+  private async requestPromotion(forMs: number): Promise<WriterRoleResponse> {
+    if (this.phase?.is === "follows")
+      await this.remoteCluster.requestPromotion(this.session, getHighestSiteEpoch(this.rows), forMs);
+    return this.buildResponse();
   }
 
   /** Replication resumes only after every transaction that exists only here has been rolled back. */
-  private async goBack(): Promise<void> {
+  private async advanceFailback(): Promise<void> {
     const { server, session, term } = this;
-    const word = deposedBy(this.rows, server.clusterIds, server.deposed);
-    if (word === undefined) return;
-    if (this.returning?.word.epoch !== word.epoch) {
-      await this.shut();
-      await this.follower.leave();
+    const demotion = findPendingSiteDemotion(this.rows, server.clusterIds, server.deposed);
+    if (demotion === undefined) return;
+    if (this.failback?.word.epoch !== demotion.epoch) {
+      await this.blockWrites();
+      await this.channelManager.removeChannel();
       if (this.term !== term) return;
-      this.returning = new Return(server, word);
+      this.failback = new SiteFailback(server, demotion);
       server.options.log("the other cluster was promoted by force; this cluster is now read-only", {
-        ...word,
+        ...demotion,
       });
     }
-    const isClean = await this.returning.goOn(session, this.rows);
-    if (isClean && this.events.openTerm() === term) await this.follower.keep();
+    const isClean = await this.failback.advance(session, this.rows);
+    if (isClean && this.events.openTerm() === term) await this.channelManager.reconcile();
   }
 
-  private async comeBack(request: Extract<SiteRequest, { do: "return" }>): Promise<SiteAnswer> {
-    const { returning } = this;
-    returning?.tell(request);
+  private async handleFailbackCommand(
+    request: Extract<WriterRoleRequest, { do: "return" }>,
+  ): Promise<WriterRoleResponse> {
+    const { failback: returning } = this;
+    returning?.setWriterState(request);
     this.tick();
     const needsCopy = returning?.obstacle !== undefined;
-    return { ...(await this.answer()), toNote: returning?.toNote, needsCopy };
+    return { ...(await this.buildResponse()), toNote: returning?.toNote, needsCopy };
   }
 
   /** Returns the number of received transactions that must be applied first, or 0 once promoted. */
-  private async take(epoch: number): Promise<number> {
+  private async forcePromotion(epoch: number): Promise<number> {
     const { server, session } = this;
     const { clusterIds: ids, deposed: told } = server;
-    await this.look();
+    await this.reconcile();
     const phase = this.phase?.is;
     if (phase === "closed" || phase === "gives")
-      throw new Refused("the cluster is switching over to the other cluster");
-    const row = rowThatTakes(this.rows, ids, { epoch, told });
-    if (typeof row === "string") throw new Refused(row);
-    if (lastBy("taken", this.rows, ids)?.epoch === epoch) return 0;
-    const { backlog = 0 } = this.follower.channel ?? {};
+      throw new SiteCommandRejectedError("the cluster is switching over to the other cluster");
+    const row = buildForcedPromotionRow(this.rows, ids, { epoch, told });
+    if (typeof row === "string") throw new SiteCommandRejectedError(row);
+    if (findLatestSiteRowByKind("taken", this.rows, ids)?.epoch === epoch) return 0;
+    const { backlog = 0 } = this.channelManager.channel ?? {};
     if (backlog > 0) return backlog;
-    await this.follower.leave();
+    await this.channelManager.removeChannel();
     // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
-    const gtids = phase === "follows" ? clean((await session.row(READ_GTIDS, STEP_MS))["executed"]) : "";
-    await session.batch([SITE_TABLE, noteWriter({ ...row, gtids })], LIMIT_MS);
+    const gtids =
+      phase === "follows"
+        ? stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS))["executed"])
+        : "";
+    await session.batch([CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ ...row, gtids })], QUERY_TIMEOUT_MS);
     server.hasSiteTable = true;
-    await this.look();
+    await this.reconcile();
     return 0;
   }
 
-  private async ofOutside(check: boolean): Promise<SiteAnswer> {
-    const outside = await askOutside(this.server, { check });
-    return { ...(await this.answer(await this.lacks(outside.gtids))), outside };
+  private async reportExternalSource(check: boolean): Promise<WriterRoleResponse> {
+    const outside = await queryExternalSource(this.server, { check });
+    return { ...(await this.buildResponse(await this.countMissing(outside.gtids))), outside };
   }
 
-  private async lacks(gtids: string): Promise<number> {
-    return countGtid(subtractGtid(parseGtidSet(gtids), parseGtidSet((await this.answer()).gtids)));
+  private async countMissing(gtids: string): Promise<number> {
+    return countGtids(subtractGtidSet(parseGtidSet(gtids), parseGtidSet((await this.buildResponse()).gtids)));
   }
 
   /**
    * Waits for queued work, so that the response to a cancellation (0) shows conclusively whether the cutover
    * happened.
    */
-  private async wantCutOver(forMs: number): Promise<SiteAnswer> {
+  private async requestCutover(forMs: number): Promise<WriterRoleResponse> {
     const take = async (isWanted: () => boolean): Promise<void> => {
-      if (isWanted() && this.phase?.is === "follows") await this.take((this.status?.epoch ?? 0) + 1);
-      if (this.phase?.is !== "follows") this.cutOver?.want(0);
+      if (isWanted() && this.phase?.is === "follows")
+        await this.forcePromotion((this.status?.epoch ?? 0) + 1);
+      if (this.phase?.is !== "follows") this.cutOver?.requestFor(0);
     };
-    this.cutOver ??= new CutOver(this.server, {
-      lacks: (gtids) => this.lacks(gtids),
-      take: (isWanted) => this.inTurn(() => take(isWanted)),
-      failed: (error) =>
-        this.server.options.log("cutover attempt failed; retrying", { error: errorText(error) }),
+    this.cutOver ??= new MigrationCutover(this.server, {
+      countMissing: (gtids) => this.countMissing(gtids),
+      promote: (isWanted) => this.enqueue(() => take(isWanted)),
+      onError: (error) =>
+        this.server.options.log("cutover attempt failed; retrying", { error: getErrorMessage(error) }),
     });
-    this.cutOver.want(forMs);
-    await this.inTurn(() => this.look());
-    return forMs > 0 && this.phase?.is === "follows" ? this.ofOutside(false) : this.answer();
+    this.cutOver.requestFor(forMs);
+    await this.enqueue(() => this.reconcile());
+    return forMs > 0 && this.phase?.is === "follows"
+      ? this.reportExternalSource(false)
+      : this.buildResponse();
   }
 
-  private async note(gtids: string, forMs: number): Promise<number> {
+  private async skipGtids(gtids: string, forMs: number): Promise<number> {
     if (this.phase?.is !== "writes")
-      throw new Refused("the cluster cannot skip transactions because it is not writable");
-    return noteEmpty(this.session, parseGtidSet(gtids), forMs);
+      throw new SiteCommandRejectedError("the cluster cannot skip transactions because it is not writable");
+    return injectEmptyTransactions(this.session, parseGtidSet(gtids), forMs);
   }
 
   /**
    * Records that a new cluster is a replica. From then on, only a row that names it as the writer makes it
    * writable.
    */
-  private async begin(): Promise<void> {
+  private async recordInitialRole(): Promise<void> {
     const [former = ""] = this.server.clusterIds;
     const { clusterId: writer } = this.server.followedSite ?? {};
     if (writer === undefined) return;
-    await this.session.batch([SITE_TABLE, noteWriter({ epoch: 0, writer, former })], LIMIT_MS);
-    this.rows = await readSiteRows(this.session, LIMIT_MS);
+    await this.session.batch(
+      [CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ epoch: 0, writer, former })],
+      QUERY_TIMEOUT_MS,
+    );
+    this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
   }
 
-  private async close(forMs: number): Promise<void> {
+  private async pauseWrites(forMs: number): Promise<void> {
     const { server, session } = this;
     // Create the table before clients have to wait, since the switchover row will need it.
-    await session.query(SITE_TABLE, STEP_MS);
+    await session.query(CREATE_SITE_TABLE_SQL, STEP_TIMEOUT_MS);
     server.hasSiteTable = true;
     this.phase = { is: "closed", until: performance.now() + forMs };
-    await this.shut();
+    await this.blockWrites();
     setTimeout(() => this.tick(), forMs + 1).unref();
   }
 
   /** Disconnects all clients, as a local switchover does, so that no transaction can delay read_only. */
-  private async shut(): Promise<void> {
+  private async blockWrites(): Promise<void> {
     this.events.changed(false);
     await this.events.prepare(this.session, false);
-    await closeGate(this.server, SITE_SESSION, STEP_MS);
-    this.assertLeads();
+    await closeMysqldToClients(this.server, SITE_SESSION_NAME, STEP_TIMEOUT_MS);
+    this.assertLeader();
     await this.session.batch(
       ["SET SESSION lock_wait_timeout=1", "SET GLOBAL read_only=ON", "SET GLOBAL offline_mode=OFF"],
-      STEP_MS,
+      STEP_TIMEOUT_MS,
     );
   }
 
   /** Call this before any statement that admits clients or writes (I5). */
-  private assertLeads(): void {
+  private assertLeader(): void {
     const term = this.events.openTerm();
     if (term === undefined || term !== this.term) throw new Error("this member is no longer the primary");
   }
 
-  private async open(): Promise<void> {
+  private async allowWrites(): Promise<void> {
     const { server, session, events } = this;
-    await this.follower.leave();
+    await this.channelManager.removeChannel();
     await events.prepare(session, true);
-    this.assertLeads();
+    this.assertLeader();
     // A `blockWrites` that failed partway has left offline_mode on.
-    await session.batch([refuseWrites(server.isReadOnly), "SET GLOBAL offline_mode=OFF"], LIMIT_MS);
+    await session.batch(
+      [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"],
+      QUERY_TIMEOUT_MS,
+    );
     this.phase = { is: "writes" };
     server.options.log("this cluster is now the writable cluster", {});
     events.changed(true);
   }
 
-  private async give({ to, own: gtids }: Extract<SiteRequest, { do: "give" }>): Promise<void> {
+  private async transferWriterRole({
+    to,
+    own: gtids,
+  }: Extract<WriterRoleRequest, { do: "give" }>): Promise<void> {
     const { server, session } = this;
     const [own = ""] = server.clusterIds;
     const closed = this.phase;
-    this.rows = await readSiteRows(session, LIMIT_MS);
-    this.given = { ...rowThatGives(this.rows, own, to), ...(gtids !== undefined && { gtids }) };
+    this.rows = await readSiteWriterRows(session, QUERY_TIMEOUT_MS);
+    this.switchoverRow = {
+      ...buildSiteSwitchoverRow(this.rows, own, to),
+      ...(gtids !== undefined && { gtids }),
+    };
     this.phase = { is: "gives" };
     try {
-      await session.query(noteWriter(this.given), STEP_MS);
+      await session.query(buildInsertSiteRowSql(this.switchoverRow), STEP_TIMEOUT_MS);
     } catch (error) {
       // Only an error from mysqld proves that the row was rejected. Otherwise it may still commit.
-      if (errorNumber(error) !== undefined) this.phase = closed;
+      if (getMysqlErrorNumber(error) !== undefined) this.phase = closed;
       throw error;
     }
-    await this.look();
+    await this.reconcile();
   }
 
   /**
    * An earlier attempt may have timed out or be awaiting an acknowledgement. The primary key prevents a
    * duplicate.
    */
-  private async giveAgain(): Promise<void> {
-    if (this.given === undefined) return;
+  private async retryTransfer(): Promise<void> {
+    if (this.switchoverRow === undefined) return;
     try {
-      await this.session.query(noteWriter(this.given), LIMIT_MS);
+      await this.session.query(buildInsertSiteRowSql(this.switchoverRow), QUERY_TIMEOUT_MS);
     } catch (error) {
-      if (errorNumber(error) !== DUPLICATE) throw error;
+      if (getMysqlErrorNumber(error) !== ER_DUP_ENTRY) throw error;
     }
   }
 
-  private async awaitAll(request: Extract<SiteRequest, { do: "await" }>): Promise<SiteAnswer> {
-    const missing = await awaitExecuted(this.server.session("siteWait"), request);
-    if (missing === 0) await this.inTurn(() => this.look());
-    return this.answer(missing);
+  private async waitForGtids(
+    request: Extract<WriterRoleRequest, { do: "await" }>,
+  ): Promise<WriterRoleResponse> {
+    const missing = await waitForExecutedGtids(this.server.session("siteWait"), request);
+    if (missing === 0) await this.enqueue(() => this.reconcile());
+    return this.buildResponse(missing);
   }
 }

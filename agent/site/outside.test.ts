@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import type { OutsideState } from "../../api/wire/outside";
-import { isFinal, stillAfter, type Still } from "./outside";
+import type { ExternalServerState } from "../../api/wire/outside";
+import { hasSourceStoppedCommitting, trackSourceQuietPeriod, type SourceQuietPeriod } from "./outside";
 
-const CLOSED: OutsideState = { gtids: "a", isWritable: false, isSealed: false };
+const CLOSED: ExternalServerState = { gtids: "a", isWritable: false, isSealed: false };
 
 /** Polls one state per second and returns the first second at which the source counts as final, or -1. */
-function finalAt(states: readonly OutsideState[]): number {
-  let still: Still | undefined;
+function finalAt(states: readonly ExternalServerState[]): number {
+  let still: SourceQuietPeriod | undefined;
   return states.findIndex((state, second) => {
-    still = stillAfter(still, state, 1_000 * second);
-    return isFinal(state, still, 1_000 * second);
+    still = trackSourceQuietPeriod(still, state, 1_000 * second);
+    return hasSourceStoppedCommitting(state, still, 1_000 * second);
   });
 }
 

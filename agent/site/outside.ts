@@ -2,82 +2,91 @@
  * The cutover from an external server during a migration. Only the replication link can query that server,
  * and the agent never makes it read-only.
  */
-import { OUTSIDE_STATE, type OutsideState } from "../../api/wire/outside";
-import type { Server } from "../mysqld/server";
+import { EXTERNAL_SERVER_STATE_SCHEMA, type ExternalServerState } from "../../api/wire/outside";
+import type { MysqldServer } from "../mysqld/server";
 import { sleep } from "../sleep";
-import { askLink } from "./askLink";
+import { queryReplicationLink } from "./askLink";
 
 /** @throws if the link does not respond. */
-export const askOutside = (server: Server, { check = false } = {}): Promise<OutsideState> =>
-  askLink(server, { about: "outside", check }, OUTSIDE_STATE);
+export const queryExternalSource = (
+  server: MysqldServer,
+  { check = false } = {},
+): Promise<ExternalServerState> =>
+  queryReplicationLink(server, { about: "outside", check }, EXTERNAL_SERVER_STATE_SCHEMA);
 
 /**
  * `read_only` still lets administrators write, and managed services offer nothing stricter, so such a source
  * must also commit nothing for this long.
  */
-const STILL_MS = 3_000;
+const QUIET_PERIOD_MS = 3_000;
 
 /** The source has been read-only with this GTID set since `since` (monotonic milliseconds). */
-export interface Still {
+export interface SourceQuietPeriod {
   readonly gtids: string;
   readonly since: number;
 }
 
-export function stillAfter(
-  before: Still | undefined,
-  { open, gtids }: OutsideState,
+export function trackSourceQuietPeriod(
+  before: SourceQuietPeriod | undefined,
+  { open, gtids }: ExternalServerState,
   now: number,
-): Still | undefined {
+): SourceQuietPeriod | undefined {
   if (open !== undefined) return undefined;
   return before?.gtids === gtids ? before : { gtids, since: now };
 }
 
-export const isFinal = ({ isSealed }: OutsideState, still: Still | undefined, now: number): boolean =>
-  still !== undefined && (isSealed || now - still.since >= STILL_MS);
+export const hasSourceStoppedCommitting = (
+  { isSealed }: ExternalServerState,
+  quietPeriod: SourceQuietPeriod | undefined,
+  now: number,
+): boolean => quietPeriod !== undefined && (isSealed || now - quietPeriod.since >= QUIET_PERIOD_MS);
 
 /** Kept short because downtime starts as soon as the source is made read-only. */
-const LOOK_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
-export interface CutOverPorts {
+export interface CutoverDependencies {
   /** Returns how many of these GTIDs have not been executed here. */
-  lacks(gtids: string): Promise<number>;
+  countMissing(gtids: string): Promise<number>;
   /** Queues the promotion, which runs only if `isRequested` is still true by then. */
-  take(isWanted: () => boolean): Promise<void>;
-  failed(error: unknown): void;
+  promote(isRequested: () => boolean): Promise<void>;
+  onError(error: unknown): void;
 }
 
 /** One instance lasts for one leadership term. */
-export class CutOver {
+export class MigrationCutover {
   private until = 0;
-  private still: Still | undefined;
+  private quietPeriod: SourceQuietPeriod | undefined;
   private isWatching = false;
 
   constructor(
-    private readonly server: Server,
-    private readonly ports: CutOverPorts,
+    private readonly server: MysqldServer,
+    private readonly ports: CutoverDependencies,
   ) {}
 
   /** Keeps the cutover request active for `forMs`. The controller renews it repeatedly. */
-  want(forMs: number): void {
+  requestFor(forMs: number): void {
     this.until = performance.now() + forMs;
     if (!this.isWatching) void this.watch();
   }
 
   private async watch(): Promise<void> {
-    const isWanted = (): boolean => performance.now() < this.until;
-    for (this.isWatching = true; isWanted(); await sleep(LOOK_MS)) {
+    const isRequested = (): boolean => performance.now() < this.until;
+    for (this.isWatching = true; isRequested(); await sleep(POLL_INTERVAL_MS)) {
       try {
-        const state = await askOutside(this.server);
+        const state = await queryExternalSource(this.server);
         const now = performance.now();
-        this.still = stillAfter(this.still, state, now);
-        if (isFinal(state, this.still, now) && (await this.ports.lacks(state.gtids)) === 0)
-          await this.ports.take(isWanted);
+        this.quietPeriod = trackSourceQuietPeriod(this.quietPeriod, state, now);
+        if (
+          hasSourceStoppedCommitting(state, this.quietPeriod, now) &&
+          (await this.ports.countMissing(state.gtids)) === 0
+        )
+          await this.ports.promote(isRequested);
       } catch (error) {
-        this.still = undefined;
-        this.ports.failed(error);
-        await sleep(5 * LOOK_MS);
+        this.quietPeriod = undefined;
+        this.ports.onError(error);
+        await sleep(5 * POLL_INTERVAL_MS);
       }
     }
-    [this.isWatching, this.still] = [false, undefined];
+    [this.isWatching, this.quietPeriod] = [false, undefined];
   }
 }

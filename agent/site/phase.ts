@@ -2,10 +2,10 @@
  * The phases of the leader of a source or replica cluster. Each new leader derives its phase from the rows
  * (writer.ts), so a leader failure at any point needs no repair.
  */
-import type { Deposed } from "../../api/wire/site";
-import { deposedBy, lastOf, mayWrite, type SiteRow } from "./writer";
+import type { DemotionNotice } from "../../api/wire/site";
+import { findPendingSiteDemotion, findLatestSiteRow, isWriterCluster, type WriterHistoryRow } from "./writer";
 
-export type Phase =
+export type SiteRolePhase =
   | { readonly is: "writes" }
   /**
    * Writes are paused while the other cluster catches up. Without another command, they resume at `until`.
@@ -28,26 +28,35 @@ export type Phase =
  * What the controller knows beyond the rows. It can keep a cluster read-only, but never makes one writable.
  */
 interface RoleLimits {
-  readonly deposed?: Deposed | undefined;
+  readonly deposed?: DemotionNotice | undefined;
   readonly minimumWriterEpoch?: number;
 }
 
 /** Returns the phase of a newly elected leader. */
-export function phaseOf(rows: readonly SiteRow[], ids: readonly string[], limits: RoleLimits = {}): Phase {
+export function deriveSitePhase(
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+  limits: RoleLimits = {},
+): SiteRolePhase {
   const { deposed, minimumWriterEpoch = 0 } = limits;
-  if (deposedBy(rows, ids, deposed)) return { is: "returns" };
-  if (!mayWrite(rows, ids)) return { is: "follows" };
-  return (lastOf(rows, ids)?.epoch ?? 0) < minimumWriterEpoch ? { is: "unconfirmed" } : { is: "writes" };
+  if (findPendingSiteDemotion(rows, ids, deposed)) return { is: "returns" };
+  if (!isWriterCluster(rows, ids)) return { is: "follows" };
+  return (findLatestSiteRow(rows, ids)?.epoch ?? 0) < minimumWriterEpoch
+    ? { is: "unconfirmed" }
+    : { is: "writes" };
 }
 
-export const isReplica = ({ is }: Phase): boolean => is === "follows" || is === "returns";
+export const isReplicaClusterPhase = ({ is }: SiteRolePhase): boolean => is === "follows" || is === "returns";
 
-export type Order = "close" | "reopen" | "give";
+export type SiteSwitchoverCommand = "close" | "reopen" | "give";
 
 /** Returns the reason why the command is not allowed in this phase, if there is one. */
-export function whyNot({ is }: Phase, order: Order): string | undefined {
-  const fits = is === "closed" || (order === "close" && is === "writes");
-  if (fits) return undefined;
+export function findSiteCommandBlocker(
+  { is }: SiteRolePhase,
+  command: SiteSwitchoverCommand,
+): string | undefined {
+  const isAllowed = is === "closed" || (command === "close" && is === "writes");
+  if (isAllowed) return undefined;
   return {
     writes: "the cluster is accepting writes and has not paused them for a switchover",
     gives: "the cluster is already switching over to the other cluster",
@@ -59,19 +68,20 @@ export function whyNot({ is }: Phase, order: Order): string | undefined {
 }
 
 /** True if the controller did not continue the switchover in time. */
-export const isOver = (phase: Phase, now: number): boolean => phase.is === "closed" && now >= phase.until;
+export const hasWritePauseExpired = (phase: SiteRolePhase, now: number): boolean =>
+  phase.is === "closed" && now >= phase.until;
 
 /**
  * Returns the phase after reading the rows. Only the rows turn a replica cluster into the writer, or complete
  * the `gives` phase, whose row may still commit if it is not visible yet. Rows that name another writer end
  * every phase.
  */
-export function onRows(
-  phase: Phase,
-  rows: readonly SiteRow[],
+export function advanceSitePhase(
+  phase: SiteRolePhase,
+  rows: readonly WriterHistoryRow[],
   ids: readonly string[],
   limits?: RoleLimits,
-): Phase {
-  const byRows = phaseOf(rows, ids, limits);
-  return isReplica(byRows) || isReplica(phase) ? byRows : phase;
+): SiteRolePhase {
+  const byRows = deriveSitePhase(rows, ids, limits);
+  return isReplicaClusterPhase(byRows) || isReplicaClusterPhase(phase) ? byRows : phase;
 }

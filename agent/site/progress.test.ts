@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { parseApplierError } from "./applierError";
-import { channelOf } from "./channel";
+import { parseSiteChannelState } from "./channel";
 import { ReplicationProgress } from "./progress";
 
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";
@@ -18,7 +18,7 @@ function channel(executed: number, columns = {}) {
     Executed_Gtid_Set: upTo(executed).gtids,
     ...columns,
   };
-  return channelOf([row], undefined, 0)!;
+  return parseSiteChannelState([row], undefined, 0)!;
 }
 
 function caughtUp(): ReplicationProgress {

@@ -7,42 +7,42 @@
  */
 import { join } from "node:path";
 import { formatCount } from "../../lib/formatCount";
-import { errorText } from "../../api/kinds/errorText";
-import { instanceOfMember } from "../../api/kinds/names";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { getInstanceName } from "../../api/kinds/names";
 import {
-  containsGtid,
-  countGtid,
+  containsGtidSet,
+  countGtids,
   formatGtidSet,
   parseGtidSet,
-  subtractGtid,
+  subtractGtidSet,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import type { Deposed, SiteRequest } from "../../api/wire/site";
-import { isWhole, saveDiscarded } from "../binlog/discarded";
-import { locate } from "../binlog/locate";
-import { lastUuid } from "../mysqld/boot";
-import { ownUsernames } from "../mysqld/gate";
-import { clean, withoutValues, type Server } from "../mysqld/server";
-import { errorNumber, type Session } from "../mysqld/session";
-import { noteEmpty } from "./note";
-import { noteWriter, READ_GTIDS, SITE_TABLE } from "./sql";
-import { applyUndo } from "./undo/apply";
-import { CASCADES, readExtra } from "./undo/extra";
-import { NotUndone } from "./undo/turn";
-import { lastBy, type SiteRow } from "./writer";
+import type { DemotionNotice, WriterRoleRequest } from "../../api/wire/site";
+import { isDiscardFullySaved, saveDiscardedTransactions } from "../binlog/discarded";
+import { locateTransactions } from "../binlog/locate";
+import { readSavedServerUuid } from "../mysqld/boot";
+import { readAgentUsernames } from "../mysqld/gate";
+import { stripGtidWhitespace, redactMysqlError, type MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/session";
+import { injectEmptyTransactions } from "./note";
+import { buildInsertSiteRowSql, SELECT_GTID_SETS_SQL, CREATE_SITE_TABLE_SQL } from "./sql";
+import { rollBackRowChanges } from "./undo/apply";
+import { SELECT_FOREIGN_KEY_RULES_SQL, buildRollbackPlan } from "./undo/extra";
+import { RollbackImpossibleError } from "./undo/turn";
+import { findLatestSiteRowByKind, type WriterHistoryRow } from "./writer";
 
-type Writer = Extract<SiteRequest, { do: "return" }>;
+type WriterState = Extract<WriterRoleRequest, { do: "return" }>;
 
-const LIMIT_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 /**
  * A failed rollback is retried because a lock may have blocked it, but rarely, since each attempt rereads
  * every transaction.
  */
-const AGAIN_MS = 60_000;
+const RETRY_INTERVAL_MS = 60_000;
 /** Limits a GTID set in a message. The metadata next to the saved file has the complete set. */
-const NAMED_MAX = 400;
+const MAX_GTID_TEXT_LENGTH = 400;
 
-export class Return {
+export class SiteFailback {
   /** The reason why the cluster cannot rejoin, without a final full stop. */
   obstacle: string | undefined;
   /**
@@ -50,72 +50,87 @@ export class Return {
    * rolled-back transactions.
    */
   toNote: readonly string[] | undefined;
-  private writer: Writer | undefined;
-  private againAt = 0;
+  private writer: WriterState | undefined;
+  private retryAt = 0;
   private isClean = false;
 
   constructor(
-    private readonly server: Server,
-    readonly word: Deposed,
+    private readonly server: MysqldServer,
+    readonly word: DemotionNotice,
   ) {}
 
-  tell(writer: Writer): void {
+  setWriterState(writer: WriterState): void {
     this.writer = writer;
   }
 
   /** Runs the next step, and returns whether the cluster may start replicating. */
-  async goOn(session: Session, rows: readonly SiteRow[]): Promise<boolean> {
+  async advance(session: MysqlSession, rows: readonly WriterHistoryRow[]): Promise<boolean> {
     const { writer, server, word } = this;
-    if (this.isClean || writer === undefined || performance.now() < this.againAt) return this.isClean;
+    if (this.isClean || writer === undefined || performance.now() < this.retryAt) return this.isClean;
     try {
-      const executed = parseGtidSet(clean((await session.row(READ_GTIDS, LIMIT_MS))["executed"]));
-      const purged = subtractGtid(parseGtidSet(writer.purged), executed);
-      if (!containsGtid(parseGtidSet(writer.base), purged))
-        throw new NotUndone("the other cluster has purged binary logs written since its promotion");
-      const undone = lastBy("undone", rows, server.clusterIds);
+      const executed = parseGtidSet(
+        stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, QUERY_TIMEOUT_MS))["executed"]),
+      );
+      const purged = subtractGtidSet(parseGtidSet(writer.purged), executed);
+      if (!containsGtidSet(parseGtidSet(writer.base), purged))
+        throw new RollbackImpossibleError(
+          "the other cluster has purged binary logs written since its promotion",
+        );
+      const undone = findLatestSiteRowByKind("undone", rows, server.clusterIds);
       if (undone?.epoch !== word.epoch)
-        await this.undo(session, subtractGtid(executed, parseGtidSet(writer.gtids)));
+        await this.undo(session, subtractGtidSet(executed, parseGtidSet(writer.gtids)));
       else {
         this.toNote ??= [undone.gtids ?? "", formatGtidSet(executed)];
-        const isNoted = containsGtid(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
+        const isSkipped = containsGtidSet(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
         // Skip the purged transactions that the other cluster's agents wrote while it was a replica.
-        this.isClean = isNoted && (await noteEmpty(session, purged, LIMIT_MS)) === 0;
+        this.isClean = isSkipped && (await injectEmptyTransactions(session, purged, QUERY_TIMEOUT_MS)) === 0;
       }
       this.obstacle = undefined;
     } catch (error) {
-      if (!(error instanceof NotUndone)) throw error;
+      if (!(error instanceof RollbackImpossibleError)) throw error;
       this.obstacle = `${error.message}. This cluster's data is unchanged`;
-      this.againAt = performance.now() + AGAIN_MS;
+      this.retryAt = performance.now() + RETRY_INTERVAL_MS;
     }
     return this.isClean;
   }
 
   /** @throws RollbackImpossibleError */
-  private async undo(session: Session, gtids: GtidSet): Promise<void> {
+  private async undo(session: MysqlSession, gtids: GtidSet): Promise<void> {
     const { server, word } = this;
     const [former = ""] = server.clusterIds;
-    const keys = await server.keyring?.logKeys();
-    const found = await locate(this.index, gtids, keys);
+    const keys = await server.keyring?.loadBinlogKeys();
+    const found = await locateTransactions(this.index, gtids, keys);
     if (found.missing > 0)
-      throw new NotUndone(
-        `only this cluster has ${named(gtids)}, and its binary logs are missing ${found.missing} of them`,
+      throw new RollbackImpossibleError(
+        `only this cluster has ${describeTransactions(gtids)}, and its binary logs are missing ${found.missing} of them`,
       );
-    const [accounts, cascades] = [await ownUsernames(server), await session.query(CASCADES, LIMIT_MS)];
-    const extra = await readExtra(found.pieces, { keys, accounts, cascades });
-    const changing = subtractGtid(gtids, extra.idle);
-    const what = changing.size === 0 ? undefined : await this.keep(changing);
-    const note = what === undefined ? "Nothing: the other cluster had every change." : `${what}.`;
+    const [accounts, cascades] = [
+      await readAgentUsernames(server),
+      await session.query(SELECT_FOREIGN_KEY_RULES_SQL, QUERY_TIMEOUT_MS),
+    ];
+    const extra = await buildRollbackPlan(found.pieces, { keys, accounts, cascades });
+    const changing = subtractGtidSet(gtids, extra.idle);
+    const description = changing.size === 0 ? undefined : await this.saveTransactions(changing);
+    const note =
+      description === undefined ? "Nothing: the other cluster had every change." : `${description}.`;
     try {
-      if (extra.obstacle !== undefined) throw new NotUndone(extra.obstacle);
-      await session.query(SITE_TABLE, LIMIT_MS);
+      if (extra.obstacle !== undefined) throw new RollbackImpossibleError(extra.obstacle);
+      await session.query(CREATE_SITE_TABLE_SQL, QUERY_TIMEOUT_MS);
       server.hasSiteTable = true;
-      const row = noteWriter({ ...word, former, how: "undone", gtids: formatGtidSet(gtids), note });
-      await applyUndo(session, extra.changes, { first: row, keys });
+      const row = buildInsertSiteRowSql({
+        ...word,
+        former,
+        how: "undone",
+        gtids: formatGtidSet(gtids),
+        note,
+      });
+      await rollBackRowChanges(session, extra.changes, { first: row, keys });
     } catch (error) {
-      if (!(error instanceof NotUndone) && errorNumber(error) === undefined) throw error;
-      const why = withoutValues(errorText(error)).replace(/\.$/, "");
-      throw new NotUndone(
-        `only this cluster has ${what ?? named(gtids)}; automatic rollback is not possible: ${why}`,
+      if (!(error instanceof RollbackImpossibleError) && getMysqlErrorNumber(error) === undefined)
+        throw error;
+      const why = redactMysqlError(getErrorMessage(error)).replace(/\.$/, "");
+      throw new RollbackImpossibleError(
+        `only this cluster has ${description ?? describeTransactions(gtids)}; automatic rollback is not possible: ${why}`,
       );
     }
     server.options.log("rolled back the transactions that the other cluster does not have", { note });
@@ -129,26 +144,27 @@ export class Return {
    * Saves the transactions to a file, and returns a description of them and their location.
    * @throws RollbackImpossibleError unless all were saved, because nothing may be discarded without a copy.
    */
-  private async keep(gtids: GtidSet): Promise<string> {
+  private async saveTransactions(gtids: GtidSet): Promise<string> {
     const { options, keyring } = this.server;
     const { datadir, discarded: directory } = options.paths;
-    const keys = await keyring?.logKeys();
-    const { pieces, missing } = await locate(this.index, gtids, keys);
+    const keys = await keyring?.loadBinlogKeys();
+    const { pieces, missing } = await locateTransactions(this.index, gtids, keys);
     const discard = {
       gtids: formatGtidSet(gtids),
       pieces,
       ...(missing > 0 && { lacks: `the binary logs are missing ${formatCount(missing, "transaction")}` }),
     };
-    const place = { directory, serverUuid: await lastUuid(datadir), at: new Date(), keys };
-    const saved = await saveDiscarded(discard, place);
-    const what = `${named(gtids)} on ${instanceOfMember(options.memberId)}, ${saved.kept}`;
-    if (!isWhole(saved)) throw new NotUndone(`only this cluster has ${what}`);
-    return what;
+    const place = { directory, serverUuid: await readSavedServerUuid(datadir), at: new Date(), keys };
+    const saved = await saveDiscardedTransactions(discard, place);
+    const description = `${describeTransactions(gtids)} on ${getInstanceName(options.memberId)}, ${saved.kept}`;
+    if (!isDiscardFullySaved(saved))
+      throw new RollbackImpossibleError(`only this cluster has ${description}`);
+    return description;
   }
 }
 
-function named(gtids: GtidSet): string {
+function describeTransactions(gtids: GtidSet): string {
   const text = formatGtidSet(gtids);
-  const shown = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
-  return `${formatCount(countGtid(gtids), "transaction")} (${shown})`;
+  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
+  return `${formatCount(countGtids(gtids), "transaction")} (${shown})`;
 }

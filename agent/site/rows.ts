@@ -1,40 +1,50 @@
 /** Reads the rows of `porpoise.site`, which record which cluster accepts writes. */
-import { deposedIn, writerEpochIn } from "../../api/wire/site";
-import type { Server } from "../mysqld/server";
-import { errorNumber, type Session } from "../mysqld/session";
-import { phaseOf } from "./phase";
-import { SITE_ROWS, siteRow } from "./sql";
-import { lastOf, newerOf, type SiteRow } from "./writer";
+import { parseDemotionLine, parseWriterEpochLine } from "../../api/wire/site";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/session";
+import { deriveSitePhase } from "./phase";
+import { SELECT_SITE_ROWS_SQL, parseSiteRow } from "./sql";
+import { findLatestSiteRow, pickLatestDemotion, type WriterHistoryRow } from "./writer";
 
 const NO_SUCH_TABLE = 1146;
 
-type Known = Pick<Server, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
+type SiteContext = Pick<MysqldServer, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
 
 /** False for most clusters, whose leaders then run none of these queries. */
-export const isOneOfTwo = ({ followedSite, hasSiteTable, deposed, minimumWriterEpoch }: Server): boolean =>
+export const isSourceOrReplicaCluster = ({
+  followedSite,
+  hasSiteTable,
+  deposed,
+  minimumWriterEpoch,
+}: MysqldServer): boolean =>
   hasSiteTable || followedSite !== undefined || deposed !== undefined || minimumWriterEpoch > 0;
 
 /** Reads whether the cluster was deposed, or may have been. A new pod has my.cnf before it has an intent. */
-export async function readDeposed(server: Server): Promise<void> {
+export async function loadSiteDemotion(server: MysqldServer): Promise<void> {
   const myCnf = await server.userConfig();
-  server.deposed = newerOf(server.deposed, deposedIn(myCnf));
-  server.minimumWriterEpoch = writerEpochIn(myCnf);
+  server.deposed = pickLatestDemotion(server.deposed, parseDemotionLine(myCnf));
+  server.minimumWriterEpoch = parseWriterEpochLine(myCnf);
 }
 
 /** @throws the server's error */
-export async function readSiteRows(session: Session, limitMs?: number): Promise<readonly SiteRow[]> {
+export async function readSiteWriterRows(
+  session: MysqlSession,
+  limitMs?: number,
+): Promise<readonly WriterHistoryRow[]> {
   try {
-    return (await session.query(SITE_ROWS, limitMs)).map(siteRow);
+    return (await session.query(SELECT_SITE_ROWS_SQL, limitMs)).map(parseSiteRow);
   } catch (error) {
-    if (errorNumber(error) === NO_SUCH_TABLE) return [];
+    if (getMysqlErrorNumber(error) === NO_SUCH_TABLE) return [];
     throw error;
   }
 }
 
 /** True for a cluster that starts as a replica and has not recorded that in its data yet. */
-export const isToBegin = ({ followedSite, clusterIds }: Known, rows: readonly SiteRow[]): boolean =>
-  followedSite?.begins === true && lastOf(rows, clusterIds) === undefined;
+export const isNewReplicaCluster = (
+  { followedSite, clusterIds }: SiteContext,
+  rows: readonly WriterHistoryRow[],
+): boolean => followedSite?.begins === true && findLatestSiteRow(rows, clusterIds) === undefined;
 
 /** True if a new leader must keep clients from writing. */
-export const takesNoWrites = (known: Known, rows: readonly SiteRow[]): boolean =>
-  isToBegin(known, rows) || phaseOf(rows, known.clusterIds, known).is !== "writes";
+export const isReadOnlyBySiteRole = (context: SiteContext, rows: readonly WriterHistoryRow[]): boolean =>
+  isNewReplicaCluster(context, rows) || deriveSitePhase(rows, context.clusterIds, context).is !== "writes";

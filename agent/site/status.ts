@@ -1,10 +1,16 @@
 /** Builds the status that the leader of a source or replica cluster reports. */
 import { formatGtidSet } from "../../api/mysql/gtid";
-import type { SiteStatus } from "../../api/wire/site";
-import type { Server } from "../mysqld/server";
-import type { Channel, Heard } from "./channel";
-import type { Phase } from "./phase";
-import { deposedBy, lastBy, lastOf, successorOf, type SiteRow } from "./writer";
+import type { SiteReplicationStatus } from "../../api/wire/site";
+import type { MysqldServer } from "../mysqld/server";
+import type { SiteChannelState, SourceCommitTimes } from "./channel";
+import type { SiteRolePhase } from "./phase";
+import {
+  findPendingSiteDemotion,
+  findLatestSiteRowByKind,
+  findLatestSiteRow,
+  findReplacementWriterCluster,
+  type WriterHistoryRow,
+} from "./writer";
 
 interface Clock {
   /** `now` is in monotonic milliseconds and `wall` in Unix milliseconds. */
@@ -12,26 +18,27 @@ interface Clock {
   readonly wall: number;
 }
 
-export interface Seen {
-  readonly phase: Phase;
-  readonly rows: readonly SiteRow[];
-  readonly channel: Channel | undefined;
-  readonly heard: Heard;
+export interface SiteStatusInput {
+  readonly phase: SiteRolePhase;
+  readonly rows: readonly WriterHistoryRow[];
+  readonly channel: SiteChannelState | undefined;
+  readonly heard: SourceCommitTimes;
   readonly problem: string | undefined;
-  readonly archive?: SiteStatus["archive"];
-  readonly far?: SiteStatus["far"];
+  readonly archive?: SiteReplicationStatus["archive"];
+  readonly far?: SiteReplicationStatus["far"];
 }
 
-export function statusOf(
-  seen: Seen,
-  { clusterIds: ids, deposed }: Pick<Server, "clusterIds" | "deposed">,
+export function buildSiteStatus(
+  input: SiteStatusInput,
+  { clusterIds: ids, deposed }: Pick<MysqldServer, "clusterIds" | "deposed">,
   clock: Clock,
-): SiteStatus {
-  const { phase, rows } = seen;
-  const { epoch = 0, writer } = deposedBy(rows, ids, deposed) ?? lastOf(rows, ids) ?? {};
-  const taken = lastBy("taken", rows, ids);
-  const undone = lastBy("undone", rows, ids);
-  const successor = successorOf(rows, ids);
+): SiteReplicationStatus {
+  const { phase, rows } = input;
+  const { epoch = 0, writer } =
+    findPendingSiteDemotion(rows, ids, deposed) ?? findLatestSiteRow(rows, ids) ?? {};
+  const taken = findLatestSiteRowByKind("taken", rows, ids);
+  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  const successor = findReplacementWriterCluster(rows, ids);
   return {
     phase: phase.is,
     epoch,
@@ -39,14 +46,14 @@ export function statusOf(
     ...(successor !== undefined && { successor }),
     ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
     ...(undone?.epoch === epoch && ids.includes(undone.former) && { givenUp: undone.note }),
-    ...((phase.is === "follows" || phase.is === "returns") && ofFollower(seen, clock)),
-    ...(phase.is === "writes" && seen.far && { far: seen.far }),
+    ...((phase.is === "follows" || phase.is === "returns") && buildReplicaStatus(input, clock)),
+    ...(phase.is === "writes" && input.far && { far: input.far }),
   };
 }
 
-function ofFollower(seen: Seen, { now, wall }: Clock): Partial<SiteStatus> {
-  const { phase, channel, heard, problem, archive } = seen;
-  const hasUntil = hasUntilOf(seen);
+function buildReplicaStatus(input: SiteStatusInput, { now, wall }: Clock): Partial<SiteReplicationStatus> {
+  const { phase, channel, heard, problem, archive } = input;
+  const hasUntil = computeAppliedUntil(input);
   const until = hasUntil === undefined ? undefined : new Date(hasUntil).toISOString();
   return {
     isCurrent: phase.is === "follows" && channel?.isCurrent === true,
@@ -60,13 +67,13 @@ function ofFollower(seen: Seen, { now, wall }: Clock): Partial<SiteStatus> {
   };
 }
 
-const describeGap = ({ hasApplierError, missing }: Channel): Partial<SiteStatus> => ({
+const describeGap = ({ hasApplierError, missing }: SiteChannelState): Partial<SiteReplicationStatus> => ({
   hasApplierError,
   missingGtids: missing?.size ? formatGtidSet(missing) : undefined,
 });
 
 /** The link's position in the archive counts only once everything received has been applied. */
-function hasUntilOf({ channel, heard, archive }: Seen): number | undefined {
+function computeAppliedUntil({ channel, heard, archive }: SiteStatusInput): number | undefined {
   const archived = channel?.lagMs === 0 ? Date.parse(archive?.until ?? "") || 0 : 0;
   return Math.floor(Math.max(heard.hasUntil ?? 0, archived)) || undefined;
 }

@@ -6,45 +6,62 @@
  * restored from a backup of one of them.
  */
 
-import type { Deposed, SiteRow } from "../../api/wire/site";
+import type { DemotionNotice, WriterHistoryRow } from "../../api/wire/site";
 
-export type { SiteRow } from "../../api/wire/site";
+export type { WriterHistoryRow } from "../../api/wire/site";
 
-const concerning = (rows: readonly SiteRow[], ids: readonly string[]): readonly SiteRow[] =>
+const filterByCluster = (
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+): readonly WriterHistoryRow[] =>
   rows.filter(({ writer, former }) => ids.includes(writer) || ids.includes(former));
 
 /** Returns the latest row about this cluster. `ids` are its current ID and those from before any recovery. */
-export function lastOf(rows: readonly SiteRow[], ids: readonly string[]): SiteRow | undefined {
-  return concerning(rows, ids).reduce<SiteRow | undefined>(
+export function findLatestSiteRow(
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+): WriterHistoryRow | undefined {
+  return filterByCluster(rows, ids).reduce<WriterHistoryRow | undefined>(
     (last, row) => (last && last.epoch >= row.epoch ? last : row),
     undefined,
   );
 }
 
-export function mayWrite(rows: readonly SiteRow[], ids: readonly string[]): boolean {
-  const last = lastOf(rows, ids);
+export function isWriterCluster(rows: readonly WriterHistoryRow[], ids: readonly string[]): boolean {
+  const last = findLatestSiteRow(rows, ids);
   return last === undefined || ids.includes(last.writer);
 }
 
 /** Returns the third cluster that has replaced the writer which this cluster follows, if there is one. */
-export function successorOf(rows: readonly SiteRow[], ids: readonly string[]): string | undefined {
-  const own = lastOf(rows, ids);
+export function findReplacementWriterCluster(
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+): string | undefined {
+  const own = findLatestSiteRow(rows, ids);
   if (own === undefined || ids.includes(own.writer)) return undefined;
-  const latest = lastOf(rows, [own.writer]);
+  const latest = findLatestSiteRow(rows, [own.writer]);
   return latest && latest.epoch > own.epoch && latest.writer !== own.writer ? latest.writer : undefined;
 }
 
 /**
  * Builds the row that makes `to` the writer. Epochs always increase, whichever cluster wrote the last row.
  */
-export const rowThatGives = (rows: readonly SiteRow[], from: string, to: string): SiteRow => ({
-  epoch: highestEpoch(rows) + 1,
+export const buildSiteSwitchoverRow = (
+  rows: readonly WriterHistoryRow[],
+  from: string,
+  to: string,
+): WriterHistoryRow => ({
+  epoch: getHighestSiteEpoch(rows) + 1,
   writer: to,
   former: from,
 });
 
-export const lastBy = (how: SiteRow["how"], rows: readonly SiteRow[], ids: readonly string[]) =>
-  lastOf(
+export const findLatestSiteRowByKind = (
+  how: WriterHistoryRow["how"],
+  rows: readonly WriterHistoryRow[],
+  ids: readonly string[],
+) =>
+  findLatestSiteRow(
     rows.filter((row) => row.how === how),
     ids,
   );
@@ -54,34 +71,38 @@ export const lastBy = (how: SiteRow["how"], rows: readonly SiteRow[], ids: reado
  * may have unreplicated transactions until it applies the other cluster's row, and a row of its own ends that
  * state only if it has a later epoch. `reported` comes from the controller.
  */
-export function deposedBy(
-  rows: readonly SiteRow[],
+export function findPendingSiteDemotion(
+  rows: readonly WriterHistoryRow[],
   ids: readonly string[],
-  told?: Deposed,
-): Deposed | undefined {
-  const undone = lastBy("undone", rows, ids);
-  const word = newerOf(told, undone && ids.includes(undone.former) ? undone : undefined);
-  if (word === undefined) return undefined;
-  const ends = ({ epoch, how }: SiteRow): boolean =>
-    epoch > word.epoch || (epoch === word.epoch && how === "taken");
-  return concerning(rows, ids).some(ends) ? undefined : { epoch: word.epoch, writer: word.writer };
+  reported?: DemotionNotice,
+): DemotionNotice | undefined {
+  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  const demotion = pickLatestDemotion(reported, undone && ids.includes(undone.former) ? undone : undefined);
+  if (demotion === undefined) return undefined;
+  const ends = ({ epoch, how }: WriterHistoryRow): boolean =>
+    epoch > demotion.epoch || (epoch === demotion.epoch && how === "taken");
+  return filterByCluster(rows, ids).some(ends)
+    ? undefined
+    : { epoch: demotion.epoch, writer: demotion.writer };
 }
 
-export const newerOf = (a: Deposed | undefined, b: Deposed | undefined): Deposed | undefined =>
-  a === undefined || (b !== undefined && b.epoch > a.epoch) ? b : a;
+export const pickLatestDemotion = (
+  a: DemotionNotice | undefined,
+  b: DemotionNotice | undefined,
+): DemotionNotice | undefined => (a === undefined || (b !== undefined && b.epoch > a.epoch) ? b : a);
 
 /**
  * Returns the row that promotes this cluster in `epoch`, or a message that explains why it cannot be
  * promoted.
  */
-export function rowThatTakes(
-  rows: readonly SiteRow[],
+export function buildForcedPromotionRow(
+  rows: readonly WriterHistoryRow[],
   ids: readonly string[],
-  { epoch, told }: { readonly epoch: number; readonly told?: Deposed | undefined },
-): SiteRow | string {
+  { epoch, told }: { readonly epoch: number; readonly told?: DemotionNotice | undefined },
+): WriterHistoryRow | string {
   const [own = ""] = ids;
-  const last = lastOf(rows, ids);
-  const named = deposedBy(rows, ids, told) ?? last;
+  const last = findLatestSiteRow(rows, ids);
+  const named = findPendingSiteDemotion(rows, ids, told) ?? last;
   if (named === undefined) return "the cluster has never replicated from another cluster";
   const isOwn = ids.includes(named.writer);
   if (named.epoch > epoch || (named.epoch === epoch && !isOwn))
@@ -90,5 +111,5 @@ export function rowThatTakes(
 }
 
 /** Includes rows about other clusters. */
-export const highestEpoch = (rows: readonly SiteRow[]): number =>
+export const getHighestSiteEpoch = (rows: readonly WriterHistoryRow[]): number =>
   Math.max(0, ...rows.map(({ epoch }) => epoch));

@@ -1,8 +1,14 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { dearest, secondsOf, since, sum, type Totals } from "./count";
+import {
+  selectTopDigests,
+  sumStatementSeconds,
+  diffDigestTotals,
+  sumDigestTotals,
+  type StatementTotals,
+} from "./count";
 
-const of = (count: number, seconds = count, rowsExamined = 0, errors = 0): Totals => ({
+const buildTotals = (count: number, seconds = count, rowsExamined = 0, errors = 0): StatementTotals => ({
   count,
   seconds,
   rowsExamined,
@@ -12,31 +18,31 @@ const of = (count: number, seconds = count, rowsExamined = 0, errors = 0): Total
 
 test("computes the difference between two samples, counting from zero after a counter reset", () => {
   const before = new Map([
-    ["a", of(10)],
-    ["b", of(5)],
-    ["c", of(9)],
+    ["a", buildTotals(10)],
+    ["b", buildTotals(5)],
+    ["c", buildTotals(9)],
   ]);
   const now = new Map([
-    ["a", of(12, 13)],
-    ["b", of(5)],
-    ["c", of(2)],
-    ["new", of(1)],
+    ["a", buildTotals(12, 13)],
+    ["b", buildTotals(5)],
+    ["c", buildTotals(2)],
+    ["new", buildTotals(1)],
   ]);
-  expect([...since(before, now)]).toEqual([
-    ["a", of(2, 3)],
-    ["c", of(2)],
-    ["new", of(1)],
+  expect([...diffDigestTotals(before, now)]).toEqual([
+    ["a", buildTotals(2, 3)],
+    ["c", buildTotals(2)],
+    ["new", buildTotals(1)],
   ]);
 });
 
 test("selects the top digests by each counter, ignoring those for which it is zero", () => {
   const costs = new Map([
-    ["slow", of(1, 9)],
-    ["reads", of(1, 1, 500)],
-    ["fails", of(1, 2, 0, 3)],
-    ["cheap", of(1, 0)],
+    ["slow", buildTotals(1, 9)],
+    ["reads", buildTotals(1, 1, 500)],
+    ["fails", buildTotals(1, 2, 0, 3)],
+    ["cheap", buildTotals(1, 0)],
   ]);
-  expect([...dearest(costs, 1).keys()].sort()).toEqual(["fails", "reads", "slow"]);
+  expect([...selectTopDigests(costs, 1).keys()].sort()).toEqual(["fails", "reads", "slow"]);
 });
 
 test("summing digest totals preserves the total time, however they are partitioned", () => {
@@ -45,9 +51,9 @@ test("summing digest totals preserves the total time, however they are partition
   });
   fc.assert(
     fc.property(fc.array(part, { maxLength: 6 }), (parts) => {
-      const costs = parts.map((one) => new Map(one.map(([key, count]) => [key, of(count)])));
-      const all = costs.reduce((seconds, one) => seconds + secondsOf(one), 0);
-      expect(secondsOf(sum(costs))).toBe(all);
+      const costs = parts.map((one) => new Map(one.map(([key, count]) => [key, buildTotals(count)])));
+      const all = costs.reduce((seconds, one) => seconds + sumStatementSeconds(one), 0);
+      expect(sumStatementSeconds(sumDigestTotals(costs))).toBe(all);
     }),
     { seed: 7, numRuns: 200 },
   );

@@ -10,20 +10,20 @@ import { sleep } from "../sleep";
  * This is shorter than the time after which the agent's API considers the disk hung. After it, the agent
  * exits and is restarted, as with any failed write.
  */
-const LIMIT_MS = 20_000;
-const EVERY_MS = 250;
+const RETRY_TIMEOUT_MS = 20_000;
+const RETRY_INTERVAL_MS = 250;
 
-export const isDiskFull = (error: unknown): boolean =>
+export const isDiskFullError = (error: unknown): boolean =>
   error instanceof Error && "code" in error && (error.code === "ENOSPC" || error.code === "EDQUOT");
 
 /** Returns the space that is available to an unprivileged process on the directory's volume. */
-export async function freeBytes(directory: string): Promise<number> {
+export async function readFreeDiskBytes(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory);
   return bavail * bsize;
 }
 
 /** Writes one byte to the file and flushes it to disk. @throws Error if the write fails. */
-export async function writeThrough(file: string): Promise<void> {
+export async function probeDiskWrite(file: string): Promise<void> {
   const handle = await open(file, "w");
   try {
     await handle.write("\n");
@@ -35,12 +35,12 @@ export async function writeThrough(file: string): Promise<void> {
 
 /** @throws any other error immediately, and the disk-full error after 20 s. */
 export async function retryWhileDiskFull(write: () => Promise<void>, wait = sleep): Promise<void> {
-  for (let waitedMs = 0; ; waitedMs += EVERY_MS) {
+  for (let waitedMs = 0; ; waitedMs += RETRY_INTERVAL_MS) {
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || waitedMs >= LIMIT_MS) throw error;
+      if (!isDiskFullError(error) || waitedMs >= RETRY_TIMEOUT_MS) throw error;
     }
-    await wait(EVERY_MS);
+    await wait(RETRY_INTERVAL_MS);
   }
 }

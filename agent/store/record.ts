@@ -4,14 +4,14 @@
  * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
  * I4), so the agent refuses to start and reports why.
  */
-import { aloneAs } from "../raft/majorityLost";
-import { NO_TAIL } from "../raft/startWithTail";
-import { freshDurable } from "../raft/state";
+import { buildSoleMemberState } from "../raft/majorityLost";
+import { NO_UNACKNOWLEDGED_TAIL } from "../raft/startWithTail";
+import { createDurableRaftState } from "../raft/state";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import type { Configuration, Durable, RemovedVoter } from "../raft/types";
+import type { RaftConfiguration, DurableRaftState, RemovedVoter } from "../raft/types";
 
 /** Determines whether the data can be trusted after a power loss (protocol.md, Power loss). */
-export interface HostRecord {
+export interface HostBootRecord {
   /** The kernel's boot ID when mysqld was last started, or "" if it never was. */
   readonly bootId: string;
   /** mysqld may have acknowledged or executed transactions that are not on disk yet. */
@@ -22,17 +22,21 @@ export interface HostRecord {
   readonly oldAccounts?: true;
 }
 
-export interface StateRecord {
+export interface AgentStateRecord {
   readonly format: 1;
-  readonly durable: Durable;
-  readonly host: HostRecord;
+  readonly durable: DurableRaftState;
+  readonly host: HostBootRecord;
 }
 
-export const NEW_HOST: HostRecord = { bootId: "", relaxed: false, running: false };
+export const INITIAL_HOST_BOOT_RECORD: HostBootRecord = { bootId: "", relaxed: false, running: false };
 
 /** Returns the record for an empty volume, which is a new member. `nonce` is 8 random hexadecimal digits. */
-export function newRecord(instance: string, nonce: string): StateRecord {
-  return { format: 1, durable: freshDurable(`${instance}.${nonce}`), host: NEW_HOST };
+export function createAgentStateRecord(instance: string, nonce: string): AgentStateRecord {
+  return {
+    format: 1,
+    durable: createDurableRaftState(`${instance}.${nonce}`),
+    host: INITIAL_HOST_BOOT_RECORD,
+  };
 }
 
 /**
@@ -40,17 +44,20 @@ export function newRecord(instance: string, nonce: string): StateRecord {
  * as a new cluster, because the others have the undone transactions and must never replicate with it. All
  * flags about the previous data are cleared.
  */
-export function exchangedRecord({ durable, host }: StateRecord, clusterId: string): StateRecord {
-  const clean = { ...NO_TAIL, cloning: false, quarantined: "" };
+export function buildRecordAfterDataSwap(
+  { durable, host }: AgentStateRecord,
+  clusterId: string,
+): AgentStateRecord {
+  const clean = { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, quarantined: "" };
   return {
     format: 1,
-    durable: { ...durable, ...clean, ...aloneAs(durable, clusterId) },
+    durable: { ...durable, ...clean, ...buildSoleMemberState(durable, clusterId) },
     host: { ...host, running: false, oldAccounts: true },
   };
 }
 
 /** Checks whether a power loss may have destroyed transactions that the member acknowledged. */
-export function dataUnsafe(host: HostRecord, bootId: string): boolean {
+export function mayHaveLostUnflushedData(host: HostBootRecord, bootId: string): boolean {
   return host.running && host.relaxed && host.bootId !== "" && host.bootId !== bootId;
 }
 
@@ -59,11 +66,11 @@ export function dataUnsafe(host: HostRecord, bootId: string): boolean {
  * a member whose first data directory was never completed, one that never joined a cluster, and one that will
  * be cloned.
  */
-export const mustHaveData = ({ durable, host }: StateRecord): boolean =>
+export const mustVolumeHaveData = ({ durable, host }: AgentStateRecord): boolean =>
   host.bootId !== "" && durable.config !== undefined && !durable.cloning;
 
 /** A disk writes this many bytes atomically. */
-export const SECTOR = 512;
+export const DISK_SECTOR_BYTES = 512;
 
 /**
  * Serialises `state.json`. The previous release must be able to read the result, because the old bundle
@@ -72,36 +79,38 @@ export const SECTOR = 512;
  * The fields that an election changes come first and are padded with spaces to fill one sector, so that the
  * rest of the file does not move (stateFile.ts).
  */
-export function formatRecord({ format, host, durable }: StateRecord): string {
+export function formatAgentStateRecord({ format, host, durable }: AgentStateRecord): string {
   const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, config, ...steady } = durable;
   const first = { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs };
-  const termFirst = config && { term: config.term, version: config.version, ...config };
+  const termFirst = config && Object.assign({ term: config.term, version: config.version }, config);
   const ordered = { format, host, durable: { ...first, config: termFirst, ...steady } };
   const text = JSON.stringify(ordered, undefined, 1);
   const end = text.indexOf('\n   "version"');
-  return end < 0 ? text : text.slice(0, end).padEnd(SECTOR) + text.slice(end);
+  return end < 0 ? text : text.slice(0, end).padEnd(DISK_SECTOR_BYTES) + text.slice(end);
 }
 
 /** @throws CorruptStateError naming the first invalid field. */
-export function parseRecord(text: string): StateRecord {
+export function parseAgentStateRecord(text: string): AgentStateRecord {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch (cause) {
-    throw new CorruptState("is not JSON", cause);
+    throw new CorruptStateError("is not JSON", cause);
   }
-  const root = object(parsed, "state");
+  const root = requireObject(parsed, "state");
   if (root["format"] !== 1)
-    throw new CorruptState(`has format ${JSON.stringify(root["format"])}, but only format 1 is supported`);
-  return { format: 1, durable: durable(root["durable"]), host: host(root["host"]) };
+    throw new CorruptStateError(
+      `has format ${JSON.stringify(root["format"])}, but only format 1 is supported`,
+    );
+  return { format: 1, durable: parseDurableState(root["durable"]), host: parseHostRecord(root["host"]) };
 }
 
 /** The volume's state cannot be trusted. An administrator must restore the file or replace the volume. */
-export class CorruptState extends Error {
+export class CorruptStateError extends Error {
   readonly code = "CORRUPT_STATE";
-  constructor(what: string, cause?: unknown) {
+  constructor(problem: string, cause?: unknown) {
     super(
-      `state.json ${what}. The agent cannot start, because without its term and vote it could vote twice. ` +
+      `state.json ${problem}. The agent cannot start, because without its term and vote it could vote twice. ` +
         "Restore the file or rebuild the instance",
       {
         cause,
@@ -110,67 +119,72 @@ export class CorruptState extends Error {
   }
 }
 
-function durable(value: unknown): Durable {
-  const of = object(value, "durable");
+function parseDurableState(value: unknown): DurableRaftState {
+  const fields = requireObject(value, "durable");
   return {
-    memberId: nonEmpty(of, "memberId"),
-    clusterId: text(of, "clusterId"),
-    former: texts(of, "former"),
-    term: term(of, "term"),
-    vote: of["vote"] === undefined ? undefined : nonEmpty(of, "vote"),
-    config: of["config"] === undefined ? undefined : configuration(of["config"]),
-    ledTerm: term(of, "ledTerm"),
-    tail: flag(of, "tail"),
-    uncut: flag(of, "uncut"),
-    ...(of["lossy"] === true && { lossy: true }),
-    receivedTerm: term(of, "receivedTerm"),
-    abstain: flag(of, "abstain"),
-    cloning: flag(of, "cloning"),
-    quarantined: gtids(of, "quarantined"),
-    serverUuids: texts(of, "serverUuids"),
-    knownUuids: texts(of, "knownUuids"),
-    left: left(of["left"]),
-    patienceMs: of["patienceMs"] === undefined ? undefined : term(of, "patienceMs"),
+    memberId: readNonEmptyString(fields, "memberId"),
+    clusterId: readString(fields, "clusterId"),
+    former: readStrings(fields, "former"),
+    term: readNonNegativeInteger(fields, "term"),
+    vote: fields["vote"] === undefined ? undefined : readNonEmptyString(fields, "vote"),
+    config: fields["config"] === undefined ? undefined : parseConfiguration(fields["config"]),
+    ledTerm: readNonNegativeInteger(fields, "ledTerm"),
+    tail: readBoolean(fields, "tail"),
+    uncut: readBoolean(fields, "uncut"),
+    ...(fields["lossy"] === true && { lossy: true }),
+    receivedTerm: readNonNegativeInteger(fields, "receivedTerm"),
+    abstain: readBoolean(fields, "abstain"),
+    cloning: readBoolean(fields, "cloning"),
+    quarantined: readGtidSet(fields, "quarantined"),
+    serverUuids: readStrings(fields, "serverUuids"),
+    knownUuids: readStrings(fields, "knownUuids"),
+    left: parseRemovedVoters(fields["left"]),
+    patienceMs: fields["patienceMs"] === undefined ? undefined : readNonNegativeInteger(fields, "patienceMs"),
   };
 }
 
-function left(value: unknown): readonly RemovedVoter[] {
-  if (!Array.isArray(value)) throw new CorruptState('has no list in "left"');
+function parseRemovedVoters(value: unknown): readonly RemovedVoter[] {
+  if (!Array.isArray(value)) throw new CorruptStateError('has no list in "left"');
   return value.map((one) => {
-    const of = object(one, "left");
-    return { member: nonEmpty(of, "member"), address: text(of, "address") };
+    const fields = requireObject(one, "left");
+    return { member: readNonEmptyString(fields, "member"), address: readString(fields, "address") };
   });
 }
 
-function configuration(value: unknown): Configuration {
-  const of = object(value, "config");
+function parseConfiguration(value: unknown): RaftConfiguration {
+  const fields = requireObject(value, "config");
   return {
-    term: term(of, "term"),
-    version: term(of, "version"),
-    voters: texts(of, "voters"),
-    witnesses: texts(of, "witnesses"),
-    k: term(of, "k"),
-    ...(of["lossy"] === true && { lossy: true }),
+    term: readNonNegativeInteger(fields, "term"),
+    version: readNonNegativeInteger(fields, "version"),
+    voters: readStrings(fields, "voters"),
+    witnesses: readStrings(fields, "witnesses"),
+    k: readNonNegativeInteger(fields, "k"),
+    ...(fields["lossy"] === true && { lossy: true }),
   };
 }
 
-function host(value: unknown): HostRecord {
-  const of = object(value, "host");
-  const old = of["oldAccounts"] === true && { oldAccounts: true as const };
-  return { bootId: text(of, "bootId"), relaxed: flag(of, "relaxed"), running: flag(of, "running"), ...old };
+function parseHostRecord(value: unknown): HostBootRecord {
+  const fields = requireObject(value, "host");
+  const old = fields["oldAccounts"] === true && { oldAccounts: true as const };
+  return {
+    bootId: readString(fields, "bootId"),
+    relaxed: readBoolean(fields, "relaxed"),
+    running: readBoolean(fields, "running"),
+    ...old,
+  };
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function object(value: unknown, name: string): Fields {
+function requireObject(value: unknown, name: string): Fields {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Fields;
-  throw new CorruptState(`has no object "${name}"`);
+  throw new CorruptStateError(`has no object "${name}"`);
 }
 
-function field<T>(of: Fields, name: string, kind: string, is: (value: unknown) => value is T): T {
-  const value = of[name];
+function readField<T>(fields: Fields, name: string, kind: string, is: (value: unknown) => value is T): T {
+  const value = fields[name];
   if (is(value)) return value;
-  throw new CorruptState(`has ${JSON.stringify(value)} in "${name}", expected ${kind}`);
+  throw new CorruptStateError(`has ${JSON.stringify(value)} in "${name}", expected ${kind}`);
 }
 
 const isText = (value: unknown): value is string => typeof value === "string";
@@ -178,23 +192,26 @@ const isTexts = (value: unknown): value is readonly string[] => Array.isArray(va
 const isTerm = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isFlag = (value: unknown): value is boolean => typeof value === "boolean";
 
-const text = (of: Fields, name: string): string => field(of, name, "a string", isText);
-const texts = (of: Fields, name: string): readonly string[] => field(of, name, "a list of strings", isTexts);
-const term = (of: Fields, name: string): number => field(of, name, "a non-negative integer", isTerm);
-const flag = (of: Fields, name: string): boolean => field(of, name, "true or false", isFlag);
+const readString = (fields: Fields, name: string): string => readField(fields, name, "a string", isText);
+const readStrings = (fields: Fields, name: string): readonly string[] =>
+  readField(fields, name, "a list of strings", isTexts);
+const readNonNegativeInteger = (fields: Fields, name: string): number =>
+  readField(fields, name, "a non-negative integer", isTerm);
+const readBoolean = (fields: Fields, name: string): boolean =>
+  readField(fields, name, "true or false", isFlag);
 
-function nonEmpty(of: Fields, name: string): string {
-  const value = text(of, name);
-  if (value === "") throw new CorruptState(`has an empty "${name}"`);
+function readNonEmptyString(fields: Fields, name: string): string {
+  const value = readString(fields, name);
+  if (value === "") throw new CorruptStateError(`has an empty "${name}"`);
   return value;
 }
 
-function gtids(of: Fields, name: string): string {
-  const value = text(of, name);
+function readGtidSet(fields: Fields, name: string): string {
+  const value = readString(fields, name);
   try {
     parseGtidSet(value);
   } catch (cause) {
-    throw new CorruptState(`has an invalid GTID set in "${name}"`, cause);
+    throw new CorruptStateError(`has an invalid GTID set in "${name}"`, cause);
   }
   return value;
 }

@@ -2,9 +2,15 @@ import { mkdtemp, open, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import type { Durable } from "../raft/types";
-import { formatRecord, newRecord, parseRecord, SECTOR, type StateRecord } from "./record";
-import { StateFile } from "./stateFile";
+import type { DurableRaftState } from "../raft/types";
+import {
+  formatAgentStateRecord,
+  createAgentStateRecord,
+  parseAgentStateRecord,
+  DISK_SECTOR_BYTES,
+  type AgentStateRecord,
+} from "./record";
+import { AtomicStateFile } from "./stateFile";
 
 let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "state-"))));
@@ -15,25 +21,25 @@ const voters = [0, 1, 2].map((at) => `${"n".repeat(50)}-${at}.0123abcd`);
 const config = { voters, witnesses: [], k: 1, version: 4, term: 9 };
 const host = { bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a", relaxed: true, running: true };
 
-function record(change: Partial<Durable> = {}, relaxed = true): StateRecord {
-  const fresh = newRecord("shop-0", "0123abcd");
+function record(change: Partial<DurableRaftState> = {}, relaxed = true): AgentStateRecord {
+  const fresh = createAgentStateRecord("shop-0", "0123abcd");
   return { ...fresh, host: { ...host, relaxed }, durable: { ...fresh.durable, term: 9, config, ...change } };
 }
 
 /** Writes two records, checks that the second reads back, and returns whether it was written in place. */
 async function isInPlace(
-  next: StateRecord,
+  next: AgentStateRecord,
   between = () => Promise.resolve(),
   free = 4_096,
 ): Promise<boolean> {
-  const file = new StateFile(path(), () => Promise.resolve(free));
-  await file.write(formatRecord(record()));
+  const file = new AtomicStateFile(path(), () => Promise.resolve(free));
+  await file.write(formatAgentStateRecord(record()));
   const first = await open(path()); // While it is open, no new file gets its inode.
   onTestFinished(() => first.close());
   const before = await first.stat();
   await between();
-  await file.write(formatRecord(next));
-  expect(parseRecord(await readFile(path(), "utf8"))).toEqual(next);
+  await file.write(formatAgentStateRecord(next));
+  expect(parseAgentStateRecord(await readFile(path(), "utf8"))).toEqual(next);
   return (await stat(path())).ino === before.ino;
 }
 
@@ -44,14 +50,16 @@ test.each([
   ["winning an election", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
   ["clearing the relaxed flag", record({}, false)],
 ])("%s changes only the first sector of state.json and is written in place", async (_what, next) => {
-  expect(formatRecord(next).slice(SECTOR)).toBe(formatRecord(record()).slice(SECTOR));
+  expect(formatAgentStateRecord(next).slice(DISK_SECTOR_BYTES)).toBe(
+    formatAgentStateRecord(record()).slice(DISK_SECTOR_BYTES),
+  );
   expect(await isInPlace(next)).toBe(true);
 });
 
 test.each([
   ["same length", record({ term: 10, config: { ...config, version: 5 } })],
   ["different length", record({ term: 10, abstain: true })],
-  ["election fields exceed one sector", record({ vote: "v".repeat(SECTOR) })],
+  ["election fields exceed one sector", record({ vote: "v".repeat(DISK_SECTOR_BYTES) })],
 ])("a change beyond the first sector replaces state.json to avoid a torn write: %s", async (_what, next) => {
   expect(await isInPlace(next)).toBe(false);
 });

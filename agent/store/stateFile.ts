@@ -8,18 +8,18 @@
  */
 import { constants } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
-import { replaceFile } from "../../api/wire/replaceFile";
-import { freeBytes as freeOnDisk } from "./diskFull";
-import { SECTOR } from "./record";
+import { replaceFileAtomically } from "../../api/wire/replaceFile";
+import { readFreeDiskBytes as freeOnDisk } from "./diskFull";
+import { DISK_SECTOR_BYTES } from "./record";
 
-interface Written {
+interface LastWrite {
   readonly handle: FileHandle;
   readonly bytes: Buffer;
 }
 
-export class StateFile {
+export class AtomicStateFile {
   /** Undefined if the file's contents are unknown. */
-  private written: Written | undefined;
+  private written: LastWrite | undefined;
 
   constructor(
     private readonly path: string,
@@ -36,7 +36,7 @@ export class StateFile {
       return;
     }
     written?.handle.close().catch(() => undefined);
-    await replaceFile(this.path, bytes, { synced: "contentAndName" });
+    await replaceFileAtomically(this.path, bytes, { synced: "contentAndName" });
     this.written = { handle: await open(this.path, constants.O_WRONLY | constants.O_DSYNC), bytes };
   }
 
@@ -44,8 +44,11 @@ export class StateFile {
    * Returns whether an in-place write was sufficient. It is not if the file was removed or replaced, or if
    * the disk is full, because a member with a full disk must not be elected (diskFull.ts).
    */
-  private async overwrite({ handle, bytes: before }: Written, bytes: Buffer): Promise<boolean> {
-    if (bytes.length !== before.length || !bytes.subarray(SECTOR).equals(before.subarray(SECTOR)))
+  private async overwrite({ handle, bytes: before }: LastWrite, bytes: Buffer): Promise<boolean> {
+    if (
+      bytes.length !== before.length ||
+      !bytes.subarray(DISK_SECTOR_BYTES).equals(before.subarray(DISK_SECTOR_BYTES))
+    )
       return false;
     const [written, found, free] = await Promise.all([
       handle.write(bytes, 0, bytes.length, 0).catch(() => undefined), // Replacing the file reports the error.

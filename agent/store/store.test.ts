@@ -2,8 +2,15 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { mustHaveData, dataUnsafe, formatRecord, newRecord, NEW_HOST, parseRecord } from "./record";
-import { openStore } from "./store";
+import {
+  mustVolumeHaveData,
+  mayHaveLostUnflushedData,
+  formatAgentStateRecord,
+  createAgentStateRecord,
+  INITIAL_HOST_BOOT_RECORD,
+  parseAgentStateRecord,
+} from "./record";
+import { openAgentStateStore } from "./store";
 
 let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "store-"))));
@@ -11,42 +18,42 @@ afterEach(() => rm(directory, { recursive: true }));
 const file = (): string => join(directory, "state.json");
 
 test("an empty volume gets a new member ID and keeps it", async () => {
-  const { durable } = await openStore(directory, "shop-0");
+  const { durable } = await openAgentStateStore(directory, "shop-0");
   expect(durable.memberId).toMatch(/^shop-0\.[0-9a-f]{8}$/);
-  expect((await openStore(directory, "shop-0")).durable).toEqual(durable);
+  expect((await openAgentStateStore(directory, "shop-0")).durable).toEqual(durable);
 });
 
 test("I3, I4: saved state is read back after reopening the store", async () => {
-  const store = await openStore(directory, "shop-0");
+  const store = await openAgentStateStore(directory, "shop-0");
   const config = { term: 3, version: 1, voters: ["a", "b"], witnesses: [], k: 1 };
   const durable = { ...store.durable, term: 7, vote: "shop-1.00000000", config, tail: true };
   await store.save(durable);
-  const again = await openStore(directory, "shop-0");
+  const again = await openAgentStateStore(directory, "shop-0");
   expect(again.durable).toEqual(durable);
   expect(await readdir(directory)).toEqual(["state.json"]);
 });
 
 test("concurrent saves of the Raft state and the host record do not overwrite each other", async () => {
-  const store = await openStore(directory, "shop-0");
+  const store = await openAgentStateStore(directory, "shop-0");
   const host = { bootId: "b1", relaxed: true, running: true };
   await Promise.all([store.save({ ...store.durable, term: 4 }), store.saveHost(host)]);
-  const again = await openStore(directory, "shop-0");
+  const again = await openAgentStateStore(directory, "shop-0");
   expect([again.durable.term, again.host]).toEqual([4, host]);
 });
 
 test("the restore marker applies only until the member first joins a cluster", async () => {
   const state = join(directory, "agent");
   await writeFile(join(directory, "restored.json"), "{}");
-  const store = await openStore(state, "shop-0");
+  const store = await openAgentStateStore(state, "shop-0");
   await store.save({ ...store.durable, term: 1 });
-  expect([store.restored, (await openStore(state, "shop-0")).restored]).toEqual([true, true]);
+  expect([store.restored, (await openAgentStateStore(state, "shop-0")).restored]).toEqual([true, true]);
   await store.save({
     ...store.durable,
     config: { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 },
   });
   expect([store.restored, await readdir(directory)]).toEqual([false, ["agent"]]);
   await store.save({ ...store.durable, config: undefined });
-  expect((await openStore(state, "shop-0")).restored).toBe(false);
+  expect((await openAgentStateStore(state, "shop-0")).restored).toBe(false);
 });
 
 const damaged: { name: string; change: (text: string) => string; says: RegExp }[] = [
@@ -78,10 +85,10 @@ const damaged: { name: string; change: (text: string) => string; says: RegExp }[
 test.each(damaged)(
   "a corrupt state.json ($name) prevents startup and is left unchanged",
   async ({ change, says }) => {
-    await openStore(directory, "shop-0");
+    await openAgentStateStore(directory, "shop-0");
     const broken = change(await readFile(file(), "utf8"));
     await writeFile(file(), broken);
-    await expect(openStore(directory, "shop-0")).rejects.toThrow(says);
+    await expect(openAgentStateStore(directory, "shop-0")).rejects.toThrow(says);
     expect(await readFile(file(), "utf8")).toBe(broken);
   },
 );
@@ -89,7 +96,7 @@ test.each(damaged)(
 test("state.json from the first release is read and rewritten without loss", async () => {
   const text = await readFile(join(__dirname, "testdata/state-format1.json"), "utf8");
   await writeFile(file(), text);
-  const store = await openStore(directory, "shop-0");
+  const store = await openAgentStateStore(directory, "shop-0");
   // These fields are no longer used.
   const { openedTerm, relinquished, ...stored } = JSON.parse(text).durable;
   expect([openedTerm, relinquished]).toEqual([0, 0]);
@@ -104,24 +111,29 @@ test("state.json from the first release is read and rewritten without loss", asy
 });
 
 test("a state record survives formatting and parsing", () => {
-  const record = newRecord("shop-2", "0123abcd");
-  expect(parseRecord(formatRecord(record))).toEqual(record);
+  const record = createAgentStateRecord("shop-2", "0123abcd");
+  expect(parseAgentStateRecord(formatAgentStateRecord(record))).toEqual(record);
 });
 
 const ran = { bootId: "b1", relaxed: false, running: false };
 const config = { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 };
 test.each([
   { name: "mysqld has run on the volume", host: ran, durable: { config }, answers: true },
-  { name: "initialisation never finished", host: NEW_HOST, durable: { config }, answers: false },
+  {
+    name: "initialisation never finished",
+    host: INITIAL_HOST_BOOT_RECORD,
+    durable: { config },
+    answers: false,
+  },
   { name: "the member never joined a cluster", host: ran, durable: {}, answers: false },
   { name: "the member will be cloned", host: ran, durable: { config, cloning: true }, answers: false },
 ])("an empty data directory counts as data loss when $name: $answers", ({ host, durable, answers }) => {
-  const record = newRecord("shop-0", "0123abcd");
-  expect(mustHaveData({ ...record, host, durable: { ...record.durable, ...durable } })).toBe(answers);
+  const record = createAgentStateRecord("shop-0", "0123abcd");
+  expect(mustVolumeHaveData({ ...record, host, durable: { ...record.durable, ...durable } })).toBe(answers);
 });
 
 test.each([
-  { name: "never started", host: NEW_HOST, unsafe: false },
+  { name: "never started", host: INITIAL_HOST_BOOT_RECORD, unsafe: false },
   { name: "power loss while relaxed", host: { bootId: "old", relaxed: true, running: true }, unsafe: true },
   { name: "crash of the process only", host: { bootId: "now", relaxed: true, running: true }, unsafe: false },
   {
@@ -135,5 +147,5 @@ test.each([
     unsafe: false,
   },
 ])("data is unsafe only after a power loss while relaxed: $name", ({ host, unsafe }) => {
-  expect(dataUnsafe(host, "now")).toBe(unsafe);
+  expect(mayHaveLostUnflushedData(host, "now")).toBe(unsafe);
 });

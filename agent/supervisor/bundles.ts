@@ -4,7 +4,7 @@
  * A new bundle (`trial`) is a canary: it replaces the stable one (`proven`) only after it has connected and
  * run for a while. If it exits too often before that, or never connects, the stable bundle is used again.
  */
-export interface Bundles {
+export interface AgentBundleState {
   readonly proven: string;
   readonly trial?: string;
   /** The running agent was started from the canary. The exit of an older agent does not count against it. */
@@ -15,28 +15,36 @@ export interface Bundles {
   readonly refused?: string;
 }
 
-const TRIES = 3;
+const MAX_ATTEMPTS = 3;
 /** Measured from the connection. By then the agent has long since read its state and attached to mysqld. */
-export const PROVEN_MS = 5_000;
-export const CONNECT_LIMIT_MS = 20_000;
+export const CANARY_STABLE_AFTER_MS = 5_000;
+export const CANARY_CONNECT_TIMEOUT_MS = 20_000;
 
-export const onlyProven = (proven: string): Bundles => ({ proven, tried: false, failures: 0 });
+export const createStableBundleState = (proven: string): AgentBundleState => ({
+  proven,
+  tried: false,
+  failures: 0,
+});
 
-export const bundleToRun = ({ proven, trial }: Bundles): string => trial ?? proven;
+export const selectBundleToRun = ({ proven, trial }: AgentBundleState): string => trial ?? proven;
 
-export function onTrial({ proven }: Bundles, trial: string): Bundles {
+export function stageCanaryBundle({ proven }: AgentBundleState, trial: string): AgentBundleState {
   return { proven, trial, tried: false, failures: 0 };
 }
 
-export const onStart = (bundles: Bundles): Bundles => ({ ...bundles, tried: bundles.trial !== undefined });
+export const recordAgentStart = (bundles: AgentBundleState): AgentBundleState => ({
+  ...bundles,
+  tried: bundles.trial !== undefined,
+});
 
-export function onEnd(bundles: Bundles, how: string): Bundles {
+export function recordAgentExit(bundles: AgentBundleState, exitStatus: string): AgentBundleState {
   if (!bundles.tried) return bundles;
   const failures = bundles.failures + 1;
-  if (failures < TRIES) return { ...bundles, failures };
-  const refused = `the new agent exited shortly after starting on all ${TRIES} attempts; last exit: ${how}`;
-  return { ...onlyProven(bundles.proven), refused };
+  if (failures < MAX_ATTEMPTS) return { ...bundles, failures };
+  const refused = `the new agent exited shortly after starting on all ${MAX_ATTEMPTS} attempts; last exit: ${exitStatus}`;
+  return { ...createStableBundleState(bundles.proven), refused };
 }
 
 /** The caller has already moved the canary's file to the stable path. */
-export const onProven = ({ proven }: Bundles): Bundles => onlyProven(proven);
+export const promoteCanaryBundle = ({ proven }: AgentBundleState): AgentBundleState =>
+  createStableBundleState(proven);

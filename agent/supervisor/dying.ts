@@ -14,15 +14,15 @@ const head = Buffer.alloc(256);
  * mysqld only a fatal signal causes. The kernel reports the exit only after freeing the memory: 130 ms later
  * at 0.6 GB, and three seconds later at 9.7 GB (mysql.md, Killed servers).
  */
-export function isDying(pid: number): boolean {
+export function isProcessDying(pid: number): boolean {
   try {
-    return isEnding(headOf(`/proc/${pid}/stat`));
+    return procStatShowsExit(readFileHead(`/proc/${pid}/stat`));
   } catch {
     return false; // The process has been reaped, so its exit event will follow.
   }
 }
 
-function headOf(path: string): string {
+function readFileHead(path: string): string {
   const file = openSync(path, "r");
   try {
     return head.toString("latin1", 0, readSync(file, head));
@@ -35,7 +35,7 @@ function headOf(path: string): string {
  * Checks proc_pid_stat(5) text for state Z or X, or the exiting flag. The state alone is not enough: if the
  * main thread exits last, it frees the memory itself and becomes a zombie only afterwards.
  */
-export function isEnding(stat: string): boolean {
+export function procStatShowsExit(stat: string): boolean {
   // The fields follow the command name, which may itself contain spaces and parentheses.
   const [state = "", , , , , , flags = "0"] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return state === "Z" || state === "X" || (Number(flags) & EXITING) !== 0;

@@ -9,7 +9,10 @@ const LIBRARIES: Readonly<Record<string, string>> = compiled.libraries;
  * Returns the library's path, or undefined if there is none for this architecture. The file is replaced
  * atomically, because an earlier mysqld may have it open.
  */
-export function writeHolder(directory: string, architecture: string = process.arch): string | undefined {
+export function installMemoryHolderLibrary(
+  directory: string,
+  architecture: string = process.arch,
+): string | undefined {
   const library = LIBRARIES[architecture];
   if (library === undefined) return undefined;
   const file = join(directory, "holder.so");

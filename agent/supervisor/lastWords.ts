@@ -3,9 +3,9 @@
  * container's log is deleted with the pod.
  */
 import { readFileSync } from "node:fs";
-import { SavedFile } from "./savedFile";
+import { BackgroundJsonWriter } from "./savedFile";
 
-export interface LastEnd {
+export interface MysqldCrashReport {
   /** RFC 3339. */
   readonly at: string;
   /** How mysqld exited, as text that follows the word "mysqld". */
@@ -14,69 +14,69 @@ export interface LastEnd {
   readonly errors: readonly string[];
 }
 
-interface Kept {
+interface StoredState {
   /** mysqld is running. If a new supervisor finds this set, the exit was never observed. */
   readonly runs: boolean;
   readonly errors: readonly string[];
-  readonly end?: LastEnd;
+  readonly end?: MysqldCrashReport;
 }
 
-const ERRORS_MAX = 5;
-const LENGTH_MAX = 300;
+const MAX_ERRORS = 5;
+const MAX_ERROR_LENGTH = 300;
 
-export class LastWords {
-  private kept: Kept;
-  private readonly saving: SavedFile;
+export class MysqldCrashRecorder {
+  private state: StoredState;
+  private readonly writer: BackgroundJsonWriter;
 
   constructor(file: string, now = new Date()) {
-    this.saving = new SavedFile(file);
-    const found = read(file);
+    this.writer = new BackgroundJsonWriter(file);
+    const found = readStoredState(file);
     const end = found.runs && {
       at: now.toISOString(),
       how: "was terminated together with its container; the cause was not recorded",
       errors: found.errors,
     };
-    this.kept = { ...found, runs: false, ...(end && { end }) };
+    this.state = { ...found, runs: false, ...(end && { end }) };
   }
 
-  get end(): LastEnd | undefined {
-    return this.kept.end;
+  get end(): MysqldCrashReport | undefined {
+    return this.state.end;
   }
 
-  begins(): void {
-    this.save({ ...this.kept, runs: true, errors: [] });
+  recordStart(): void {
+    this.save({ ...this.state, runs: true, errors: [] });
   }
 
-  complains(line: string): void {
-    const errors = [...this.kept.errors, line.slice(0, LENGTH_MAX)].slice(-ERRORS_MAX);
-    this.save({ ...this.kept, errors });
+  recordError(line: string): void {
+    const errors = [...this.state.errors, line.slice(0, MAX_ERROR_LENGTH)].slice(-MAX_ERRORS);
+    this.save({ ...this.state, errors });
   }
 
   /** `how` is undefined for a requested exit. */
-  ends(how: string | undefined, now = new Date()): void {
-    const { errors } = this.kept;
-    const end = how === undefined ? this.kept.end : { at: now.toISOString(), how, errors };
+  recordExit(how: string | undefined, now = new Date()): void {
+    const { errors } = this.state;
+    const end = how === undefined ? this.state.end : { at: now.toISOString(), how, errors };
     this.save({ runs: false, errors, ...(end && { end }) });
   }
 
   /** Resolves when all pending writes have finished or failed. */
-  saved(): Promise<void> {
-    return this.saving.saved();
+  waitUntilSaved(): Promise<void> {
+    return this.writer.waitUntilSaved();
   }
 
-  private save(kept: Kept): void {
-    this.kept = kept;
-    this.saving.save(kept);
+  private save(state: StoredState): void {
+    this.state = state;
+    this.writer.save(state);
   }
 }
 
 const isText = (value: unknown): value is string => typeof value === "string";
 
-function read(file: string): Kept {
+function readStoredState(file: string): StoredState {
   try {
-    const { runs, errors, end } = JSON.parse(readFileSync(file, "utf8")) as Partial<Kept>;
-    const isWhole = end !== undefined && isText(end.at) && isText(end.how) && Array.isArray(end.errors);
-    return { runs: runs === true, errors: (errors ?? []).filter(isText), ...(isWhole && { end }) };
+    const { runs, errors, end } = JSON.parse(readFileSync(file, "utf8")) as Partial<StoredState>;
+    const isValid = end !== undefined && isText(end.at) && isText(end.how) && Array.isArray(end.errors);
+    return { runs: runs === true, errors: (errors ?? []).filter(isText), ...(isValid && { end }) };
   } catch {
     return { runs: false, errors: [] };
   }

@@ -1,16 +1,16 @@
 /** The Unix socket that the agent connects to. A new connection replaces the previous one. */
 import { createServer, type Server, type Socket } from "node:net";
 import { rmSync } from "node:fs";
-import { lineSplitter, type FromSupervisor, type ToSupervisor } from "./protocol";
+import { createLineSplitter, type MessageFromSupervisor, type MessageToSupervisor } from "./protocol";
 
-export class Link {
+export class SupervisorSocketServer {
   private peer: Socket | undefined;
   private readonly server: Server;
 
   constructor(
     path: string,
     /** `isCurrent` returns whether the sender is still the connected agent. */
-    private readonly onMessage: (message: ToSupervisor, isCurrent: () => boolean) => void,
+    private readonly onMessage: (message: MessageToSupervisor, isCurrent: () => boolean) => void,
     private readonly onConnect: () => void,
   ) {
     rmSync(path, { force: true });
@@ -23,7 +23,7 @@ export class Link {
     this.server.once("listening", callback);
   }
 
-  send(message: FromSupervisor): void {
+  send(message: MessageFromSupervisor): void {
     this.peer?.write(`${JSON.stringify(message)}\n`);
   }
 
@@ -36,13 +36,13 @@ export class Link {
     this.peer?.destroy(); // An older agent must no longer give commands.
     this.peer = socket;
     const isCurrent = (): boolean => this.peer === socket;
-    const split = lineSplitter();
+    const split = createLineSplitter();
     socket.setEncoding("utf8");
     socket.on("data", (chunk: string) => {
       if (!isCurrent()) return;
       try {
         // Only the pod's own agent writes here, so messages are trusted to follow the protocol.
-        for (const line of split(chunk)) this.onMessage(JSON.parse(line) as ToSupervisor, isCurrent);
+        for (const line of split(chunk)) this.onMessage(JSON.parse(line) as MessageToSupervisor, isCurrent);
       } catch {
         socket.destroy();
       }

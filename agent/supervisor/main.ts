@@ -10,55 +10,55 @@
  * running.
  */
 import { dirname } from "node:path";
-import { AgentProcess } from "./agentProcess";
-import { writeHolder } from "./holder";
-import { LastWords } from "./lastWords";
-import { Link } from "./link";
-import { Mysqld } from "./mysqld";
-import { Printed } from "./printed";
-import { printerOf } from "./output";
-import { readOptions, type SupervisorOptions } from "./options";
-import type { Answer, Request, SupervisorState, ToSupervisor } from "./protocol";
+import { AgentChildProcess } from "./agentProcess";
+import { installMemoryHolderLibrary } from "./holder";
+import { MysqldCrashRecorder } from "./lastWords";
+import { SupervisorSocketServer } from "./link";
+import { MysqldChildProcess } from "./mysqld";
+import { PodLogFormatter } from "./printed";
+import { createPodLogPrinter } from "./output";
+import { readSupervisorOptions, type SupervisorOptions } from "./options";
+import type { SupervisorResponse, SupervisorRequest, SupervisorState, MessageToSupervisor } from "./protocol";
 
 const { PORPOISE_CLUSTER: cluster, PORPOISE_INSTANCE: instance, PORPOISE_DATA: data = "/data" } = process.env;
-const printed = new Printed(
+const printed = new PodLogFormatter(
   { ...(cluster !== undefined && { cluster }), ...(instance !== undefined && { instance }) },
   `${data}/agent/output.json`,
 );
 
-const lastWords = new LastWords(`${data}/agent/last-end.json`);
+const lastWords = new MysqldCrashRecorder(`${data}/agent/last-end.json`);
 
-const log = printerOf(printed, "supervisor", process.stderr);
+const log = createPodLogPrinter(printed, "supervisor", process.stderr);
 
 /** How long the supervisor waits for killed processes after the shutdown deadline. */
-const FINISH_MS = 5_000;
+const FORCED_EXIT_DELAY_MS = 5_000;
 
 /** How long the supervisor waits for the record of mysqld's exit to be written. */
-const WRITE_MS = 1_000;
+const WRITE_TIMEOUT_MS = 1_000;
 
 class Supervisor {
-  private readonly mysqld: Mysqld;
-  private readonly agent: AgentProcess;
-  private readonly link: Link;
-  private shutdownEnds: number | undefined;
+  private readonly mysqld: MysqldChildProcess;
+  private readonly agent: AgentChildProcess;
+  private readonly socketServer: SupervisorSocketServer;
+  private shutdownDeadline: number | undefined;
 
   constructor(private readonly options: SupervisorOptions) {
-    const holder = options.isHeld ? writeHolder(dirname(options.socket)) : undefined;
-    this.mysqld = new Mysqld(
+    const holder = options.isHeld ? installMemoryHolderLibrary(dirname(options.socket)) : undefined;
+    this.mysqld = new MysqldChildProcess(
       { ...options, holder, printed, lastWords },
       (exit) => {
-        this.link.send({ notice: "exit", exit });
-        this.finish();
+        this.socketServer.send({ notice: "exit", exit });
+        this.exitIfShutdownComplete();
       },
-      () => this.finish(),
+      () => this.exitIfShutdownComplete(),
       log,
     );
-    this.link = new Link(
+    this.socketServer = new SupervisorSocketServer(
       options.socket,
       (message, isCurrent) => void this.onMessage(message, isCurrent),
       () => {
-        this.agent.connected();
-        this.tellShutdown();
+        this.agent.onConnected();
+        this.notifyShutdown();
       },
     );
     const { bundle } = options.agent;
@@ -66,32 +66,32 @@ class Supervisor {
       PORPOISE_SUPERVISOR_SOCKET: options.socket,
       ...(bundle !== undefined && { PORPOISE_AGENT_BUNDLE: bundle }),
     };
-    this.agent = new AgentProcess({ ...options.agent, printed }, env, () => this.onAgentEnd(), log);
+    this.agent = new AgentChildProcess({ ...options.agent, printed }, env, () => this.onAgentExit(), log);
     // During a node shutdown the readers of these streams may exit first. The supervisor must still stop
     // mysqld.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     process.on("SIGTERM", () => this.shutdown());
     process.on("SIGINT", () => this.shutdown());
     process.on("SIGHUP", () => this.agent.renew());
-    this.link.onListening(() => this.agent.start());
+    this.socketServer.onListening(() => this.agent.start());
   }
 
-  private async onMessage(message: ToSupervisor, isCurrent: () => boolean): Promise<void> {
+  private async onMessage(message: MessageToSupervisor, isCurrent: () => boolean): Promise<void> {
     if (message.do === "beat") return this.mysqld.beat(message.forMs);
     const { id } = message;
-    const answer = await this.carryOut(message, isCurrent).then(
-      (): Answer => ({ id, ok: true, state: this.state() }),
-      (error: unknown): Answer => ({
+    const response = await this.execute(message, isCurrent).then(
+      (): SupervisorResponse => ({ id, ok: true, state: this.state() }),
+      (error: unknown): SupervisorResponse => ({
         id,
         ok: false,
         error: error instanceof Error ? error.message : String(error),
       }),
     );
     // A new agent restarts its request ids, and would mistake this response for one of its own.
-    if (isCurrent()) this.link.send(answer);
+    if (isCurrent()) this.socketServer.send(response);
   }
 
-  private async carryOut(request: Request, isCurrent: () => boolean): Promise<void> {
+  private async execute(request: SupervisorRequest, isCurrent: () => boolean): Promise<void> {
     switch (request.do) {
       case "start":
         return this.mysqld.start(request, isCurrent);
@@ -101,7 +101,7 @@ class Supervisor {
       case "arm":
         return this.mysqld.arm(request.armed);
       case "gone":
-        return this.mysqld.gone();
+        return this.mysqld.waitUntilExited();
       case "bundle":
         return this.agent.tryBundle(request.path);
       case "output":
@@ -112,53 +112,56 @@ class Supervisor {
   }
 
   private state(): SupervisorState {
-    const shuttingDown = this.shutdownEnds !== undefined;
-    const refusedBundle = this.agent.refused;
+    const shuttingDown = this.shutdownDeadline !== undefined;
+    const refusedBundle = this.agent.rejectionReason;
     const rssBytes = process.memoryUsage.rss();
     const { end: lastEnd } = lastWords;
     return { ...this.mysqld.state, shuttingDown, rssBytes, refusedBundle, lastEnd, output: printed.current };
   }
 
   private shutdown(): void {
-    if (this.shutdownEnds !== undefined) return;
-    this.shutdownEnds = performance.now() + this.options.shutdownLimitMs;
+    if (this.shutdownDeadline !== undefined) return;
+    this.shutdownDeadline = performance.now() + this.options.shutdownLimitMs;
     log(`shutdown: waiting up to ${this.options.shutdownLimitMs / 1_000} s for the agent to stop mysqld`);
-    this.agent.lastRun();
-    this.tellShutdown();
+    this.agent.disableRestarts();
+    this.notifyShutdown();
     setTimeout(() => {
       log("shutdown: timed out; killing the agent and mysqld");
       this.agent.kill();
       this.mysqld.signal("SIGKILL");
-      this.finish();
+      this.exitIfShutdownComplete();
       // When PID 1 exits, the kernel kills every process that is left in the container.
-      setTimeout(() => process.exit(1), FINISH_MS);
+      setTimeout(() => process.exit(1), FORCED_EXIT_DELAY_MS);
     }, this.options.shutdownLimitMs);
-    if (!this.agent.runs) this.onAgentEnd();
+    if (!this.agent.isRunning) this.onAgentExit();
   }
 
-  private tellShutdown(): void {
-    if (this.shutdownEnds === undefined) return;
-    this.link.send({ notice: "shutdown", limitMs: Math.max(0, this.shutdownEnds - performance.now()) });
+  private notifyShutdown(): void {
+    if (this.shutdownDeadline === undefined) return;
+    this.socketServer.send({
+      notice: "shutdown",
+      limitMs: Math.max(0, this.shutdownDeadline - performance.now()),
+    });
   }
 
   /**
    * During a shutdown the agent is not restarted. A mysqld that it left running gets SIGKILL, because SIGTERM
    * would confirm commits that are still waiting for acknowledgements.
    */
-  private onAgentEnd(): void {
-    if (this.shutdownEnds === undefined) return;
+  private onAgentExit(): void {
+    if (this.shutdownDeadline === undefined) return;
     this.mysqld.signal("SIGKILL");
-    this.finish();
+    this.exitIfShutdownComplete();
   }
 
-  private finish(): void {
-    if (this.shutdownEnds === undefined || this.agent.runs || this.mysqld.present) return;
+  private exitIfShutdownComplete(): void {
+    if (this.shutdownDeadline === undefined || this.agent.isRunning || this.mysqld.isPresent) return;
     log("shutdown: done");
-    this.link.close();
+    this.socketServer.close();
     // An unresponsive volume must not delay the exit.
-    setTimeout(() => process.exit(0), WRITE_MS);
-    void lastWords.saved().then(() => process.exit(0));
+    setTimeout(() => process.exit(0), WRITE_TIMEOUT_MS);
+    void lastWords.waitUntilSaved().then(() => process.exit(0));
   }
 }
 
-new Supervisor(readOptions(process.env, process.execPath, __dirname));
+new Supervisor(readSupervisorOptions(process.env, process.execPath, __dirname));

@@ -6,19 +6,25 @@ import type { EventEmitter } from "node:events";
 import { rmSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { Readable } from "node:stream";
-import type { LastWords } from "./lastWords";
-import { passOn, printerOf } from "./output";
-import type { Printed } from "./printed";
-import { isDying } from "./dying";
+import type { MysqldCrashRecorder } from "./lastWords";
+import { forwardOutputLines, createPodLogPrinter } from "./output";
+import type { PodLogFormatter } from "./printed";
+import { isProcessDying } from "./dying";
 import type { SupervisorOptions } from "./options";
 import {
-  STARTS_AGAIN,
-  type Exit,
-  type MysqldKind,
-  type StartRequest,
+  MYSQLD_RESTART_EXIT_CODE,
+  type MysqldExit,
+  type MysqldRunKind,
+  type StartMysqldRequest,
   type SupervisorState,
 } from "./protocol";
-import { DISARMED, msLeft, onArm, onBeat, type Watchdog } from "./watchdog";
+import {
+  DISARMED_WATCHDOG,
+  getWatchdogRemainingMs,
+  armWatchdog,
+  extendWatchdogLease,
+  type LeaseWatchdog,
+} from "./watchdog";
 
 /**
  * mysqld yields to the agent when the container is short of CPU. A heartbeat queued behind a hundred server
@@ -31,16 +37,16 @@ const MYSQLD_NICE = { inContainer: 15, onHost: 5 } as const;
  * How often an armed mysqld is checked for an exit. With a memory holder the exit is reported immediately
  * anyway, unless the kernel killed both processes or refused to create the holder.
  */
-const LOOK_MS = { held: 100, alone: 10 } as const;
+const EXIT_POLL_MS = { held: 100, alone: 10 } as const;
 /** How long a dead mysqld may take to free its memory, which takes about 0.2 s per GB. */
-const LEAVE_LIMIT_MS = 60_000;
+const EXIT_TIMEOUT_MS = 60_000;
 
 /** The first messages usually name the cause; the rest are consequences. */
-const COMPLAINTS_MAX = 10;
-const COMPLAINT = /\[ERROR\]|Assertion failure|got signal/;
+const MAX_ERROR_LINES = 10;
+const ERROR_LINE = /\[ERROR\]|Assertion failure|got signal/;
 
 /** Each mysqld with a holder leaves a zombie of a few KB. A crash loop must not fill the process table. */
-const HOLDERS_MAX = 100;
+const MAX_HOLDERS = 100;
 
 /**
  * mysqld and its holder keep file descriptor 3 (`held`) open until both have exited. Nothing is written to
@@ -48,24 +54,24 @@ const HOLDERS_MAX = 100;
  */
 type Pipes = readonly [null, stdout: Readable, stderr: Readable, held: Readable];
 
-interface Running {
+interface RunningMysqld {
   readonly child: ChildProcess;
   /** Resolves when the process has been reaped and its memory is free. */
   readonly left: Promise<void>;
   readonly pid: number;
-  readonly kind: MysqldKind;
+  readonly kind: MysqldRunKind;
   wanted: boolean;
   watchdog: boolean;
 }
 
-export class Mysqld {
-  private running: Running | undefined;
-  private lastExit: Exit | undefined;
-  private watchdog: Watchdog = DISARMED;
+export class MysqldChildProcess {
+  private running: RunningMysqld | undefined;
+  private lastExit: MysqldExit | undefined;
+  private watchdog: LeaseWatchdog = DISARMED_WATCHDOG;
   private timer: NodeJS.Timeout | undefined;
-  private dyingLooks: NodeJS.Timeout | undefined;
+  private exitPollTimer: NodeJS.Timeout | undefined;
   /** Processes that can no longer do anything but are not reaped yet, or still hold memory. */
-  private readonly leaving = new Set<Promise<void>>();
+  private readonly exiting = new Set<Promise<void>>();
   private holders = 0;
   private complaints: readonly string[] = [];
 
@@ -73,12 +79,12 @@ export class Mysqld {
     private readonly options: Pick<SupervisorOptions, "graceMs"> & {
       /** The path of the memory holder library (holder.c). If it is undefined, mysqld gets no holder. */
       readonly holder?: string;
-      readonly printed: Printed;
-      readonly lastWords: LastWords;
+      readonly printed: PodLogFormatter;
+      readonly lastWords: MysqldCrashRecorder;
     },
-    private readonly onExit: (exit: Exit) => void,
+    private readonly onExit: (exit: MysqldExit) => void,
     /** Called when a mysqld that was reported dead has released all its resources. */
-    private readonly onLeft: () => void,
+    private readonly onFullyExited: () => void,
     private readonly log: (text: string) => void,
   ) {}
 
@@ -93,19 +99,19 @@ export class Mysqld {
   }
 
   /** Whether a mysqld process exists, even a dying one. */
-  get present(): boolean {
-    return this.running !== undefined || this.leaving.size > 0;
+  get isPresent(): boolean {
+    return this.running !== undefined || this.exiting.size > 0;
   }
 
   /** Resolves when no dead mysqld holds file locks or memory any longer. @throws Error after 60 s */
-  async gone(): Promise<void> {
-    if (this.leaving.size === 0) return;
+  async waitUntilExited(): Promise<void> {
+    if (this.exiting.size === 0) return;
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      const why = `the previous mysqld process has not finished exiting after ${LEAVE_LIMIT_MS / 1000} s; check whether its volume is unresponsive`;
-      timer = setTimeout(() => reject(new Error(why)), LEAVE_LIMIT_MS);
+    const timeout = new Promise<never>((_, reject) => {
+      const why = `the previous mysqld process has not finished exiting after ${EXIT_TIMEOUT_MS / 1000} s; check whether its volume is unresponsive`;
+      timer = setTimeout(() => reject(new Error(why)), EXIT_TIMEOUT_MS);
     });
-    await Promise.race([Promise.all(this.leaving), late]).finally(() => clearTimeout(timer));
+    await Promise.race([Promise.all(this.exiting), timeout]).finally(() => clearTimeout(timer));
   }
 
   /**
@@ -113,8 +119,8 @@ export class Mysqld {
    * that wait.
    * @throws Error if the agent was replaced, or if mysqld is already running or cannot be executed
    */
-  async start(request: StartRequest, isCurrent: () => boolean): Promise<void> {
-    await this.gone();
+  async start(request: StartMysqldRequest, isCurrent: () => boolean): Promise<void> {
+    await this.waitUntilExited();
     if (!isCurrent()) throw new Error("the agent that requested the start of mysqld has disconnected");
     if (this.running !== undefined) throw new Error(`mysqld is already running (pid ${this.running.pid})`);
     for (const file of request.remove) rmSync(file, { force: true });
@@ -124,13 +130,13 @@ export class Mysqld {
       env: {
         ...process.env,
         ...request.env,
-        ...this.preload(request.kind),
+        ...this.buildPreloadEnv(request.kind),
         MYSQLD_PARENT_PID: String(process.pid),
       },
       stdio: ["ignore", "pipe", "pipe", "pipe"],
     });
     const [, stdout, stderr, held] = child.stdio as unknown as Pipes;
-    const left = gone(child, held);
+    const left = waitForFullExit(child, held);
     const { pid } = child;
     if (pid !== undefined) {
       // Record the process synchronously. Other requests that waited for the same exit run next, and must not
@@ -141,16 +147,16 @@ export class Mysqld {
     const complaints: string[] = [];
     this.complaints = complaints;
     const { printed, lastWords } = this.options;
-    if (request.kind === "serve") lastWords.begins();
-    const note = (line: string): void => {
-      if (!COMPLAINT.test(line)) return;
-      if (complaints.length < COMPLAINTS_MAX) complaints.push(line.slice(0, 1_000));
-      if (request.kind === "serve") lastWords.complains(line);
+    if (request.kind === "serve") lastWords.recordStart();
+    const recordError = (line: string): void => {
+      if (!ERROR_LINE.test(line)) return;
+      if (complaints.length < MAX_ERROR_LINES) complaints.push(line.slice(0, 1_000));
+      if (request.kind === "serve") lastWords.recordError(line);
     };
-    passOn(stdout, printerOf(printed, "mysqld", process.stdout));
-    passOn(stderr, printerOf(printed, "mysqld", process.stderr), note);
+    forwardOutputLines(stdout, createPodLogPrinter(printed, "mysqld", process.stdout));
+    forwardOutputLines(stderr, createPodLogPrinter(printed, "mysqld", process.stderr), recordError);
     // Register before the next await, so that the exit of a short-lived process is not missed.
-    child.once("exit", (code, signal) => this.ended(child, code, signal));
+    child.once("exit", (code, signal) => this.handleExit(child, code, signal));
     await new Promise<void>((resolve, reject) => {
       child.once("error", reject);
       child.once("spawn", () => resolve());
@@ -162,13 +168,13 @@ export class Mysqld {
    * The holder goes after the libraries that the pod's environment preloads, because some of those must be
    * first.
    */
-  private preload(kind: MysqldKind): NodeJS.ProcessEnv {
+  private buildPreloadEnv(kind: MysqldRunKind): NodeJS.ProcessEnv {
     const { holder } = this.options;
     if (holder === undefined || kind !== "serve") return {};
     this.holders += 1;
-    if (this.holders > HOLDERS_MAX) {
+    if (this.holders > MAX_HOLDERS) {
       this.log(
-        `mysqld has been started more than ${HOLDERS_MAX} times in this container; until the pod is restarted, clients will take longer to notice a crash`,
+        `mysqld has been started more than ${MAX_HOLDERS} times in this container; until the pod is restarted, clients will take longer to notice a crash`,
       );
       return {};
     }
@@ -185,17 +191,19 @@ export class Mysqld {
   }
 
   beat(forMs: number): void {
-    this.watchdog = onBeat(this.watchdog, performance.now(), forMs);
+    this.watchdog = extendWatchdogLease(this.watchdog, performance.now(), forMs);
     this.schedule();
   }
 
   arm(armed: boolean): void {
-    this.watchdog = armed ? onArm(this.watchdog, performance.now(), this.options.graceMs) : DISARMED;
+    this.watchdog = armed
+      ? armWatchdog(this.watchdog, performance.now(), this.options.graceMs)
+      : DISARMED_WATCHDOG;
     this.schedule();
-    clearInterval(this.dyingLooks);
-    const isHeld = this.options.holder !== undefined && this.holders <= HOLDERS_MAX;
-    const everyMs = isHeld ? LOOK_MS.held : LOOK_MS.alone;
-    this.dyingLooks = armed ? setInterval(() => this.lookForDeath(), everyMs) : undefined;
+    clearInterval(this.exitPollTimer);
+    const isHeld = this.options.holder !== undefined && this.holders <= MAX_HOLDERS;
+    const everyMs = isHeld ? EXIT_POLL_MS.held : EXIT_POLL_MS.alone;
+    this.exitPollTimer = armed ? setInterval(() => this.detectEarlyExit(), everyMs) : undefined;
   }
 
   /**
@@ -203,31 +211,31 @@ export class Mysqld {
    * the kernel frees its memory first. The failover need not wait for that. The extra SIGKILL guarantees that
    * a process reported as dead is dead.
    */
-  private lookForDeath(): void {
+  private detectEarlyExit(): void {
     const { running } = this;
-    if (running === undefined || !isDying(running.pid)) return;
+    if (running === undefined || !isProcessDying(running.pid)) return;
     const { child } = running;
     child.kill("SIGKILL");
-    this.ended(child, null, running.watchdog ? "SIGKILL" : "dying");
+    this.handleExit(child, null, running.watchdog ? "SIGKILL" : "dying");
   }
 
   /** The timer is reset only when it fires, so a heartbeat does not cost a timer. */
   private schedule(): void {
-    const left = msLeft(this.watchdog, performance.now());
+    const left = getWatchdogRemainingMs(this.watchdog, performance.now());
     if (left === undefined) {
       clearTimeout(this.timer);
       this.timer = undefined;
     } else if (this.timer === undefined) {
       // If this process was delayed, renewals may be waiting in its socket. Node.js reads them after the timers.
-      this.timer = setTimeout(() => setImmediate(() => this.look()), left);
+      this.timer = setTimeout(() => setImmediate(() => this.checkLease()), left);
     }
   }
 
-  private look(): void {
+  private checkLease(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    if (msLeft(this.watchdog, performance.now()) !== 0) return this.schedule();
-    this.watchdog = DISARMED;
+    if (getWatchdogRemainingMs(this.watchdog, performance.now()) !== 0) return this.schedule();
+    this.watchdog = DISARMED_WATCHDOG;
     if (this.running === undefined) return;
     this.running.watchdog = true;
     this.log(
@@ -236,28 +244,29 @@ export class Mysqld {
     this.running.child.kill("SIGKILL");
   }
 
-  private ended(child: ChildProcess, code: number | null, signal: string | null): void {
+  private handleExit(child: ChildProcess, code: number | null, signal: string | null): void {
     const { running } = this;
     if (running?.child !== child) return;
     this.running = undefined;
     const { left } = running;
-    this.leaving.add(left);
+    this.exiting.add(left);
     void left.then(() => {
-      this.leaving.delete(left);
-      this.onLeft();
+      this.exiting.delete(left);
+      this.onFullyExited();
     });
     this.arm(false);
     const { pid, kind, wanted, watchdog } = running;
     this.lastExit = { pid, kind, code, signal, wanted, watchdog };
-    const isPlanned = wanted || code === STARTS_AGAIN;
-    if (kind === "serve") this.options.lastWords.ends(isPlanned ? undefined : howOf(this.lastExit));
+    const isPlanned = wanted || code === MYSQLD_RESTART_EXIT_CODE;
+    if (kind === "serve")
+      this.options.lastWords.recordExit(isPlanned ? undefined : describeExit(this.lastExit));
     this.log(`mysqld ${pid} exited: ${signal ?? `code ${code}`}${wanted ? " (requested)" : ""}`);
     this.onExit(this.lastExit);
   }
 }
 
 /** Returns text that follows the word "mysqld". A kill by the watchdog (I7) is attributed to the agent. */
-const howOf = ({ code, signal, watchdog }: Exit): string =>
+const describeExit = ({ code, signal, watchdog }: MysqldExit): string =>
   watchdog
     ? "was killed because its agent was unresponsive"
     : `exited unexpectedly: ${signal ?? `code ${code}`}`;
@@ -272,9 +281,9 @@ function yieldToAgent(pid: number): void {
 }
 
 /** Resolves when the process is reaped and no process has `held` open: then its memory is free. */
-async function gone(child: ChildProcess, held: Readable): Promise<void> {
+async function waitForFullExit(child: ChildProcess, held: Readable): Promise<void> {
   held.resume();
-  const heard = (emitter: EventEmitter, event: string): Promise<void> =>
+  const waitForEvent = (emitter: EventEmitter, event: string): Promise<void> =>
     new Promise((resolve) => emitter.once(event, () => resolve()));
-  await Promise.all([heard(child, "exit"), heard(held, "close")]);
+  await Promise.all([waitForEvent(child, "exit"), waitForEvent(held, "close")]);
 }

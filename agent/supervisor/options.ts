@@ -21,24 +21,28 @@ export interface SupervisorOptions {
  * With V8's defaults it grows to 135-175 MB within a minute. Disabling the optimising compilers would save 10
  * MB but cost a sixth more CPU; --optimize-for-size would save 3 MB but slow down failovers.
  */
-const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96"];
+const AGENT_HEAP_FLAGS = ["--max-semi-space-size=1", "--max-old-space-size=96"];
 
 /** @throws Error that names the malformed variable */
-export function readOptions(env: NodeJS.ProcessEnv, execPath: string, directory: string): SupervisorOptions {
+export function readSupervisorOptions(
+  env: NodeJS.ProcessEnv,
+  execPath: string,
+  directory: string,
+): SupervisorOptions {
   return {
     socket: env["PORPOISE_SUPERVISOR_SOCKET"] ?? "/run/mysqld/supervisor.sock",
-    agent: agentCommand(env["PORPOISE_AGENT_COMMAND"]) ?? {
-      words: [execPath, ...AGENT_HEAP],
+    agent: parseAgentCommand(env["PORPOISE_AGENT_COMMAND"]) ?? {
+      words: [execPath, ...AGENT_HEAP_FLAGS],
       bundle: `${directory}/agent.js`,
     },
-    shutdownLimitMs: milliseconds(env, "PORPOISE_SHUTDOWN_LIMIT_MS", 50_000),
-    graceMs: milliseconds(env, "PORPOISE_WATCHDOG_GRACE_MS", 1_000),
+    shutdownLimitMs: readMilliseconds(env, "PORPOISE_SHUTDOWN_LIMIT_MS", 50_000),
+    graceMs: readMilliseconds(env, "PORPOISE_WATCHDOG_GRACE_MS", 1_000),
     isHeld: env["PORPOISE_HOLDER"] !== "off",
   };
 }
 
 /** A JSON array of strings, so that arguments need no shell. */
-function agentCommand(text: string | undefined): AgentCommand | undefined {
+function parseAgentCommand(text: string | undefined): AgentCommand | undefined {
   if (text === undefined) return undefined;
   const parsed: unknown = JSON.parse(text);
   const words = Array.isArray(parsed)
@@ -48,7 +52,7 @@ function agentCommand(text: string | undefined): AgentCommand | undefined {
   return { words };
 }
 
-function milliseconds(env: NodeJS.ProcessEnv, name: string, fallback: number): number {
+function readMilliseconds(env: NodeJS.ProcessEnv, name: string, fallback: number): number {
   const text = env[name];
   if (text === undefined) return fallback;
   if (!/^\d+$/.test(text)) throw new Error(`${name} must be a whole number of milliseconds; got "${text}"`);

@@ -1,11 +1,11 @@
 /** Forwards a child process's output to the pod's log, formatting each line (logFormat.ts). */
 import type { Readable } from "node:stream";
-import type { Printed } from "./printed";
+import type { PodLogFormatter } from "./printed";
 
-const LINE_MAX = 64 * 1024;
+const MAX_LINE_LENGTH = 64 * 1024;
 
 /** Reads `from` to its end and passes each line to `onLine` and `print`. Overlong lines are split. */
-export function passOn(
+export function forwardOutputLines(
   from: Readable,
   print: (line: string) => void,
   onLine: (line: string) => void = () => undefined,
@@ -15,7 +15,7 @@ export function passOn(
   from.on("data", (chunk: string) => {
     const lines = (rest + chunk).split("\n");
     rest = lines.pop() ?? "";
-    if (rest.length > LINE_MAX) {
+    if (rest.length > MAX_LINE_LENGTH) {
       lines.push(rest);
       rest = "";
     }
@@ -30,9 +30,9 @@ export function passOn(
   from.on("error", () => undefined);
 }
 
-export const printerOf =
-  (printed: Printed, name: Parameters<Printed["line"]>[0], to: NodeJS.WritableStream) =>
+export const createPodLogPrinter =
+  (formatter: PodLogFormatter, name: Parameters<PodLogFormatter["line"]>[0], to: NodeJS.WritableStream) =>
   (line: string): void => {
-    const text = printed.line(name, line);
+    const text = formatter.line(name, line);
     if (text !== undefined) to.write(`${text}\n`);
   };

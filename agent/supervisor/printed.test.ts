@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { Printed } from "./printed";
+import { PodLogFormatter } from "./printed";
 
 const folder = mkdtempSync(join(tmpdir(), "printed-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -13,17 +13,17 @@ const ERROR =
   "2026-11-21T09:41:07.512340Z 0 [ERROR] [MY-010131] [Server] TCP/IP, --shared-memory, or --named-pipe should be configured";
 
 test("the text format prefixes each line with the name of its process or log", () => {
-  const printed = new Printed(names, file);
+  const printed = new PodLogFormatter(names, file);
   expect(printed.line("mysqld", ERROR)).toBe(`mysqld | ${ERROR}`);
   expect(printed.line("agent", '{"level":"info"}')).toBe('agent | {"level":"info"}');
   expect(printed.line("agent", '{"log":"slow","seconds":2}')).toBe('slow | {"log":"slow","seconds":2}');
 });
 
 test("the JSON format applies to every process and survives a restart", async () => {
-  const first = new Printed(names, file);
+  const first = new PodLogFormatter(names, file);
   first.set({ json: true, errorsOff: false });
-  await first.saved();
-  const printed = new Printed(names, file);
+  await first.waitUntilSaved();
+  const printed = new PodLogFormatter(names, file);
   const parsed = (program: "mysqld" | "agent" | "supervisor", line: string): unknown =>
     JSON.parse(printed.line(program, line) ?? "");
   expect(parsed("mysqld", ERROR)).toEqual({
@@ -52,11 +52,11 @@ test("the JSON format applies to every process and survives a restart", async ()
 });
 
 test("suppresses only the MySQL error log, and returns to the defaults when the settings are cleared", async () => {
-  const printed = new Printed(names, file);
+  const printed = new PodLogFormatter(names, file);
   printed.set({ json: false, errorsOff: true });
   expect(printed.line("mysqld", ERROR)).toBeUndefined();
   expect(printed.line("supervisor", "x")).toBe("supervisor | x");
   printed.set({ json: false, errorsOff: false });
-  await printed.saved();
-  expect(new Printed(names, file).current).toEqual({ json: false, errorsOff: false });
+  await printed.waitUntilSaved();
+  expect(new PodLogFormatter(names, file).current).toEqual({ json: false, errorsOff: false });
 });

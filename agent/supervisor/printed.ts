@@ -3,23 +3,23 @@
  * saved in a file, so that a restarted pod uses them from its first line.
  */
 import { readFileSync } from "node:fs";
-import { SavedFile } from "./savedFile";
+import { BackgroundJsonWriter } from "./savedFile";
 
-export interface OutputSettings {
+export interface PodLogSettings {
   readonly json: boolean;
   /** MySQL's error log is not printed. */
   readonly errorsOff: boolean;
 }
 
-export const AS_TEXT: OutputSettings = { json: false, errorsOff: false };
+export const DEFAULT_POD_LOG_SETTINGS: PodLogSettings = { json: false, errorsOff: false };
 
 /** The labels that every JSON line carries. */
-export interface Names {
+export interface PodLogLabels {
   readonly cluster?: string;
   readonly instance?: string;
 }
 
-type Program = "mysqld" | "agent" | "supervisor";
+type ProcessName = "mysqld" | "agent" | "supervisor";
 
 /** 2026-11-21T09:41:07.512340Z 0 [System] [MY-010931] [Server] … */
 const ERROR_LOG = /^(\d{4}-\d\d-\d\dT\S+) (\d+) \[(\w+)\] \[([\w-]+)\] \[(\w+)\] (.*)$/s;
@@ -30,59 +30,61 @@ const LEVELS: Readonly<Record<string, string>> = {
   System: "info",
 };
 /** Matches the slow, general and audit lines that the agent prints, which name their own log. */
-const OTHER_LOG = /^\{"log":"(\w+)"/;
+const QUERY_LOG_LINE = /^\{"log":"(\w+)"/;
 
-export class Printed {
-  private settings: OutputSettings;
-  private readonly kept: SavedFile;
+export class PodLogFormatter {
+  private settings: PodLogSettings;
+  private readonly settingsFile: BackgroundJsonWriter;
 
   constructor(
-    private readonly names: Names,
+    private readonly labels: PodLogLabels,
     file: string,
   ) {
     this.settings = readSettings(file);
-    this.kept = new SavedFile(file);
+    this.settingsFile = new BackgroundJsonWriter(file);
   }
 
-  get current(): OutputSettings {
+  get current(): PodLogSettings {
     return this.settings;
   }
 
   /** Resolves when the settings have been written or the write has failed. */
-  saved(): Promise<void> {
-    return this.kept.saved();
+  waitUntilSaved(): Promise<void> {
+    return this.settingsFile.waitUntilSaved();
   }
 
   /** Applies the settings immediately and saves them for the next start. */
-  set(settings: OutputSettings): void {
+  set(settings: PodLogSettings): void {
     this.settings = settings;
     // A failed write is harmless, because the agent sends the settings again when it starts.
-    this.kept.save(settings.json || settings.errorsOff ? settings : undefined);
+    this.settingsFile.save(settings.json || settings.errorsOff ? settings : undefined);
   }
 
   /** Formats a line. Returns undefined if the line is suppressed. */
-  line(program: Program, line: string): string | undefined {
+  line(program: ProcessName, line: string): string | undefined {
     if (program === "mysqld" && this.settings.errorsOff) return undefined;
-    if (!this.settings.json) return `${OTHER_LOG.exec(line)?.[1] ?? program} | ${line}`;
-    if (program === "agent" && line.startsWith("{") && line.endsWith("}")) return this.ofAgent(line);
-    return JSON.stringify(program === "mysqld" ? this.ofMysqld(line) : this.of(program, line));
+    if (!this.settings.json) return `${QUERY_LOG_LINE.exec(line)?.[1] ?? program} | ${line}`;
+    if (program === "agent" && line.startsWith("{") && line.endsWith("}")) return this.formatAgentLine(line);
+    return JSON.stringify(
+      program === "mysqld" ? this.parseErrorLogLine(line) : this.buildEntry(program, line),
+    );
   }
 
   /** The agent's lines are already JSON objects. */
-  private ofAgent(line: string): string {
-    if (OTHER_LOG.test(line)) return line;
-    const { cluster } = this.names;
+  private formatAgentLine(line: string): string {
+    if (QUERY_LOG_LINE.test(line)) return line;
+    const { cluster } = this.labels;
     return `${JSON.stringify({ log: "agent", ...(cluster !== undefined && { cluster }) }).slice(0, -1)},${line.slice(1)}`;
   }
 
-  private ofMysqld(line: string): object {
+  private parseErrorLogLine(line: string): object {
     const [, time, thread, level = "", code, subsystem, msg] = ERROR_LOG.exec(line) ?? [];
-    if (time === undefined) return this.of("error", line);
+    if (time === undefined) return this.buildEntry("error", line);
     return {
       log: "error",
       time,
       level: LEVELS[level] ?? level.toLowerCase(),
-      ...this.names,
+      ...this.labels,
       thread: Number(thread),
       code,
       subsystem,
@@ -90,16 +92,16 @@ export class Printed {
     };
   }
 
-  private of(log: string, msg: string): object {
-    return { log, time: new Date().toISOString(), level: "info", ...this.names, msg };
+  private buildEntry(log: string, msg: string): object {
+    return { log, time: new Date().toISOString(), level: "info", ...this.labels, msg };
   }
 }
 
-function readSettings(file: string): OutputSettings {
+function readSettings(file: string): PodLogSettings {
   try {
-    const { json, errorsOff } = JSON.parse(readFileSync(file, "utf8")) as Partial<OutputSettings>;
+    const { json, errorsOff } = JSON.parse(readFileSync(file, "utf8")) as Partial<PodLogSettings>;
     return { json: json === true, errorsOff: errorsOff === true };
   } catch {
-    return AS_TEXT;
+    return DEFAULT_POD_LOG_SETTINGS;
   }
 }

@@ -5,13 +5,13 @@
  * send notices at any time. A new connection replaces the previous one, so only one agent is connected.
  * Durations are relative to their receipt, so the two processes need no common clock.
  */
-import type { LastEnd } from "./lastWords";
-import type { OutputSettings } from "./printed";
+import type { MysqldCrashReport } from "./lastWords";
+import type { PodLogSettings } from "./printed";
 
-export interface StartRequest {
+export interface StartMysqldRequest {
   readonly do: "start";
   /** Whether mysqld runs as the server or only initialises a data directory. */
-  readonly kind: MysqldKind;
+  readonly kind: MysqldRunKind;
   readonly command: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -21,59 +21,59 @@ export interface StartRequest {
    */
   readonly remove: readonly string[];
 }
-export type MysqldKind = "serve" | "initialise";
+export type MysqldRunKind = "serve" | "initialise";
 /** Fails with `ok: false` if mysqld is not running. */
-export interface SignalRequest {
+export interface SignalMysqldRequest {
   readonly do: "signal";
   readonly signal: "SIGTERM" | "SIGKILL";
 }
 /** While the watchdog is armed, mysqld may be writable, and is killed if its lease expires (I7). */
-export interface ArmRequest {
+export interface ArmWatchdogRequest {
   readonly do: "arm";
   readonly armed: boolean;
 }
-export interface StateRequest {
+export interface SupervisorStateRequest {
   readonly do: "state";
 }
 /**
  * The response is sent once a mysqld that was reported dead has been reaped, so that it can no longer write
  * and its files are unlocked.
  */
-export interface GoneRequest {
+export interface AwaitMysqldExitRequest {
   readonly do: "gone";
 }
 /** A new bundle is stored next to the stable one until it is promoted or rejected. */
-export const nextBundle = (proven: string): string => proven.replace(/[^/]*$/, "agent.next.js");
+export const getCanaryBundlePath = (proven: string): string => proven.replace(/[^/]*$/, "agent.next.js");
 
 /** Starts the next agent from this bundle, as a canary. Fails if the agent does not run from a bundle. */
-export interface BundleRequest {
+export interface TryAgentBundleRequest {
   readonly do: "bundle";
   readonly path: string;
 }
 /** A supervisor that supports this request reports `output` in its state. */
-export interface OutputRequest {
+export interface SetPodLogSettingsRequest {
   readonly do: "output";
-  readonly settings: OutputSettings;
+  readonly settings: PodLogSettings;
 }
-export type Request =
-  | StartRequest
-  | SignalRequest
-  | ArmRequest
-  | StateRequest
-  | GoneRequest
-  | BundleRequest
-  | OutputRequest;
+export type SupervisorRequest =
+  | StartMysqldRequest
+  | SignalMysqldRequest
+  | ArmWatchdogRequest
+  | SupervisorStateRequest
+  | AwaitMysqldExitRequest
+  | TryAgentBundleRequest
+  | SetPodLogSettingsRequest;
 
-export type ToSupervisor =
-  | (Request & { readonly id: number })
+export type MessageToSupervisor =
+  | (SupervisorRequest & { readonly id: number })
   | { readonly do: "beat"; readonly forMs: number };
 
 /** mysqld exits with this code when it needs to be restarted, as it does after a clone. */
-export const STARTS_AGAIN = 16;
+export const MYSQLD_RESTART_EXIT_CODE = 16;
 
-export interface Exit {
+export interface MysqldExit {
   readonly pid: number;
-  readonly kind: MysqldKind;
+  readonly kind: MysqldRunKind;
   readonly code: number | null;
   /**
    * The value "dying" means that all threads are exiting but the cause is not known yet
@@ -88,9 +88,9 @@ export interface Exit {
 
 export interface SupervisorState {
   readonly pid?: number;
-  readonly kind?: MysqldKind;
+  readonly kind?: MysqldRunKind;
   readonly armed: boolean;
-  readonly lastExit?: Exit;
+  readonly lastExit?: MysqldExit;
   /** The errors that the last mysqld logged. Older supervisors omit this. */
   readonly complaints?: readonly string[];
   readonly shuttingDown: boolean;
@@ -98,22 +98,22 @@ export interface SupervisorState {
   /** Why the last bundle that was sent is not in use. */
   readonly refusedBundle?: string;
   /** The last unexpected exit of mysqld, including one in a previous container. */
-  readonly lastEnd?: LastEnd;
+  readonly lastEnd?: MysqldCrashReport;
   /** The log settings in effect. Older supervisors omit this and always print text. */
-  readonly output?: OutputSettings;
+  readonly output?: PodLogSettings;
 }
 
-export type Answer =
+export type SupervisorResponse =
   | { readonly id: number; readonly ok: true; readonly state: SupervisorState }
   | { readonly id: number; readonly ok: false; readonly error: string };
-export type Notice =
-  | { readonly notice: "exit"; readonly exit: Exit }
+export type SupervisorNotice =
+  | { readonly notice: "exit"; readonly exit: MysqldExit }
   /** The pod is terminating. The agent should switch over, stop mysqld and exit. */
   | { readonly notice: "shutdown"; readonly limitMs: number };
-export type FromSupervisor = Answer | Notice;
+export type MessageFromSupervisor = SupervisorResponse | SupervisorNotice;
 
 /** Returns a function that takes a chunk and returns the lines that it completes. An overlong line throws. */
-export function lineSplitter(maxLength = 1_000_000): (chunk: string) => string[] {
+export function createLineSplitter(maxLength = 1_000_000): (chunk: string) => string[] {
   let rest = "";
   return (chunk) => {
     const lines = chunk.split("\n");

@@ -4,7 +4,7 @@
  */
 import { rename, rm, writeFile } from "node:fs/promises";
 
-export class SavedFile {
+export class BackgroundJsonWriter {
   private saving: Promise<void> = Promise.resolve();
 
   constructor(private readonly path: string) {}
@@ -18,7 +18,7 @@ export class SavedFile {
   }
 
   /** Resolves when all pending writes have finished or failed. */
-  saved(): Promise<void> {
+  waitUntilSaved(): Promise<void> {
     return this.saving;
   }
 

@@ -1,85 +1,97 @@
 import { expect, test } from "vitest";
-import { FIRST, onAgentExit } from "./backoff";
-import { isDying, isEnding } from "./dying";
-import { bundleToRun, onEnd, onlyProven, onProven, onStart, onTrial } from "./bundles";
-import { readOptions } from "./options";
-import { lineSplitter } from "./protocol";
-import { DISARMED, msLeft, onArm, onBeat } from "./watchdog";
+import { INITIAL_AGENT_RESTART_BACKOFF, planAgentRestart } from "./backoff";
+import { isProcessDying, procStatShowsExit } from "./dying";
+import {
+  selectBundleToRun,
+  recordAgentExit,
+  createStableBundleState,
+  promoteCanaryBundle,
+  recordAgentStart,
+  stageCanaryBundle,
+} from "./bundles";
+import { readSupervisorOptions } from "./options";
+import { createLineSplitter } from "./protocol";
+import { DISARMED_WATCHDOG, getWatchdogRemainingMs, armWatchdog, extendWatchdogLease } from "./watchdog";
 
 test("I7: the watchdog kills an armed mysqld when its lease expires, and not before", () => {
-  const armed = onArm(onBeat(DISARMED, 1_000, 600), 1_100, 200);
-  expect(msLeft(armed, 1_100)).toBe(500);
-  expect(msLeft(armed, 1_599)).toBe(1);
-  expect(msLeft(armed, 1_600)).toBe(0);
-  expect(msLeft(armed, 9_999)).toBe(0);
+  const armed = armWatchdog(extendWatchdogLease(DISARMED_WATCHDOG, 1_000, 600), 1_100, 200);
+  expect(getWatchdogRemainingMs(armed, 1_100)).toBe(500);
+  expect(getWatchdogRemainingMs(armed, 1_599)).toBe(1);
+  expect(getWatchdogRemainingMs(armed, 1_600)).toBe(0);
+  expect(getWatchdogRemainingMs(armed, 9_999)).toBe(0);
 });
 
 test("a heartbeat extends the lease and never shortens it", () => {
-  const armed = onArm(DISARMED, 0, 300);
-  expect(msLeft(onBeat(armed, 200, 600), 200)).toBe(600);
-  expect(msLeft(onBeat(armed, 0, 10), 0)).toBe(300);
+  const armed = armWatchdog(DISARMED_WATCHDOG, 0, 300);
+  expect(getWatchdogRemainingMs(extendWatchdogLease(armed, 200, 600), 200)).toBe(600);
+  expect(getWatchdogRemainingMs(extendWatchdogLease(armed, 0, 10), 0)).toBe(300);
 });
 
 test("arming without a heartbeat grants the grace period, and arming again does not renew it", () => {
-  const armed = onArm(DISARMED, 1_000, 300);
-  expect(msLeft(armed, 1_000)).toBe(300);
-  expect(msLeft(onArm(armed, 1_250, 300), 1_250)).toBe(50);
+  const armed = armWatchdog(DISARMED_WATCHDOG, 1_000, 300);
+  expect(getWatchdogRemainingMs(armed, 1_000)).toBe(300);
+  expect(getWatchdogRemainingMs(armWatchdog(armed, 1_250, 300), 1_250)).toBe(50);
 });
 
 test("a disarmed watchdog never fires, however old the last heartbeat is", () => {
-  expect(msLeft(DISARMED, 1e9)).toBeUndefined();
-  expect(msLeft(onBeat(DISARMED, 0, 1), 1e9)).toBeUndefined();
+  expect(getWatchdogRemainingMs(DISARMED_WATCHDOG, 1e9)).toBeUndefined();
+  expect(getWatchdogRemainingMs(extendWatchdogLease(DISARMED_WATCHDOG, 0, 1), 1e9)).toBeUndefined();
 });
 
 test("restarts a crashed agent immediately the first time, then with a backoff of up to 5 s", () => {
-  let backOff = FIRST;
+  let backOff = INITIAL_AGENT_RESTART_BACKOFF;
   const waits: number[] = [];
   for (let crash = 0; crash < 9; crash += 1) {
-    const { waitMs, next } = onAgentExit(backOff, 50);
+    const { waitMs, next } = planAgentRestart(backOff, 50);
     waits.push(waitMs);
     backOff = next;
   }
   expect(waits).toEqual([0, 100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000]);
-  expect(onAgentExit(backOff, 10_000).waitMs).toBe(0);
+  expect(planAgentRestart(backOff, 10_000).waitMs).toBe(0);
 });
 
 test("reverts to the stable bundle and records why after a canary bundle exits three times", () => {
   // The running agent exits to make way for the canary. That does not count as a failure.
-  let bundles = onEnd(onTrial(onStart(onlyProven("agent.js")), "next.js"), "code 0");
+  let bundles = recordAgentExit(
+    stageCanaryBundle(recordAgentStart(createStableBundleState("agent.js")), "next.js"),
+    "code 0",
+  );
   for (const end of [1, 2]) {
-    bundles = onEnd(onStart(bundles), `code ${end}`);
-    expect(bundleToRun(bundles)).toBe("next.js");
+    bundles = recordAgentExit(recordAgentStart(bundles), `code ${end}`);
+    expect(selectBundleToRun(bundles)).toBe("next.js");
   }
-  bundles = onEnd(onStart(bundles), "code 3");
-  expect([bundleToRun(bundles), bundles.refused]).toEqual([
+  bundles = recordAgentExit(recordAgentStart(bundles), "code 3");
+  expect([selectBundleToRun(bundles), bundles.refused]).toEqual([
     "agent.js",
     "the new agent exited shortly after starting on all 3 attempts; last exit: code 3",
   ]);
-  expect(onEnd(bundles, "SIGTERM")).toBe(bundles);
-  expect(onTrial(bundles, "other.js").refused).toBeUndefined();
+  expect(recordAgentExit(bundles, "SIGTERM")).toBe(bundles);
+  expect(stageCanaryBundle(bundles, "other.js").refused).toBeUndefined();
 });
 
 test("a canary bundle that keeps running replaces the stable one", () => {
-  const bundles = onProven(onStart(onTrial(onlyProven("agent.js"), "next.js")));
-  expect(bundleToRun(onEnd(bundles, "code 1"))).toBe("agent.js");
+  const bundles = promoteCanaryBundle(
+    recordAgentStart(stageCanaryBundle(createStableBundleState("agent.js"), "next.js")),
+  );
+  expect(selectBundleToRun(recordAgentExit(bundles, "code 1"))).toBe("agent.js");
   // The running agent was started from the path that the next canary will use.
-  const next = onTrial(bundles, "next.js");
-  expect(onEnd(next, "code 0")).toBe(next);
+  const next = stageCanaryBundle(bundles, "next.js");
+  expect(recordAgentExit(next, "code 0")).toBe(next);
 });
 
 test("reassembles protocol lines from chunks", () => {
-  const split = lineSplitter();
+  const split = createLineSplitter();
   expect(split('{"a":')).toEqual([]);
   expect(split('1}\n{"b":2}\n{"c"')).toEqual(['{"a":1}', '{"b":2}']);
   expect(split(":3}\n")).toEqual(['{"c":3}']);
 });
 
 test("reads the supervisor's options from the environment and rejects malformed values", () => {
-  const { words, bundle } = readOptions({}, "/porpoise/node", "/porpoise").agent;
+  const { words, bundle } = readSupervisorOptions({}, "/porpoise/node", "/porpoise").agent;
   expect([words[0], bundle]).toEqual(["/porpoise/node", "/porpoise/agent.js"]);
-  const given = readOptions({ PORPOISE_AGENT_COMMAND: '["a","b"]' }, "n", "d").agent;
+  const given = readSupervisorOptions({ PORPOISE_AGENT_COMMAND: '["a","b"]' }, "n", "d").agent;
   expect(given).toEqual({ words: ["a", "b"] });
-  expect(() => readOptions({ PORPOISE_SHUTDOWN_LIMIT_MS: "5s" }, "n", "d")).toThrow(
+  expect(() => readSupervisorOptions({ PORPOISE_SHUTDOWN_LIMIT_MS: "5s" }, "n", "d")).toThrow(
     /PORPOISE_SHUTDOWN_LIMIT_MS/,
   );
 });
@@ -91,10 +103,10 @@ test.each([
   ["ignores a running process with parentheses in its name", "7 (a) Z (b) S 1 7 7 0 -1 4194304 0", false],
   ["ignores an empty stat file", "", false],
 ])("early exit detection %s", (_what, stat, ending) => {
-  expect(isEnding(stat)).toBe(ending);
+  expect(procStatShowsExit(stat)).toBe(ending);
 });
 
 test("neither a running process nor a missing one is reported as dying", () => {
-  expect(isDying(process.pid)).toBe(false);
-  expect(isDying(0)).toBe(false);
+  expect(isProcessDying(process.pid)).toBe(false);
+  expect(isProcessDying(0)).toBe(false);
 });

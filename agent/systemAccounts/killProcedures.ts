@@ -10,8 +10,8 @@ interface Procedure {
 }
 
 /** Only the agents may kill connections of `systemUsers`. */
-export function killProcedures(own: readonly string[]): Procedure[] {
-  const spared = [...own, "system user", "event_scheduler"].map((name) => escape(name)).join(", ");
+export function buildKillProcedures(systemUsers: readonly string[]): Procedure[] {
+  const spared = [...systemUsers, "system user", "event_scheduler"].map((name) => escape(name)).join(", ");
   return (["connection", "query"] as const).map((what) => {
     const name = `porpoise.kill_${what}`;
     const body = [

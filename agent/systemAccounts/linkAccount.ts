@@ -1,11 +1,11 @@
 /** The statements that maintain the account of replica clusters and clones. Pure. */
 import { escape } from "mysql2";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
-import { passwordHash } from "../../api/mysql/passwordHash";
-import { OWN_ACCOUNT_POLICIES, PROTECTED_ACCOUNT } from "../mysqld/accountPolicies";
-import { ENTRANCE } from "../mysqld/entrance";
-import type { Account } from "../mysqld/options";
-import { addPassword, setPassword } from "../mysqld/sql";
+import { hashMysqlPassword } from "../../api/mysql/passwordHash";
+import { AGENT_ACCOUNT_POLICIES, PROTECTED_ACCOUNT_PRIVILEGE } from "../mysqld/accountPolicies";
+import { REPLICATION_PORT_PRIVILEGE } from "../mysqld/entrance";
+import type { MysqlCredentials } from "../mysqld/options";
+import { buildAddPasswordSql, buildSetPasswordSql } from "../mysqld/sql";
 
 const ACCOUNT = `'${LINK_USERNAME}'@'%'`;
 
@@ -18,14 +18,14 @@ export const READ_ACTIVE_LINK_ACCOUNT = `SELECT 1 FROM mysql.user WHERE user = '
  * BACKUP_ADMIN is what CLONE requires of a donor's account. Without CONNECTION_ADMIN, the account can neither
  * pass a fence nor end other users' sessions.
  */
-export function linkAccountStatements(login: Account, isActive: boolean): string[] {
+export function buildLinkAccountStatements(login: MysqlCredentials, isActive: boolean): string[] {
   return [
-    `CREATE USER IF NOT EXISTS ${ACCOUNT} IDENTIFIED WITH caching_sha2_password AS ${escape(passwordHash(login.password))} ACCOUNT LOCK`,
+    `CREATE USER IF NOT EXISTS ${ACCOUNT} IDENTIFIED WITH caching_sha2_password AS ${escape(hashMysqlPassword(login.password))} ACCOUNT LOCK`,
     ...(isActive
-      ? [addPassword(login, "%")]
-      : [setPassword(login, "%"), `ALTER USER ${ACCOUNT} DISCARD OLD PASSWORD`]),
-    `GRANT REPLICATION SLAVE, BACKUP_ADMIN, ${ENTRANCE}, ${PROTECTED_ACCOUNT} ON *.* TO ${ACCOUNT}`,
+      ? [buildAddPasswordSql(login, "%")]
+      : [buildSetPasswordSql(login, "%"), `ALTER USER ${ACCOUNT} DISCARD OLD PASSWORD`]),
+    `GRANT REPLICATION SLAVE, BACKUP_ADMIN, ${REPLICATION_PORT_PRIVILEGE}, ${PROTECTED_ACCOUNT_PRIVILEGE} ON *.* TO ${ACCOUNT}`,
     `GRANT SELECT ON porpoise.* TO ${ACCOUNT}`,
-    `ALTER USER ${ACCOUNT} REQUIRE SSL ${OWN_ACCOUNT_POLICIES}`,
+    `ALTER USER ${ACCOUNT} REQUIRE SSL ${AGENT_ACCOUNT_POLICIES}`,
   ];
 }

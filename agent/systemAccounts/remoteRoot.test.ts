@@ -1,6 +1,12 @@
 /** `spec.rootAccess` never touches accounts that Porpoise did not create. */
 import { expect, test } from "vitest";
-import { decideRemoteRoot, leftOver, letsIn, remoteRootAccount, takeAway } from "./remoteRoot";
+import {
+  decideRemoteRoot,
+  findOrphanedRemoteSessions,
+  matchesAccountHost,
+  buildRemoteRootStatements,
+  buildDropOrLockAccountSql,
+} from "./remoteRoot";
 
 const root = { username: "root", password: "p'w" };
 const found = (user: string, isOurs: boolean, isLocked = false) => ({ user, host: "%", isOurs, isLocked });
@@ -30,18 +36,18 @@ test.each([
 test("local root access removes managed accounts and keeps unmanaged ones", () => {
   const { surplus } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);
   expect(surplus.map(({ user }) => user)).toEqual(["root"]);
-  expect(takeAway(found("ro'ot", true), false)).toBe("DROP USER IF EXISTS 'ro\\'ot'@'%'");
-  expect(takeAway(found("root", true), true)).toBe("ALTER USER 'root'@'%' ACCOUNT LOCK");
+  expect(buildDropOrLockAccountSql(found("ro'ot", true), false)).toBe("DROP USER IF EXISTS 'ro\\'ot'@'%'");
+  expect(buildDropOrLockAccountSql(found("root", true), true)).toBe("ALTER USER 'root'@'%' ACCOUNT LOCK");
 });
 
 test("the remote root account requires TLS, uses a password hash and never replaces another account", () => {
-  const [made = "", ...more] = remoteRootAccount(root, "free");
+  const [made = "", ...more] = buildRemoteRootStatements(root, "free");
   expect(made).toMatch(/^CREATE USER 'root'@'%' IDENTIFIED WITH caching_sha2_password AS /);
   expect(made).toMatch(/ REQUIRE SSL .* ACCOUNT UNLOCK ATTRIBUTE '{\\"porpoise\\":\\"rootAccess\\"}'$/);
   expect([made, ...more].join()).not.toContain("p\\'w");
   expect(more.join()).not.toMatch(/SUPER|CONNECTION_ADMIN ON|SYSTEM_VARIABLES_ADMIN/);
   for (const place of ["ours", "locked"] as const)
-    expect(remoteRootAccount(root, place)[0]).toMatch(/^ALTER USER 'root'@'%' .* ACCOUNT UNLOCK/);
+    expect(buildRemoteRootStatements(root, place)[0]).toMatch(/^ALTER USER 'root'@'%' .* ACCOUNT UNLOCK/);
 });
 
 test.each([
@@ -59,7 +65,7 @@ test.each([
   // A regular expression would take minutes.
   ["%".repeat(60) + "x", "2001:db8:1234:5678:9abc:def0:1234:5678", false],
 ])("account host %s matches address %s: %s", (host, address, isIn) =>
-  expect(letsIn(host, address)).toBe(isIn),
+  expect(matchesAccountHost(host, address)).toBe(isIn),
 );
 
 test("kills only network connections that no other account can have authenticated", () => {
@@ -77,6 +83,6 @@ test("kills only network connections that no other account can have authenticate
     session(4, "app", "192.168.0.3"),
     session(5, "root", "fd00::7"),
   ];
-  const ids = leftOver(sessions, "root", ["localhost", "10.%"]).map(({ id }) => id);
+  const ids = findOrphanedRemoteSessions(sessions, "root", ["localhost", "10.%"]).map(({ id }) => id);
   expect(ids).toEqual([3, 5]);
 });

@@ -5,58 +5,72 @@
  * so that older clusters get it too.
  */
 import { createHash } from "node:crypto";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
-import { linkLogin } from "../../api/mysql/linkAccount";
-import { isHashOf } from "../../api/mysql/passwordHash";
-import type { Epoch } from "../topology/member";
-import { assertAcknowledged, isAcknowledged } from "./acknowledged";
+import { deriveLinkLogin } from "../../api/mysql/linkAccount";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
+import type { LeadershipEpoch } from "../topology/member";
+import { assertReplicasCanAcknowledge, canReplicasAcknowledge } from "./acknowledged";
 import {
-  exemptFromPolicies,
-  LAST_CONNECTION,
-  grantMissing,
-  namesOf,
-  readNotExempt,
-  readLacking,
-  PROTECTED_ACCOUNT,
+  buildPolicyExemptionSql,
+  RESERVED_CONNECTION_PRIVILEGE,
+  buildGrantMissingPrivilegeSql,
+  formatAccountList,
+  buildNonExemptAccountsQuery,
+  buildMissingPrivilegeQuery,
+  PROTECTED_ACCOUNT_PRIVILEGE,
 } from "../mysqld/accountPolicies";
-import { admitMembers, ENTRANCE, hasEntrance } from "../mysqld/entrance";
-import { hasForeignTables } from "../mysqld/foreignTables";
-import { FORGET_LOST, readForeignRoot, readOrphans } from "./foreignAccounts";
 import {
-  ANY_SCRYPT_DIGEST,
-  writeDigest,
-  READ_SHA256_DIGESTS,
-  readDigests,
-  toScrypt,
-  digestState,
-  type ProvisionedItem,
+  buildReplicationPortGrantSql,
+  REPLICATION_PORT_PRIVILEGE,
+  hasDedicatedReplicationPort,
+} from "../mysqld/entrance";
+import { hasForeignGrantTables } from "../mysqld/foreignTables";
+import {
+  DELETE_STALE_ACCOUNT_DIGESTS_SQL,
+  buildFindForeignRootSql,
+  buildFindOrphanedGrantsSql,
+} from "./foreignAccounts";
+import {
+  ANY_SCRYPT_DIGEST_QUERY,
+  buildWriteAccountDigestSql,
+  SHA256_DIGESTS_QUERY,
+  buildAccountDigestsQuery,
+  buildScryptUpgradeSql,
+  compareAccountDigests,
+  type ProvisionedAccountOrProcedure,
 } from "../mysqld/accountDigests";
-import { syncSecret } from "../mysqld/secretSync";
-import type { Account, Secrets } from "../mysqld/options";
-import { killProcedures } from "./killProcedures";
-import { linkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
-import { keepReplicasName } from "./replicasName";
-import { bringRootAccess } from "./rootAccess";
-import { mayStay, readIsThere, reservedNames, without, type ReservedName } from "../mysqld/secretNames";
-import type { Server } from "../mysqld/server";
-import { errorNumber, type Row, type Session } from "../mysqld/session";
+import { syncSecretToMysqld } from "../mysqld/secretSync";
+import type { MysqlCredentials, AccountSecrets } from "../mysqld/options";
+import { buildKillProcedures } from "./killProcedures";
+import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
+import { watchForShadowingAccounts } from "./replicasName";
+import { reconcileRootAccess } from "./rootAccess";
 import {
-  addPassword,
-  appAccount,
-  ownAccounts,
-  replicationAccount,
-  readHashes,
-  rootAccount,
-  secretAccounts,
-  setPassword,
-  usernamesOf,
+  mayKeepReservedName,
+  buildReservedNameExistsQuery,
+  findReservedNamesInSecrets,
+  omitSecretsWithReservedNames,
+  type ReservedNameInSecret,
+} from "../mysqld/secretNames";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../mysqld/session";
+import {
+  buildAddPasswordSql,
+  buildAppAccountSql,
+  listAgentAccounts,
+  getReplicationAccount,
+  buildPasswordHashesQuery,
+  buildRootAccountSql,
+  listRootAndAppAccounts,
+  buildSetPasswordSql,
+  listAgentUsernames,
 } from "../mysqld/sql";
-import { ANY_TIME_ZONE, timeZoneStatements } from "../../api/mysql/timeZones";
+import { SELECT_ANY_TIME_ZONE, buildTimeZoneStatements } from "../../api/mysql/timeZones";
 
-interface SystemItem extends ProvisionedItem {
+interface SystemItem extends ProvisionedAccountOrProcedure {
   readonly kind?: "procedure";
-  readonly login?: Account;
+  readonly login?: MysqlCredentials;
   /** True if the account is missing or locked in MySQL, regardless of its digest. */
   readonly isInactive?: boolean;
   /** Lazy, because hashing a password takes 10 ms. */
@@ -64,14 +78,17 @@ interface SystemItem extends ProvisionedItem {
 }
 
 /** Long because a backup may block account management statements. */
-const LIMIT_MS = 30_000;
+const QUERY_TIMEOUT_MS = 30_000;
 
 /**
  * Keeps the accounts in line with the Secrets while this member is the leader. It never delays a failover:
  * failures are logged and retried. `openTerm` returns the term in which this member is writable, if it is.
  * Returns a function that checks immediately.
  */
-export function keepAccounts(server: Server, openTerm: () => Epoch | undefined): () => Promise<void> {
+export function startSystemAccountSync(
+  server: MysqldServer,
+  openTerm: () => LeadershipEpoch | undefined,
+): () => Promise<void> {
   const { secrets, rootHosts, log } = server.options;
   let opened = { term: 0, at: 0 };
   let runs = 0;
@@ -80,164 +97,187 @@ export function keepAccounts(server: Server, openTerm: () => Epoch | undefined):
       const term = openTerm();
       if (term === undefined) return undefined;
       if (term !== opened.term) opened = { term, at: performance.now() };
-      const accounts = wantedAccounts(await secrets(), rootHosts).map(({ name, content }) => [name, content]);
+      const accounts = listSystemAccounts(await secrets(), rootHosts).map(({ name, content }) => [
+        name,
+        content,
+      ]);
       // An option may require other grants.
       const wanted = JSON.stringify([accounts, await server.userConfig(), server.remoteRoot]);
       return `${term} ${createHash("sha256").update(wanted).digest("hex")}`;
     },
     async apply() {
-      const mayBeOld = performance.now() - opened.at < server.limits.mountsMs;
-      await provision(server, mayBeOld).finally(() => {
+      const mayHaveStaleSecret = performance.now() - opened.at < server.limits.mountsMs;
+      await provision(server, mayHaveStaleSecret).finally(() => {
         runs += 1;
         server.hasProvisioned = true;
       });
     },
-    onError: (error: unknown) => log("failed to provision accounts", { error: errorText(error) }),
+    onError: (error: unknown) => log("failed to provision accounts", { error: getErrorMessage(error) }),
   };
   const digests = {
     async wanted() {
       const term = openTerm();
       return term === undefined || runs === 0 ? undefined : `${term} ${runs}`;
     },
-    apply: () => slowDigests(server),
+    apply: () => upgradeDigestsToScrypt(server),
     onError(error: unknown) {
-      if (!(error instanceof OldAgents))
-        log("failed to upgrade the account digests", { error: errorText(error) });
+      if (!(error instanceof OutdatedAgentsError))
+        log("failed to upgrade the account digests", { error: getErrorMessage(error) });
     },
   };
-  syncSecret(digests, server.limits.filesMs);
-  keepReplicasName(server, openTerm);
-  return syncSecret(mounted, server.limits.filesMs);
+  syncSecretToMysqld(digests, server.limits.filesMs);
+  watchForShadowingAccounts(server, openTerm);
+  return syncSecretToMysqld(mounted, server.limits.filesMs);
 }
 
-type Bring = () => Promise<void>;
+type ProvisioningStep = () => Promise<void>;
 
 /**
  * Provisions everything that is missing or changed; a failing item does not delay the others.
  * `mayHaveStaleSecret` means that the previous primary may have had a newer Secret.
  * @throws an error that names the failed items.
  */
-async function provision(server: Server, mayBeOld: boolean): Promise<void> {
+async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Promise<void> {
   const session = server.session("provision");
   const { options } = server;
-  const refused: string[] = [];
-  if (await hasForeignTables(server, session))
+  const failures: string[] = [];
+  if (await hasForeignGrantTables(server, session))
     throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
-  if (!(await isAcknowledged(server, session)))
-    await admitNewPassword(server, session, (statement) => runUnlogged(server, statement));
-  const attempt = async (name: string, bring: Bring): Promise<void> => {
+  if (!(await canReplicasAcknowledge(server, session)))
+    await acceptNewReplicationPassword(server, session, (statement) => runUnlogged(server, statement));
+  const attempt = async (name: string, step: ProvisioningStep): Promise<void> => {
     try {
-      await bring();
+      await step();
     } catch (error) {
       // The error is not about this account: mysqld does not answer, or replicas do not acknowledge.
-      if (errorNumber(error) === undefined) throw error;
-      refused.push(`${name}: ${errorText(error)}`);
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      failures.push(`${name}: ${getErrorMessage(error)}`);
     }
   };
-  const read = (statement: string) => session.query(statement, LIMIT_MS);
+  const read = (statement: string) => session.query(statement, QUERY_TIMEOUT_MS);
   const change = async (statement: string) => {
-    await assertAcknowledged(server, session);
+    await assertReplicasCanAcknowledge(server, session);
     await read(statement);
   };
   const { secrets, reserved } = await withoutReservedNames(session, await options.secrets());
   server.reservedNames = reserved;
-  refused.push(...reserved.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
-  const { revokes } = await session.row("SELECT @@global.partial_revokes revokes", LIMIT_MS);
+  failures.push(...reserved.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
+  const { revokes } = await session.row("SELECT @@global.partial_revokes revokes", QUERY_TIMEOUT_MS);
   const partialRevokes = Number(revokes) === 1;
-  await attempt("time zones", () => bringTimeZones(server, session));
-  await attempt("lost accounts", () => forgetLost(server, session, secrets));
-  await attempt("account options", () => exemptAll(server, session, secrets));
+  await attempt("time zones", () => loadTimeZones(server, session));
+  await attempt("lost accounts", () => cleanUpForeignAccounts(server, session, secrets));
+  await attempt("account options", () => upgradeAccountOptions(server, session, secrets));
   const isLinkActive = (await read(READ_ACTIVE_LINK_ACCOUNT)).length > 0;
-  const accounts = wantedAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
+  const accounts = listSystemAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
   await attempt("remote root access", async () => {
-    const remote = await bringRootAccess(server, secrets, { read, change });
+    const remote = await reconcileRootAccess(server, secrets, { read, change });
     accounts.push(...remote.accounts);
-    refused.push(...remote.refused);
+    failures.push(...remote.refused);
   });
-  const slow = await isScryptRead(server, session);
-  for (const wanted of [...wantedProcedures(secrets), ...accounts]) {
-    const known = await digestState(await session.query(readDigests(wanted), LIMIT_MS), wanted);
-    if (known === "outdated" && mayBeOld)
-      refused.push(
+  const slow = await canUseScrypt(server, session);
+  for (const wanted of [...listSystemProcedures(secrets), ...accounts]) {
+    const known = await compareAccountDigests(
+      await session.query(buildAccountDigestsQuery(wanted), QUERY_TIMEOUT_MS),
+      wanted,
+    );
+    if (known === "outdated" && mayHaveStaleSecret)
+      failures.push(
         `${wanted.name}: this pod may have an older version of the Secret than the previous primary had`,
       );
     else if (known !== "made" || wanted.isInactive)
-      await attempt(wanted.name, () => make(server, session, { wanted, slow }));
+      await attempt(wanted.name, () => provisionItem(server, session, { wanted, slow }));
   }
-  if (refused.length > 0) throw new Error(refused.join("; "));
+  if (failures.length > 0) throw new Error(failures.join("; "));
 }
 
-async function forgetLost(server: Server, session: Session, secrets: Secrets): Promise<void> {
+async function cleanUpForeignAccounts(
+  server: MysqldServer,
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<void> {
   const { root } = secrets;
-  const { accounts } = secretAccounts(secrets, server.options.rootHosts);
+  const { accounts } = listRootAndAppAccounts(secrets, server.options.rootHosts);
   const find = [
-    ...(root ? [readForeignRoot(root, usernamesOf(secrets))] : []),
-    readOrphans([...accounts, { username: LINK_USERNAME, host: "%" }]),
+    ...(root ? [buildFindForeignRootSql(root, listAgentUsernames(secrets))] : []),
+    buildFindOrphanedGrantsSql([...accounts, { username: LINK_USERNAME, host: "%" }]),
   ];
-  const foreign = (await session.batch(find, LIMIT_MS)).flat();
+  const foreign = (await session.batch(find, QUERY_TIMEOUT_MS)).flat();
   if (foreign.length > 0) {
-    await assertAcknowledged(server, session);
-    await session.query(`DROP USER IF EXISTS ${namesOf(foreign)}`, LIMIT_MS);
+    await assertReplicasCanAcknowledge(server, session);
+    await session.query(`DROP USER IF EXISTS ${formatAccountList(foreign)}`, QUERY_TIMEOUT_MS);
     server.options.log("dropped accounts that were imported from another server", { accounts: foreign });
   }
-  await session.query(FORGET_LOST, LIMIT_MS);
+  await session.query(DELETE_STALE_ACCOUNT_DIGESTS_SQL, QUERY_TIMEOUT_MS);
 }
 
 /** Removes reserved names from the Secrets, so that no account or database is created with one. */
 async function withoutReservedNames(
-  session: Session,
-  secrets: Secrets,
-): Promise<{ readonly secrets: Secrets; readonly reserved: readonly ReservedName[] }> {
-  const reserved: ReservedName[] = [];
-  for (const one of reservedNames(secrets))
-    if (!mayStay(one, secrets, await session.query(readIsThere(one), LIMIT_MS))) reserved.push(one);
-  return { secrets: without(secrets, reserved), reserved };
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<{ readonly secrets: AccountSecrets; readonly reserved: readonly ReservedNameInSecret[] }> {
+  const reserved: ReservedNameInSecret[] = [];
+  for (const one of findReservedNamesInSecrets(secrets))
+    if (
+      !mayKeepReservedName(
+        one,
+        secrets,
+        await session.query(buildReservedNameExistsQuery(one), QUERY_TIMEOUT_MS),
+      )
+    )
+      reserved.push(one);
+  return { secrets: omitSecretsWithReservedNames(secrets, reserved), reserved };
 }
 
 /** Newly initialised data already has the time zones (boot.ts). */
-async function bringTimeZones({ options }: Server, session: Session): Promise<void> {
-  if ((await session.query(ANY_TIME_ZONE, LIMIT_MS)).length > 0) return;
-  for (const statement of timeZoneStatements()) await session.query(statement, LIMIT_MS);
+async function loadTimeZones({ options }: MysqldServer, session: MysqlSession): Promise<void> {
+  if ((await session.query(SELECT_ANY_TIME_ZONE, QUERY_TIMEOUT_MS)).length > 0) return;
+  for (const statement of buildTimeZoneStatements()) await session.query(statement, QUERY_TIMEOUT_MS);
   options.log("loaded the time zone tables");
 }
 
 /** Gives existing accounts the password policy exemptions and privileges that new accounts get. */
-async function exemptAll(server: Server, session: Session, secrets: Secrets): Promise<void> {
+async function upgradeAccountOptions(
+  server: MysqldServer,
+  session: MysqlSession,
+  secrets: AccountSecrets,
+): Promise<void> {
   const { log, rootHosts } = server.options;
-  const alter = async (find: string, statement: (rows: readonly Row[]) => string): Promise<void> => {
-    const rows = await session.query(find, LIMIT_MS);
+  const alter = async (find: string, statement: (rows: readonly SqlRow[]) => string): Promise<void> => {
+    const rows = await session.query(find, QUERY_TIMEOUT_MS);
     if (rows.length === 0) return;
-    await assertAcknowledged(server, session);
-    await session.query(statement(rows), LIMIT_MS);
+    await assertReplicasCanAcknowledge(server, session);
+    await session.query(statement(rows), QUERY_TIMEOUT_MS);
     log("updated account options and privileges for this release", { accounts: rows });
   };
-  const people = secretAccounts(secrets, rootHosts);
-  for (const group of [ownAccounts(secrets), people])
+  const userAccounts = listRootAndAppAccounts(secrets, rootHosts);
+  for (const group of [listAgentAccounts(secrets), userAccounts])
     if (group.accounts.length > 0)
-      await alter(readNotExempt(group), (rows) => exemptFromPolicies(group, rows));
+      await alter(buildNonExemptAccountsQuery(group), (rows) => buildPolicyExemptionSql(group, rows));
   // New clusters also get this here, because the first boot must produce identical data in every release.
-  const { username } = replicationAccount(secrets);
-  await alter(readLacking(PROTECTED_ACCOUNT, { username, host: "%" }), (rows) =>
-    grantMissing(PROTECTED_ACCOUNT, rows),
+  const { username } = getReplicationAccount(secrets);
+  await alter(buildMissingPrivilegeQuery(PROTECTED_ACCOUNT_PRIVILEGE, { username, host: "%" }), (rows) =>
+    buildGrantMissingPrivilegeSql(PROTECTED_ACCOUNT_PRIVILEGE, rows),
   );
-  if (hasEntrance(await server.userConfig()))
-    await alter(readLacking(ENTRANCE, { username, host: "%" }), () =>
-      admitMembers(replicationAccount(secrets)),
+  if (hasDedicatedReplicationPort(await server.userConfig()))
+    await alter(buildMissingPrivilegeQuery(REPLICATION_PORT_PRIVILEGE, { username, host: "%" }), () =>
+      buildReplicationPortGrantSql(getReplicationAccount(secrets)),
     );
   if (secrets.root !== undefined)
-    await alter(readLacking(LAST_CONNECTION, secrets.root), (rows) => grantMissing(LAST_CONNECTION, rows));
+    await alter(buildMissingPrivilegeQuery(RESERVED_CONNECTION_PRIVILEGE, secrets.root), (rows) =>
+      buildGrantMissingPrivilegeSql(RESERVED_CONNECTION_PRIVILEGE, rows),
+    );
 }
 
-async function make(
-  server: Server,
-  session: Session,
+async function provisionItem(
+  server: MysqldServer,
+  session: MysqlSession,
   { wanted, slow }: { readonly wanted: SystemItem; readonly slow: boolean },
 ): Promise<void> {
-  await assertAcknowledged(server, session);
+  await assertReplicasCanAcknowledge(server, session);
   await restorePreviousPassword(server, wanted);
   const statements = await withoutKnownPassword(session, wanted);
-  for (const statement of [...statements, await writeDigest(wanted, { slow })])
-    await session.query(statement, LIMIT_MS);
+  for (const statement of [...statements, await buildWriteAccountDigestSql(wanted, { slow })])
+    await session.query(statement, QUERY_TIMEOUT_MS);
   const { kind = "account", name } = wanted;
   server.options.log(`provisioned the ${kind}`, { [kind]: name });
 }
@@ -246,17 +286,18 @@ async function make(
  * When the controller rotates a password, MySQL has it before the mounted Secret does (users/). Setting it
  * again would invalidate the previous password too early.
  */
-async function withoutKnownPassword(session: Session, wanted: SystemItem): Promise<readonly string[]> {
+async function withoutKnownPassword(session: MysqlSession, wanted: SystemItem): Promise<readonly string[]> {
   const statements = wanted.statements();
   const { login } = wanted;
   if (login === undefined) return statements;
-  const rows = await session.query(readHashes(login), LIMIT_MS);
-  const isKnown = rows.length > 0 && rows.every(({ hash }) => isHashOf(String(hash), login.password));
+  const rows = await session.query(buildPasswordHashesQuery(login), QUERY_TIMEOUT_MS);
+  const isKnown =
+    rows.length > 0 && rows.every(({ hash }) => matchesPasswordHash(String(hash), login.password));
   return isKnown ? statements.filter((statement) => !statement.startsWith("ALTER USER")) : statements;
 }
 
-function wantedProcedures(secrets: Secrets): SystemItem[] {
-  return killProcedures(usernamesOf(secrets)).map(({ name, statements }) => ({
+function listSystemProcedures(secrets: AccountSecrets): SystemItem[] {
+  return buildKillProcedures(listAgentUsernames(secrets)).map(({ name, statements }) => ({
     kind: "procedure",
     name,
     content: statements.join(";"),
@@ -264,8 +305,8 @@ function wantedProcedures(secrets: Secrets): SystemItem[] {
   }));
 }
 
-export function wantedAccounts(
-  secrets: Secrets,
+export function listSystemAccounts(
+  secrets: AccountSecrets,
   rootHosts: readonly string[],
   { partialRevokes = false, isLinkActive = true } = {},
 ): SystemItem[] {
@@ -276,7 +317,7 @@ export function wantedAccounts(
       name: `root:${root.username}`,
       login: root,
       content: JSON.stringify([root.password, rootHosts]),
-      statements: () => rootAccount(root, rootHosts),
+      statements: () => buildRootAccountSql(root, rootHosts),
     });
   if (app !== undefined)
     wanted.push({
@@ -286,24 +327,27 @@ export function wantedAccounts(
         ...[app.password, app.database],
         ...(partialRevokes && /[_%\\]/.test(app.database) ? ["literal"] : []),
       ]),
-      statements: () => appAccount(app, { partialRevokes }),
+      statements: () => buildAppAccountSql(app, { partialRevokes }),
     });
-  const link = linkLogin(replicationAccount(secrets).password);
+  const link = deriveLinkLogin(getReplicationAccount(secrets).password);
   wanted.push({
     name: `system:${link.username}`,
     content: link.password,
     isInactive: !isLinkActive,
-    statements: () => linkAccountStatements(link, isLinkActive),
+    statements: () => buildLinkAccountStatements(link, isLinkActive),
   });
   // These exist from the first boot on, so no client waits for them.
-  wanted.push(ownAccount(replicationAccount(secrets), "%"), ownAccount(system, "localhost"));
+  wanted.push(
+    buildAgentAccountItem(getReplicationAccount(secrets), "%"),
+    buildAgentAccountItem(system, "localhost"),
+  );
   return wanted;
 }
 
-const ownAccount = (own: Account, host: string): SystemItem => ({
+const buildAgentAccountItem = (own: MysqlCredentials, host: string): SystemItem => ({
   name: `system:${own.username}`,
   content: own.password,
-  statements: () => [addPassword(own, host)],
+  statements: () => [buildAddPasswordSql(own, host)],
 });
 
 // Members that started after the agents' passwords were rotated
@@ -314,16 +358,22 @@ const ownAccount = (own: Account, host: string): SystemItem => ({
  * Does nothing if this is unnecessary or already done. `run` must not write to the binary log.
  * @throws errors from `run`, except SQL errors, which are only logged.
  */
-export async function admitNewPassword(
-  server: Server,
-  session: Session,
+export async function acceptNewReplicationPassword(
+  server: MysqldServer,
+  session: MysqlSession,
   run: (statement: string) => Promise<unknown>,
 ): Promise<void> {
-  const own = replicationAccount(await server.options.secrets());
+  const own = getReplicationAccount(await server.options.secrets());
   if (own.previousPassword === undefined || server.admitted === own.password) return;
-  const wanted = ownAccount(own, "%");
-  if ((await digestState(await session.query(readDigests(wanted), LIMIT_MS), wanted)) !== "missing") return;
-  await unlessRefused(server, () => run(addPassword(own, "%")));
+  const wanted = buildAgentAccountItem(own, "%");
+  if (
+    (await compareAccountDigests(
+      await session.query(buildAccountDigestsQuery(wanted), QUERY_TIMEOUT_MS),
+      wanted,
+    )) !== "missing"
+  )
+    return;
+  await runIgnoringSqlErrors(server, () => run(buildAddPasswordSql(own, "%")));
   server.admitted = own.password;
 }
 
@@ -331,46 +381,50 @@ export async function admitNewPassword(
  * An account has at most two passwords. Adding the new one a second time would discard the previous one,
  * which some members still use.
  */
-async function restorePreviousPassword(server: Server, { name, content }: SystemItem): Promise<void> {
-  const own = replicationAccount(await server.options.secrets());
-  if (own.previousPassword === undefined || server.admitted !== content || name !== ownAccount(own, "%").name)
+async function restorePreviousPassword(server: MysqldServer, { name, content }: SystemItem): Promise<void> {
+  const own = getReplicationAccount(await server.options.secrets());
+  if (
+    own.previousPassword === undefined ||
+    server.admitted !== content ||
+    name !== buildAgentAccountItem(own, "%").name
+  )
     return;
   const former = { ...own, password: own.previousPassword };
-  await unlessRefused(server, () => runUnlogged(server, setPassword(former, "%")));
+  await runIgnoringSqlErrors(server, () => runUnlogged(server, buildSetPasswordSql(former, "%")));
   server.admitted = undefined;
 }
 
 /**
  * Uses a separate session, so that a failure partway cannot leave binary logging off for other statements.
  */
-const runUnlogged = (server: Server, statement: string): Promise<unknown> =>
-  server.session("admission").batch(["SET SESSION sql_log_bin=0", statement], LIMIT_MS);
+const runUnlogged = (server: MysqldServer, statement: string): Promise<unknown> =>
+  server.session("admission").batch(["SET SESSION sql_log_bin=0", statement], QUERY_TIMEOUT_MS);
 
-async function unlessRefused({ options }: Server, run: () => Promise<unknown>): Promise<void> {
+async function runIgnoringSqlErrors({ options }: MysqldServer, run: () => Promise<unknown>): Promise<void> {
   try {
     await run();
   } catch (error) {
-    if (errorNumber(error) === undefined) throw error;
-    options.log("failed to set the replication password", { error: errorText(error) });
+    if (getMysqlErrorNumber(error) === undefined) throw error;
+    options.log("failed to set the replication password", { error: getErrorMessage(error) });
   }
 }
 
 // Account digests (accountDigests.ts)
 
 /** A 0.1.0 agent that became the leader would not recognise scrypt digests. */
-class OldAgents extends Error {}
+class OutdatedAgentsError extends Error {}
 
-async function isScryptRead({ options }: Server, session: Session): Promise<boolean> {
-  if ((await session.query(ANY_SCRYPT_DIGEST, LIMIT_MS)).length > 0) return true;
+async function canUseScrypt({ options }: MysqldServer, session: MysqlSession): Promise<boolean> {
+  if ((await session.query(ANY_SCRYPT_DIGEST_QUERY, QUERY_TIMEOUT_MS)).length > 0) return true;
   return (await options.othersReadScrypt?.()) ?? true;
 }
 
 /** @throws OutdatedAgentsError while older agents may be running, so that the caller retries. */
-async function slowDigests(server: Server): Promise<void> {
+async function upgradeDigestsToScrypt(server: MysqldServer): Promise<void> {
   const session = server.session("provision");
-  const rows = await session.query(READ_SHA256_DIGESTS, LIMIT_MS);
+  const rows = await session.query(SHA256_DIGESTS_QUERY, QUERY_TIMEOUT_MS);
   if (rows.length === 0) return;
-  if (!(await isScryptRead(server, session))) throw new OldAgents();
-  await session.query(await toScrypt(rows), LIMIT_MS);
+  if (!(await canUseScrypt(server, session))) throw new OutdatedAgentsError();
+  await session.query(await buildScryptUpgradeSql(rows), QUERY_TIMEOUT_MS);
   server.options.log("upgraded the account digests", { accounts: rows.map(({ name }) => name) });
 }

@@ -4,17 +4,17 @@
  * protocol does not depend on it.
  */
 import type { FailoverRecord, MemberStatus } from "../../api/wire/memberStatus";
-import { leads, type Member } from "./member";
+import { isElectedLeader, type MemberSummary } from "./member";
 
 /** The fields of a member that the history uses. */
-export type Standing = Pick<
-  Member,
+export type LeadershipSnapshot = Pick<
+  MemberSummary,
   "id" | "epoch" | "leadership" | "stage" | "writers" | "answeredAt" | "cause"
 >;
 
-export interface Transition {
-  readonly before: Standing;
-  readonly after: Standing;
+export interface LeadershipTransition {
+  readonly before: LeadershipSnapshot;
+  readonly after: LeadershipSnapshot;
   /** Monotonic time in milliseconds. */
   readonly now: number;
   /** Wall-clock time in RFC 3339 format. */
@@ -30,7 +30,7 @@ interface Election {
   readonly lastAnsweredAt?: number;
 }
 
-export interface History {
+export interface MemberHistory {
   /** The election that is in progress. */
   readonly race?: Election;
   /** The last known leader other than this member. */
@@ -45,68 +45,86 @@ export interface History {
   readonly ledUntil?: number;
 }
 
-export const emptyHistory: History = { electionsStarted: 0, electionsWon: 0 };
+export const EMPTY_MEMBER_HISTORY: MemberHistory = { electionsStarted: 0, electionsWon: 0 };
 
-export function onTransition(history: History, moment: Transition): History {
-  const { before, after, now } = moment;
-  const known = rememberLeadership(rememberLeader(history, after), moment);
+export function recordLeadershipTransition(
+  history: MemberHistory,
+  transition: LeadershipTransition,
+): MemberHistory {
+  const { before, after, now } = transition;
+  const known = rememberLeadership(rememberLeader(history, after), transition);
   if (before.stage === after.stage && before.epoch === after.epoch) return known;
   if (after.leadership === "none" || after.leadership === "ending")
     return known.race ? { ...known, race: undefined } : known;
   if (before.leadership === "open") return known;
-  const race = known.race ? nextPhase(known.race, after.stage, now) : newElection(before, after.stage, now);
+  const election = known.race
+    ? enterPhase(known.race, after.stage, now)
+    : startElection(before, after.stage, now);
   const counted = {
     ...known,
-    race,
+    race: election,
     electionsStarted: known.electionsStarted + (known.race ? 0 : 1),
-    electionsWon: known.electionsWon + (!leads(before) && leads(after) ? 1 : 0),
+    electionsWon: known.electionsWon + (!isElectedLeader(before) && isElectedLeader(after) ? 1 : 0),
   };
-  return after.leadership === "open" ? opened(counted, moment) : counted;
+  return after.leadership === "open" ? recordFailover(counted, transition) : counted;
 }
 
 /** Records transactions that were removed because no leader has them. */
-export const onDiscarded = (history: History, discarded: NonNullable<MemberStatus["discarded"]>): History =>
-  discarded.gtids === "" ? history : { ...history, discarded };
+export const recordDiscardedTransactions = (
+  history: MemberHistory,
+  discarded: NonNullable<MemberStatus["discarded"]>,
+): MemberHistory => (discarded.gtids === "" ? history : { ...history, discarded });
 
-function rememberLeader(history: History, { id, writers }: Standing): History {
+function rememberLeader(history: MemberHistory, { id, writers }: LeadershipSnapshot): MemberHistory {
   const leader = writers.find((writer) => writer !== id);
   if (leader === undefined || leader === history.previousLeader) return history;
   return { ...history, previousLeader: leader };
 }
 
-function rememberLeadership(history: History, { before, after, now }: Transition): History {
-  return leads(before) && !leads(after) ? { ...history, ledUntil: now } : history;
+function rememberLeadership(
+  history: MemberHistory,
+  { before, after, now }: LeadershipTransition,
+): MemberHistory {
+  return isElectedLeader(before) && !isElectedLeader(after) ? { ...history, ledUntil: now } : history;
 }
 
-function newElection({ answeredAt }: Standing, phase: string, now: number): Election {
+function startElection({ answeredAt }: LeadershipSnapshot, phase: string, now: number): Election {
   return { startedAt: now, phase, phaseSince: now, phasesMs: {}, lastAnsweredAt: answeredAt };
 }
 
-function nextPhase(race: Election, phase: string, now: number): Election {
-  if (race.phase === phase) return race;
-  const spent = (race.phasesMs[race.phase] ?? 0) + now - race.phaseSince;
-  return { ...race, phase, phaseSince: now, phasesMs: { ...race.phasesMs, [race.phase]: round(spent) } };
+function enterPhase(election: Election, phase: string, now: number): Election {
+  if (election.phase === phase) return election;
+  const spent = (election.phasesMs[election.phase] ?? 0) + now - election.phaseSince;
+  return {
+    ...election,
+    phase,
+    phaseSince: now,
+    phasesMs: { ...election.phasesMs, [election.phase]: round(spent) },
+  };
 }
 
-function opened(history: History, { after, now, wall }: Transition): History {
-  const race = history.race;
-  if (!race) return history;
+function recordFailover(history: MemberHistory, { after, now, wall }: LeadershipTransition): MemberHistory {
+  const election = history.race;
+  if (!election) return history;
   const record: FailoverRecord = {
     at: wall,
     term: after.epoch,
     from: history.previousLeader,
     to: after.id,
-    reason: reasonWord(history, after),
-    phasesMs: { ...race.phasesMs, total: round(now - race.startedAt) },
+    reason: getFailoverReason(history, after),
+    phasesMs: { ...election.phasesMs, total: round(now - election.startedAt) },
   };
-  const outageMs = race.lastAnsweredAt === undefined ? undefined : round(now - race.lastAnsweredAt);
+  const outageMs = election.lastAnsweredAt === undefined ? undefined : round(now - election.lastAnsweredAt);
   return { ...history, race: undefined, lastFailover: record, outageMs };
 }
 
 /**
  * If the winner knew no previous leader, either this is the cluster's first epoch or all members were down.
  */
-function reasonWord({ previousLeader }: History, { cause, epoch }: Standing): FailoverRecord["reason"] {
+function getFailoverReason(
+  { previousLeader }: MemberHistory,
+  { cause, epoch }: LeadershipSnapshot,
+): FailoverRecord["reason"] {
   if (cause !== undefined && cause !== "leader-silent") return cause;
   if (previousLeader !== undefined) return "leader-silent";
   return epoch <= 1 ? "bootstrap" : "restart";

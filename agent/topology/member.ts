@@ -8,24 +8,24 @@ export type MemberId = string;
  * Numbers the changes of primary, starting at 1. It only increases, so if two members claim to be the
  * primary, the one with the higher epoch is right. Messages, metrics and released agents call it the term.
  */
-export type Epoch = number;
+export type LeadershipEpoch = number;
 
 /**
  * The stages in order: none, asks (pre-vote), stands (candidate), won (mysqld is being promoted), open
  * (accepting writes), and ending (a switchover is waiting for pending commits).
  */
-export type Leadership = "none" | "asks" | "stands" | "won" | "open" | "ending";
+export type LeadershipStage = "none" | "asks" | "stands" | "won" | "open" | "ending";
 
 /** A member's current state. It is cheap to compute, because some callers read it after every event. */
-export interface Member {
+export interface MemberSummary {
   readonly id: MemberId;
   /** "" until the member belongs to a cluster. */
   readonly clusterId: string;
   /** The cluster's IDs before quorum loss recoveries, oldest first. */
   readonly formerClusterIds: readonly string[];
   readonly role: MemberRole;
-  readonly epoch: Epoch;
-  readonly leadership: Leadership;
+  readonly epoch: LeadershipEpoch;
+  readonly leadership: LeadershipStage;
   /** The leadership stage in the topology's own terms, which name the phases of a failover. */
   readonly stage: string;
   /** The leader of this epoch as far as this member knows, whether or not it is open yet. */
@@ -51,14 +51,14 @@ export interface Member {
 }
 
 /** True whether or not the leader is open. */
-export const leads = ({ leadership }: Pick<Member, "leadership">): boolean =>
+export const isElectedLeader = ({ leadership }: Pick<MemberSummary, "leadership">): boolean =>
   leadership === "won" || leadership === "open" || leadership === "ending";
 
-export const isAlone = ({ id, configuration }: Pick<Member, "id" | "configuration">): boolean =>
+export const isSoleVoter = ({ id, configuration }: Pick<MemberSummary, "id" | "configuration">): boolean =>
   configuration?.voters.length === 1 && configuration.voters[0] === id;
 
 /** The remaining status fields for users and the controller, which are more expensive to compute. */
-export type MemberReport = Pick<
+export type TopologyStatusReport = Pick<
   MemberStatus,
   | "closed"
   | "membership"
@@ -78,7 +78,7 @@ export type MemberReport = Pick<
 >;
 
 /** Another member that could serve reads, according to its last reply. */
-export interface Reader {
+export interface ReadEndpointCandidate {
   readonly instance: string;
   /** The pod's IP address, or "" if unknown. */
   readonly ip: string;

@@ -2,9 +2,9 @@
  * The interfaces through which a topology publishes its state. None of their methods blocks or makes
  * decisions.
  */
-import type { Epoch } from "./member";
+import type { LeadershipEpoch } from "./member";
 
-export interface EventText {
+export interface KubernetesEventText {
   readonly type: "Normal" | "Warning";
   /** One of the reasons in api/kinds/events.ts. */
   readonly reason: string;
@@ -12,25 +12,25 @@ export interface EventText {
 }
 
 /** Publishes the Services' EndpointSlices, the role label and events. */
-export interface Publications {
+export interface TopologyPublisher {
   /**
    * Starts writing the primary's EndpointSlice. This member has opened as the leader of `epoch`, or is about
    * to.
    */
-  publishPrimary(epoch: Epoch): void;
+  publishPrimary(epoch: LeadershipEpoch): void;
   /**
    * Tries once to write the primary's EndpointSlice. This member is closed and about to succeed the leader of
    * `epoch`.
    */
-  publishAhead(epoch: Epoch): void;
-  announce(event: EventText): void;
+  publishAhead(epoch: LeadershipEpoch): void;
+  announce(event: KubernetesEventText): void;
   /** Returns how long clients would now wait for the node proxies to apply a change to the Services. */
   busyMs(): number;
   /** Called when `ReplicationTopology.member` may have changed. It is cheap if nothing has. */
   follow(): void;
 }
 
-export interface Traffic {
+export interface TopologyMetricsRecorder {
   message(type: string, direction: "in" | "out"): void;
   /** Records a finished mysqld action. */
   verb(name: string, result: "ok" | "failed", seconds: number): void;

@@ -4,15 +4,15 @@
  * and memberTopology.ts chooses between them.
  */
 import type { GtidText } from "../../api/mysql/gtid";
-import type { Intent } from "../../api/wire/intent";
-import type { History } from "./history";
-import type { Epoch, Member, MemberReport, Reader } from "./member";
+import type { ClusterIntent } from "../../api/wire/intent";
+import type { MemberHistory } from "./history";
+import type { LeadershipEpoch, MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "./member";
 
 /** The instance that would take over, or the reason why none can. */
-export type Successor = { readonly to: string } | { readonly reason: string };
+export type SwitchoverTargetResult = { readonly to: string } | { readonly reason: string };
 
 /** Whether the data directory may be swapped for an in-place restore. */
-export interface Closure {
+export interface DataSwapReadiness {
   /** Why it may not, as text that follows the instance name. Undefined if no member can accept writes. */
   readonly whyOpen?: string;
   /** This member was the last leader, so it has every committed transaction. */
@@ -20,7 +20,7 @@ export interface Closure {
 }
 
 /** What this member could continue with if the others were permanently lost. */
-export interface Remains {
+export interface SurvivorState {
   /** Why this member cannot be the survivor, regardless of which other members respond. */
   readonly obstacle?: string;
   /** The only blocker is that mysqld is waiting for the other members, which `begin` resolves. */
@@ -32,14 +32,14 @@ export interface Remains {
   readonly isStuck?: boolean;
   readonly received: GtidText;
   /** The latest epoch that has transactions in `received`. */
-  readonly lastEpoch: Epoch;
+  readonly lastEpoch: LeadershipEpoch;
   /** The latest epoch in which the member received from a leader. */
-  readonly receivedEpoch: Epoch;
+  readonly receivedEpoch: LeadershipEpoch;
 }
 
 /** Recovery from quorum loss, which an administrator requests (http/recovery.ts). */
-export interface LoneRecovery {
-  remains(): Remains;
+export interface QuorumLossRecovery {
+  getSurvivorState(): SurvivorState;
   /** Starts a mysqld that is waiting for the other members, so that it can report its GTIDs. */
   begin(): void;
   /**
@@ -49,43 +49,43 @@ export interface LoneRecovery {
 }
 
 /** The sender of a message, and the mysqld port that it reported (MEMBERS_PORT_HEADER in agent/peers). */
-export interface Caller {
+export interface PeerMessageSender {
   readonly address: string;
   readonly membersPort?: string;
 }
 
-export interface Refusal {
+export interface PeerMessageRejection {
   readonly status: number;
   readonly refused: string;
 }
 
-export interface Topology {
+export interface ReplicationTopology {
   /**
    * Inspects mysqld and starts the topology. No peer message may be delivered before this resolves.
    * @throws Error if the supervisor does not respond.
    */
   start(): Promise<void>;
-  member(): Member;
-  report(): MemberReport;
-  history(): History;
+  member(): MemberSummary;
+  report(): TopologyStatusReport;
+  history(): MemberHistory;
   /** Checks whether the member is fulfilling its role, so that another member may be disrupted. */
   isReady(): boolean;
   /** Checks whether this member may commit as the primary right now (I7). */
   canCommit(): boolean;
   /** On a leader, lists the other members that responded recently. */
-  readers(): readonly Reader[];
+  readers(): readonly ReadEndpointCandidate[];
   /** Applies a new intent from the controller. */
-  take(intent: Intent): void;
+  applyIntent(intent: ClusterIntent): void;
   /** Handles a message from another member. Returns undefined if it was accepted. */
-  hear(body: unknown, caller: Caller): Refusal | undefined;
+  receiveMessage(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
   /** Selects the member that can take over without a long interruption: `to`, or by default the best one. */
-  successor(to?: string): Successor;
+  selectSwitchoverTarget(to?: string): SwitchoverTargetResult;
   /** Starts a switchover once the Services can be updated without delay. `member()` shows the progress. */
-  transfer(order: { readonly to?: string; readonly reason: string }): void;
-  closure(): Closure;
+  transfer(request: { readonly to?: string; readonly reason: string }): void;
+  getSwapReadiness(): DataSwapReadiness;
   /** Switches over if possible, stops mysqld and exits the agent. */
   close(): void;
-  readonly recovery: LoneRecovery;
+  readonly recovery: QuorumLossRecovery;
   /** Returns the monotonic time at which the current event started, or undefined if the topology is idle. */
   busySince(): number | undefined;
 }

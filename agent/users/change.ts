@@ -1,5 +1,5 @@
 /** A statement that moves mysqld towards the declared state. */
-export interface Change {
+export interface DeclaredStateChange {
   readonly sql: string;
   /** A description such as "INSERT on `shop`.* granted". */
   readonly what: string;

@@ -3,18 +3,18 @@
  * in a replicated table.
  */
 import { escape } from "mysql2";
-import type { WantedDatabase } from "../../api/wire/users";
+import type { DesiredDatabase } from "../../api/wire/users";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
-import { identifier } from "../../api/mysql/scopes";
-import type { Row } from "../mysqld/session";
-import type { Change } from "./change";
-import type { Decision } from "./decide";
+import { quoteIdentifier } from "../../api/mysql/scopes";
+import type { SqlRow } from "../mysqld/session";
+import type { DeclaredStateChange } from "./change";
+import type { DeclaredResourcePlan } from "./decide";
 
 /** The table is created when the first database is declared, so older clusters do not have it. */
-export const DATABASE_TABLE =
+export const CREATE_DATABASE_OWNER_TABLE_SQL =
   "CREATE TABLE IF NOT EXISTS porpoise.declared_database (name VARCHAR(64) COLLATE utf8mb4_bin NOT NULL PRIMARY KEY, owner VARCHAR(320) NOT NULL) ENGINE=InnoDB";
 
-export interface FoundDatabase {
+export interface ExistingDatabase {
   readonly charset: string;
   readonly collation: string;
   readonly readOnly: boolean;
@@ -22,14 +22,14 @@ export interface FoundDatabase {
   readonly encrypted: boolean;
 }
 
-export interface FoundDatabases {
-  readonly databases: ReadonlyMap<string, FoundDatabase>;
+export interface ExistingDatabases {
+  readonly databases: ReadonlyMap<string, ExistingDatabase>;
   /** Owners by database name. */
   readonly owners: ReadonlyMap<string, string>;
 }
 
 /** `names` must not be empty. */
-export function readDatabases(names: readonly string[]): readonly string[] {
+export function buildSelectDatabasesSql(names: readonly string[]): readonly string[] {
   const all = names.map((name) => escape(name)).join(", ");
   return [
     `SELECT s.schema_name name, s.default_character_set_name charset, s.default_collation_name collation, s.default_encryption encryption, e.options options FROM information_schema.schemata s JOIN information_schema.schemata_extensions e USING (schema_name) WHERE s.schema_name IN (${all})`,
@@ -38,7 +38,10 @@ export function readDatabases(names: readonly string[]): readonly string[] {
 }
 
 /** Parses the results of `buildSelectDatabasesSql`. */
-export function foundDatabases([rows = [], notes = []]: readonly (readonly Row[])[]): FoundDatabases {
+export function parseDatabaseRows([
+  rows = [],
+  ownerRows = [],
+]: readonly (readonly SqlRow[])[]): ExistingDatabases {
   return {
     databases: new Map(
       rows.map(({ name, charset, collation, encryption, options }) => [
@@ -51,52 +54,58 @@ export function foundDatabases([rows = [], notes = []]: readonly (readonly Row[]
         },
       ]),
     ),
-    owners: new Map(notes.map(({ name, owner }) => [String(name), String(owner)])),
+    owners: new Map(ownerRows.map(({ name, owner }) => [String(name), String(owner)])),
   };
 }
 
 /** `owners` identifies all declared MySQLDatabases. */
-export function decideDatabase(
-  wanted: WantedDatabase,
-  found: FoundDatabases,
+export function planDatabaseChanges(
+  desired: DesiredDatabase,
+  found: ExistingDatabases,
   owners: ReadonlySet<string>,
-): Decision {
-  const { owner, name, present, adopt } = wanted;
+): DeclaredResourcePlan {
+  const { owner, name, present, adopt } = desired;
   const decision = { owner, isAbsent: !present };
   if (isReservedDatabase(name))
     return { ...decision, changes: [], why: `The database name ${name} is reserved. Choose another name.` };
   const database = found.databases.get(name);
-  const noted = found.owners.get(name);
-  const isOthers = noted !== undefined && noted !== owner && owners.has(noted);
-  const isOwn = noted === owner || (adopt && !isOthers);
+  const recordedOwner = found.owners.get(name);
+  const hasOtherOwner = recordedOwner !== undefined && recordedOwner !== owner && owners.has(recordedOwner);
+  const isOwn = recordedOwner === owner || (adopt && !hasOtherOwner);
   if (database !== undefined && !isOwn) {
-    const why = isOthers
-      ? `Database ${name} belongs to MySQLDatabase ${noted}.`
+    const why = hasOtherOwner
+      ? `Database ${name} belongs to MySQLDatabase ${recordedOwner}.`
       : `Database ${name} already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.`;
     return { ...decision, changes: [], why };
   }
   if (!present)
     return {
       ...decision,
-      changes: removal(name, { isThere: database !== undefined, isNoted: noted === owner }),
+      changes: planRemoval(name, { isThere: database !== undefined, isNoted: recordedOwner === owner }),
     };
   // Record the owner first, so that a failure cannot leave a database without one.
-  const note = noted === owner ? [] : [{ sql: noteOf(name, owner), what: `database ${name} adopted` }];
-  return { ...decision, changes: [...note, ...(database ? altered(wanted, database) : created(wanted))] };
+  const ownerChanges =
+    recordedOwner === owner
+      ? []
+      : [{ sql: buildRecordOwnerSql(name, owner), what: `database ${name} adopted` }];
+  return {
+    ...decision,
+    changes: [...ownerChanges, ...(database ? planUpdate(desired, database) : planCreation(desired))],
+  };
 }
 
-const noteOf = (name: string, owner: string): string =>
+const buildRecordOwnerSql = (name: string, owner: string): string =>
   `REPLACE INTO porpoise.declared_database (name, owner) VALUES (${escape(name)}, ${escape(owner)})`;
 
-function removal(
+function planRemoval(
   name: string,
   { isThere, isNoted }: { readonly isThere: boolean; readonly isNoted: boolean },
-): Change[] {
+): DeclaredStateChange[] {
   const forget = `DELETE FROM porpoise.declared_database WHERE name = ${escape(name)}`;
   return [
     // A read-only database cannot be dropped.
     ...(isThere
-      ? [`ALTER DATABASE ${identifier(name)} READ ONLY = 0`, `DROP DATABASE ${identifier(name)}`]
+      ? [`ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = 0`, `DROP DATABASE ${quoteIdentifier(name)}`]
       : []),
     ...(isThere || isNoted ? [forget] : []),
   ].map((sql) => ({ sql, what: `database ${name} dropped` }));
@@ -104,25 +113,25 @@ function removal(
 
 const ENCRYPTED = "ENCRYPTION 'Y'";
 
-function created(wanted: WantedDatabase): Change[] {
-  const { name, charset, collation, readOnly, encrypted = false } = wanted;
+function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
+  const { name, charset, collation, readOnly, encrypted = false } = desired;
   const more = [
     ...(charset === undefined ? [] : [`CHARACTER SET ${escape(charset)}`]),
     ...(collation === undefined ? [] : [`COLLATE ${escape(collation)}`]),
     ...(encrypted ? [ENCRYPTED] : []),
   ];
   const make = {
-    sql: [`CREATE DATABASE ${identifier(name)}`, ...more].join(" "),
+    sql: [`CREATE DATABASE ${quoteIdentifier(name)}`, ...more].join(" "),
     what: `database ${name} created`,
   };
   return [make, ...(readOnly ? [setReadOnly(name, true)] : [])];
 }
 
 /** A read-only database must be made writable before any other change. */
-function altered(wanted: WantedDatabase, found: FoundDatabase): Change[] {
-  const { name, charset, collation, readOnly, encrypted = false } = wanted;
-  const isOther = (wanted: string | undefined, is: string): boolean =>
-    wanted !== undefined && currentName(wanted) !== is;
+function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): DeclaredStateChange[] {
+  const { name, charset, collation, readOnly, encrypted = false } = desired;
+  const isOther = (desired: string | undefined, is: string): boolean =>
+    desired !== undefined && normaliseCharsetName(desired) !== is;
   const defaults = [
     ...(isOther(charset, found.charset) ? [`CHARACTER SET ${escape(charset)}`] : []),
     ...(isOther(collation, found.collation) ? [`COLLATE ${escape(collation)}`] : []),
@@ -132,15 +141,15 @@ function altered(wanted: WantedDatabase, found: FoundDatabase): Change[] {
   const what = `defaults of database ${name} set`;
   return [
     ...(found.readOnly ? [setReadOnly(name, false)] : []),
-    { sql: `ALTER DATABASE ${identifier(name)} ${defaults.join(" ")}`, what },
+    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${defaults.join(" ")}`, what },
     ...(readOnly ? [setReadOnly(name, true)] : []),
   ];
 }
 
 /** MySQL reports the alias utf8 as utf8mb3. */
-const currentName = (name: string): string => name.replace(/^utf8(?=_|$)/, "utf8mb3");
+const normaliseCharsetName = (name: string): string => name.replace(/^utf8(?=_|$)/, "utf8mb3");
 
-const setReadOnly = (name: string, on: boolean): Change => ({
-  sql: `ALTER DATABASE ${identifier(name)} READ ONLY = ${Number(on)}`,
+const setReadOnly = (name: string, on: boolean): DeclaredStateChange => ({
+  sql: `ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = ${Number(on)}`,
   what: `database ${name} made ${on ? "read-only" : "writable"}`,
 });

@@ -1,17 +1,17 @@
 /** Plans the changes for one declared user. */
-import type { WantedLogin, WantedUser } from "../../api/wire/users";
-import { isHashOf } from "../../api/mysql/passwordHash";
-import type { Account } from "../mysqld/options";
-import type { Change } from "./change";
-import { changes, creation, passwordChanges } from "./changes";
-import { accountText, type AccountState, type FoundAccount } from "./mysqlAccounts";
-import { hostsOf, wantedAccounts, type Terrain } from "./wanted";
+import type { DesiredLogin, DesiredUser } from "../../api/wire/users";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
+import type { MysqlCredentials } from "../mysqld/options";
+import type { DeclaredStateChange } from "./change";
+import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
+import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
+import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./wanted";
 
 /** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
-export interface Decision {
+export interface DeclaredResourcePlan {
   readonly owner: string;
   /** The statements to run, in order. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly DeclaredStateChange[];
   /** A message about anything that cannot be applied. */
   readonly why?: string;
   /** True if the account or database should not exist. */
@@ -21,94 +21,108 @@ export interface Decision {
   readonly hasPasswords?: boolean;
 }
 
-export interface Surroundings extends Terrain {
-  readonly accounts: ReadonlyMap<string, FoundAccount>;
+export interface UserPlanContext extends DesiredAccountContext {
+  readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
   /** All declared MySQLUsers. An account that belongs to one of them cannot be adopted by another. */
   readonly owners: ReadonlySet<string>;
   /** Returns a message if the name is reserved. */
   readonly reserved: (name: string) => string | undefined;
 }
 
-export function decideUser(user: WantedUser, around: Surroundings): Decision {
+export function planUserChanges(user: DesiredUser, context: UserPlanContext): DeclaredResourcePlan {
   const { owner, name } = user;
-  const reserved = [name, ...user.roles].flatMap((one) => around.reserved(one) ?? []);
+  const reserved = [name, ...user.roles].flatMap((one) => context.reserved(one) ?? []);
   if (reserved.length > 0)
     return { owner, changes: [], why: reserved[0], isAbsent: !user.present, hosts: [] };
-  const own = [...around.accounts.values()].filter((one) => one.user === name && one.owner === owner);
-  return user.present ? decidePresent(user, own, around) : decideAbsent(user, own, around);
+  const own = [...context.accounts.values()].filter((one) => one.user === name && one.owner === owner);
+  return user.present ? planPresentUser(user, own, context) : planAbsentUser(user, own, context);
 }
 
-function decidePresent(user: WantedUser, own: readonly FoundAccount[], around: Surroundings): Decision {
+function planPresentUser(
+  user: DesiredUser,
+  own: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
   const { owner } = user;
-  const wanted = wantedAccounts(user, around);
-  const each = wanted.map((account) => decideAccount(account, user, around));
+  const desired = buildDesiredAccounts(user, context);
+  const each = desired.map((account) => planAccount(account, user, context));
   const why = each.flatMap((one) => one.why ?? []);
   return {
     owner,
-    changes: [...each.flatMap((one) => one.changes), ...drops(surplus(own, hostsOf(user)))],
+    changes: [
+      ...each.flatMap((one) => one.changes),
+      ...planDrops(findSurplusAccounts(own, normaliseAccountHosts(user))),
+    ],
     ...(why.length > 0 && { why: why.join(" ") }),
     isAbsent: false,
     hosts: own.map(({ host }) => host),
-    hasPasswords: wanted.every((one) => hasPasswords(one, around)),
+    hasPasswords: desired.every((one) => hasPasswords(one, context)),
   };
 }
 
-function hasPasswords({ user, host, hashes }: AccountState, { accounts }: Surroundings): boolean {
-  const found = accounts.get(accountText(user, host))?.hashes ?? [];
+function hasPasswords({ user, host, hashes }: MysqlAccountState, { accounts }: UserPlanContext): boolean {
+  const found = accounts.get(quoteAccountName(user, host))?.hashes ?? [];
   return found.length === hashes.length && found.every((hash, at) => hash === hashes[at]);
 }
 
-function decideAccount(
-  wanted: AccountState,
-  { owner, adopt }: WantedUser,
-  around: Surroundings,
-): Pick<Decision, "changes" | "why"> {
-  const found = around.accounts.get(accountText(wanted.user, wanted.host));
-  if (found === undefined) return { changes: creation(wanted, owner) };
-  const foreign = whose(found, owner, around);
-  if (foreign === undefined || (adopt && foreign.isFree)) return { changes: changes(wanted, found, owner) };
+function planAccount(
+  desired: MysqlAccountState,
+  { owner, adopt }: DesiredUser,
+  context: UserPlanContext,
+): Pick<DeclaredResourcePlan, "changes" | "why"> {
+  const found = context.accounts.get(quoteAccountName(desired.user, desired.host));
+  if (found === undefined) return { changes: planAccountCreation(desired, owner) };
+  const foreign = findOwnershipConflict(found, owner, context);
+  if (foreign === undefined || (adopt && foreign.isFree))
+    return { changes: planAccountUpdate(desired, found, owner) };
   return { changes: [], why: foreign.text };
 }
 
 /** Plans only password changes. `account` comes from the Secret as it is mounted in this pod. */
-export function decideLogin(
-  { owner, name, hashes }: WantedLogin,
-  accounts: Surroundings["accounts"],
-  account: Account | undefined,
-): Decision {
+export function planSecretAccountPasswords(
+  { owner, name, hashes }: DesiredLogin,
+  accounts: UserPlanContext["accounts"],
+  account: MysqlCredentials | undefined,
+): DeclaredResourcePlan {
   const found = account ? [...accounts.values()].filter(({ user }) => user === name) : [];
-  const changes = found.flatMap((one) => passwordChanges(accountText(name, one.host), hashes, one.hashes));
+  const changes = found.flatMap((one) =>
+    planPasswordChanges(quoteAccountName(name, one.host), hashes, one.hashes),
+  );
   const isDone = found.length > 0 && changes.length === 0;
   // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
-  const isOld = !isDone && !hashes.some((hash) => account && isHashOf(hash, account.password));
+  const isOld = !isDone && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
   return { owner, changes: isOld ? [] : changes, isAbsent: false, hasPasswords: isDone };
 }
 
 /** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
-function decideAbsent(user: WantedUser, own: readonly FoundAccount[], around: Surroundings): Decision {
+function planAbsentUser(
+  user: DesiredUser,
+  own: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
   const { owner, name, adopt } = user;
-  const others = hostsOf(user).flatMap((host) => {
-    const found = around.accounts.get(accountText(name, host));
-    const foreign = found && whose(found, owner, around);
+  const others = normaliseAccountHosts(user).flatMap((host) => {
+    const found = context.accounts.get(quoteAccountName(name, host));
+    const foreign = found && findOwnershipConflict(found, owner, context);
     return foreign ? [{ found, foreign }] : [];
   });
-  const taken = others.filter(({ foreign }) => adopt && foreign.isFree).map(({ found }) => found);
-  const left = others.filter(({ found }) => !taken.includes(found)).map(({ foreign }) => foreign.text);
-  const gone = [...own, ...taken];
+  const adopted = others.filter(({ foreign }) => adopt && foreign.isFree).map(({ found }) => found);
+  const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.text);
+  const toDrop = [...own, ...adopted];
   return {
     owner,
-    changes: drops(gone),
+    changes: planDrops(toDrop),
     ...(left.length > 0 && { why: left.join(" ") }),
     isAbsent: true,
-    hosts: gone.map(({ host }) => host),
+    hosts: toDrop.map(({ host }) => host),
   };
 }
 
 /** Returns undefined if the account belongs to `owner`. `isFree` means that it can be adopted. */
-function whose(
-  { user, host, owner: other }: FoundAccount,
+function findOwnershipConflict(
+  { user, host, owner: other }: ExistingMysqlAccount,
   owner: string,
-  { owners }: Surroundings,
+  { owners }: UserPlanContext,
 ): { readonly isFree: boolean; readonly text: string } | undefined {
   if (other === owner) return undefined;
   const who = `${user}@${host}`;
@@ -118,11 +132,13 @@ function whose(
   return { isFree: true, text };
 }
 
-const surplus = (own: readonly FoundAccount[], hosts: readonly string[]): FoundAccount[] =>
-  own.filter(({ host }) => !hosts.includes(host));
+const findSurplusAccounts = (
+  own: readonly ExistingMysqlAccount[],
+  hosts: readonly string[],
+): ExistingMysqlAccount[] => own.filter(({ host }) => !hosts.includes(host));
 
-const drops = (accounts: readonly FoundAccount[]): Change[] =>
+const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
   accounts.map(({ user, host }) => {
-    const who = accountText(user, host);
+    const who = quoteAccountName(user, host);
     return { sql: `DROP USER IF EXISTS ${who}`, what: `${who} dropped`, dropped: user };
   });

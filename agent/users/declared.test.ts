@@ -3,17 +3,17 @@
  * runs them against MySQL.
  */
 import { describe, expect, test } from "vitest";
-import type { WantedAccounts, WantedDatabase, WantedUser } from "../../api/wire/users";
-import { grantedBy } from "../../api/plan/privileges";
-import { covers, scopeOf } from "../../api/mysql/scopes";
-import type { Server } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
-import { decideDatabase, type FoundDatabases } from "./databases";
-import { look } from "./look";
-import { stillTrue } from "./report";
+import type { DesiredAccounts, DesiredDatabase, DesiredUser } from "../../api/wire/users";
+import { resolvePrivileges } from "../../api/plan/privileges";
+import { scopeCoversDatabase, parseGrantScope } from "../../api/mysql/scopes";
+import type { MysqldServer } from "../mysqld/server";
+import type { MysqlSession } from "../mysqld/session";
+import { planDatabaseChanges, type ExistingDatabases } from "./databases";
+import { detectAccountDrift } from "./look";
+import { retainUnchangedResourceStates } from "./report";
 
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
-const user = (name: string, more: Partial<WantedUser> = {}): WantedUser => ({
+const user = (name: string, more: Partial<DesiredUser> = {}): DesiredUser => ({
   owner: `retail/${name}`,
   name,
   present: true,
@@ -38,7 +38,10 @@ test.each([
   { written: "*.*", text: "*.*", literal: "*.*" },
   { written: "a`b.*", text: "`a``b`.*", literal: "`a``b`.*" },
 ])("quotes the grant scope $written with and without partial_revokes", ({ written, text, literal }) => {
-  expect([scopeOf(written, false).text, scopeOf(written, true).text]).toEqual([text, literal]);
+  expect([parseGrantScope(written, false).text, parseGrantScope(written, true).text]).toEqual([
+    text,
+    literal,
+  ]);
 });
 
 test.each([
@@ -49,13 +52,13 @@ test.each([
   ["`t%`.*", "tenant", true],
   ["`shop`.`t`", "shop", false],
 ])("grant scope %s covers database %s: %s", (place, database, expected) => {
-  expect(covers(place, database)).toBe(expected);
+  expect(scopeCoversDatabase(place, database)).toBe(expected);
 });
 
 test("accepts privilege names in any case, with spaces or underscores", () => {
   const scope = "shop.*";
   const privileges = ["select", "CREATE_VIEW", "lock  tables", "USAGE"];
-  const { privileges: found, dynamic } = grantedBy([
+  const { privileges: found, dynamic } = resolvePrivileges([
     { scope, privileges },
     { scope: "*.*", privileges: ["xa recover admin"], grantOption: true },
   ]);
@@ -67,32 +70,32 @@ test("accepts privilege names in any case, with spaces or underscores", () => {
 });
 
 describe("drift detection", () => {
-  const asked: (readonly string[])[] = [];
+  const batches: (readonly string[])[] = [];
   const session = {
     batch: async (statements: readonly string[]) => {
-      asked.push(statements);
+      batches.push(statements);
       return statements.map(() => []);
     },
-  } as unknown as Session;
+  } as unknown as MysqlSession;
   const system = { username: "porpoise", password: "p" };
-  const server = { options: { secrets: async () => ({ system }) } } as unknown as Server;
+  const server = { options: { secrets: async () => ({ system }) } } as unknown as MysqldServer;
   const database = { owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false };
 
   test.each([1, 500])("needs two round trips for a user count of %i", async (count) => {
-    asked.length = 0;
+    batches.length = 0;
     const users = Array.from({ length: count }, (_, at) => user(`u${at}`));
-    const wanted: WantedAccounts = { clusterId: "c", revision: "1", users, databases: [database] };
-    const { all } = await look(server, session, wanted);
+    const wanted: DesiredAccounts = { clusterId: "c", revision: "1", users, databases: [database] };
+    const { all } = await detectAccountDrift(server, session, wanted);
     expect(all).toHaveLength(count + 1);
-    expect(asked.map((statements) => statements.length)).toEqual([9, 2]);
+    expect(batches.map((statements) => statements.length)).toEqual([9, 2]);
   });
 
   test("reads thousands of users in batches without blocking the event loop", async () => {
-    asked.length = 0;
+    batches.length = 0;
     let turns = 0;
     const turn = setInterval(() => (turns += 1), 0);
     const users = Array.from({ length: 1_200 }, (_, at) => user(`u${at}`));
-    const { users: found } = await look(server, session, {
+    const { users: found } = await detectAccountDrift(server, session, {
       clusterId: "c",
       revision: "1",
       users,
@@ -101,13 +104,13 @@ describe("drift detection", () => {
     });
     clearInterval(turn);
     expect(found.map(({ owner }) => owner)).toEqual(users.map(({ owner }) => owner));
-    expect(asked.map((statements) => statements.length)).toEqual([10, 9, 9]);
+    expect(batches.map((statements) => statements.length)).toEqual([10, 9, 9]);
     expect(turns).toBeGreaterThan(3);
   });
 });
 
 test("a new declaration invalidates only the reported states of changed resources", () => {
-  const document = (...users: readonly WantedUser[]): WantedAccounts => ({
+  const document = (...users: readonly DesiredUser[]): DesiredAccounts => ({
     clusterId: "c",
     revision: "1",
     users,
@@ -120,79 +123,82 @@ test("a new declaration invalidates only the reported states of changed resource
     state: owner.endsWith("refused") ? ("refused" as const) : ("applied" as const),
   }));
   const report = { isComplete: true, users: states, databases: [] };
-  const known = (before?: WantedAccounts, after = next) =>
-    stillTrue(report, before, after).users.map(({ owner }) => owner);
+  const known = (before?: DesiredAccounts, after = next) =>
+    retainUnchangedResourceStates(report, before, after).users.map(({ owner }) => owner);
   expect(known(former)).toEqual(["retail/same"]);
   expect(known(former, { ...next, policy: { failedLogins: 3 } })).toEqual([]);
   expect(known(undefined)).toEqual([]);
 });
 
-const NOTHING: FoundDatabases = { databases: new Map(), owners: new Map() };
-const shop: WantedDatabase = {
+const NOTHING: ExistingDatabases = { databases: new Map(), owners: new Map() };
+const shop: DesiredDatabase = {
   owner: "retail/shop",
   name: "shop",
   present: true,
   adopt: false,
   readOnly: false,
 };
-const there = { charset: "utf8mb4", collation: "utf8mb4_0900_ai_ci", readOnly: false, encrypted: false };
+const existing = { charset: "utf8mb4", collation: "utf8mb4_0900_ai_ci", readOnly: false, encrypted: false };
 
-test.each<{ what: string; wanted?: Partial<WantedDatabase>; found?: Partial<FoundDatabases>; sql: string[] }>(
-  [
-    {
-      what: "records the owner before creating a database",
-      sql: [
-        "REPLACE INTO porpoise.declared_database (name, owner) VALUES ('shop', 'retail/shop')",
-        "CREATE DATABASE `shop`",
-      ],
+test.each<{
+  what: string;
+  wanted?: Partial<DesiredDatabase>;
+  found?: Partial<ExistingDatabases>;
+  sql: string[];
+}>([
+  {
+    what: "records the owner before creating a database",
+    sql: [
+      "REPLACE INTO porpoise.declared_database (name, owner) VALUES ('shop', 'retail/shop')",
+      "CREATE DATABASE `shop`",
+    ],
+  },
+  {
+    what: "leaves a matching database unchanged",
+    wanted: { charset: "utf8mb4" },
+    found: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
+    sql: [],
+  },
+  {
+    what: "leaves an unmanaged database unchanged",
+    found: { databases: new Map([["shop", existing]]) },
+    sql: [],
+  },
+  {
+    what: "does not drop an unmanaged database",
+    wanted: { present: false },
+    found: { databases: new Map([["shop", existing]]) },
+    sql: [],
+  },
+  {
+    what: "makes a read-only database writable while its defaults change",
+    wanted: { collation: "utf8mb4_bin", readOnly: true },
+    found: {
+      databases: new Map([["shop", { ...existing, readOnly: true }]]),
+      owners: new Map([["shop", "retail/shop"]]),
     },
-    {
-      what: "leaves a matching database unchanged",
-      wanted: { charset: "utf8mb4" },
-      found: { databases: new Map([["shop", there]]), owners: new Map([["shop", "retail/shop"]]) },
-      sql: [],
+    sql: [
+      "ALTER DATABASE `shop` READ ONLY = 0",
+      "ALTER DATABASE `shop` COLLATE 'utf8mb4_bin'",
+      "ALTER DATABASE `shop` READ ONLY = 1",
+    ],
+  },
+  {
+    what: "enables default encryption",
+    wanted: { encrypted: true },
+    found: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
+    sql: ["ALTER DATABASE `shop` ENCRYPTION 'Y'"],
+  },
+  {
+    what: "keeps encryption if the resource does not specify it",
+    found: {
+      databases: new Map([["shop", { ...existing, encrypted: true }]]),
+      owners: new Map([["shop", "retail/shop"]]),
     },
-    {
-      what: "leaves an unmanaged database unchanged",
-      found: { databases: new Map([["shop", there]]) },
-      sql: [],
-    },
-    {
-      what: "does not drop an unmanaged database",
-      wanted: { present: false },
-      found: { databases: new Map([["shop", there]]) },
-      sql: [],
-    },
-    {
-      what: "makes a read-only database writable while its defaults change",
-      wanted: { collation: "utf8mb4_bin", readOnly: true },
-      found: {
-        databases: new Map([["shop", { ...there, readOnly: true }]]),
-        owners: new Map([["shop", "retail/shop"]]),
-      },
-      sql: [
-        "ALTER DATABASE `shop` READ ONLY = 0",
-        "ALTER DATABASE `shop` COLLATE 'utf8mb4_bin'",
-        "ALTER DATABASE `shop` READ ONLY = 1",
-      ],
-    },
-    {
-      what: "enables default encryption",
-      wanted: { encrypted: true },
-      found: { databases: new Map([["shop", there]]), owners: new Map([["shop", "retail/shop"]]) },
-      sql: ["ALTER DATABASE `shop` ENCRYPTION 'Y'"],
-    },
-    {
-      what: "keeps encryption if the resource does not specify it",
-      found: {
-        databases: new Map([["shop", { ...there, encrypted: true }]]),
-        owners: new Map([["shop", "retail/shop"]]),
-      },
-      sql: [],
-    },
-    { what: "does not drop a database that does not exist", wanted: { present: false }, sql: [] },
-  ],
-)("the database plan $what", ({ wanted, found, sql }) => {
-  const { changes } = decideDatabase({ ...shop, ...wanted }, { ...NOTHING, ...found }, new Set());
+    sql: [],
+  },
+  { what: "does not drop a database that does not exist", wanted: { present: false }, sql: [] },
+])("the database plan $what", ({ wanted, found, sql }) => {
+  const { changes } = planDatabaseChanges({ ...shop, ...wanted }, { ...NOTHING, ...found }, new Set());
   expect(changes.map((change) => change.sql)).toEqual(sql);
 });

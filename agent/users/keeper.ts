@@ -3,79 +3,79 @@
  * compares them immediately and then periodically, so manual changes are reverted.
  */
 import { escape } from "mysql2";
-import { errorText } from "../../api/kinds/errorText";
-import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
-import type { WantedAccounts } from "../../api/wire/users";
-import type { Epoch } from "../topology/member";
-import { assertAcknowledged } from "../systemAccounts/acknowledged";
-import { hasForeignTables } from "../mysqld/foreignTables";
-import type { Server } from "../mysqld/server";
-import { errorNumber, killOther, type Session } from "../mysqld/session";
-import type { Decision } from "./decide";
-import { look, type Looked } from "./look";
-import { lengthKeeper } from "./passwordLength";
-import { stateOf, stillTrue } from "./report";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { AccountsReport, DeclaredObjectState } from "../../api/wire/accountsReport";
+import type { DesiredAccounts } from "../../api/wire/users";
+import type { LeadershipEpoch } from "../topology/member";
+import { assertReplicasCanAcknowledge } from "../systemAccounts/acknowledged";
+import { hasForeignGrantTables } from "../mysqld/foreignTables";
+import type { MysqldServer } from "../mysqld/server";
+import { getMysqlErrorNumber, killMysqlConnection, type MysqlSession } from "../mysqld/session";
+import type { DeclaredResourcePlan } from "./decide";
+import { detectAccountDrift, type AccountDrift } from "./look";
+import { createPasswordLengthEnforcer } from "./passwordLength";
+import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
 
 /** Long enough for a DROP DATABASE that waits for a transaction. */
-const LIMIT_MS = 60_000;
+const QUERY_TIMEOUT_MS = 60_000;
 const KILL_TIMEOUT_MS = 10_000;
 /** Replicas need a moment to connect to a new primary. */
 const RETRY_MS = 2_000;
 /** A change that has no effect is attempted this many times before it is reported. */
-const PASSES = 3;
+const MAX_PASSES = 3;
 
 /**
  * The statements of this many resources are sent together, because a round trip costs as much as running
  * them.
  */
-const TOGETHER = 10;
+const BATCH_SIZE = 10;
 /** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
-const DONE: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
+const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
 
-type Keyed = Decision & { readonly key: string };
+type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
 
-interface Held {
-  readonly wanted: WantedAccounts;
-  readonly term: Epoch;
+interface Declaration {
+  readonly wanted: DesiredAccounts;
+  readonly term: LeadershipEpoch;
 }
 
-export class DeclaredAccounts {
-  private held: Held | undefined;
+export class DeclaredAccountsReconciler {
+  private held: Declaration | undefined;
   private report: AccountsReport = { isComplete: false, users: [], databases: [] };
-  private looking: Promise<void> | undefined;
+  private running: Promise<void> | undefined;
   /** The digest of each resource when it was last fully applied. Any later difference is a manual change. */
   private readonly applied = new Map<string, string>();
-  private readonly keepLength: ReturnType<typeof lengthKeeper>;
-  private readonly corrected = new Map<string, NonNullable<DeclaredState["corrected"]>>();
+  private readonly enforcePasswordLength: ReturnType<typeof createPasswordLengthEnforcer>;
+  private readonly corrected = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
 
   /** @param openTerm returns the term in which mysqld is writable, if it is */
   constructor(
-    private readonly server: Server,
-    private readonly openTerm: () => Epoch | undefined,
+    private readonly server: MysqldServer,
+    private readonly openTerm: () => LeadershipEpoch | undefined,
   ) {
-    this.keepLength = lengthKeeper(server);
-    setInterval(() => void this.lookOnce(), server.limits.declaredMs).unref();
+    this.enforcePasswordLength = createPasswordLengthEnforcer(server);
+    setInterval(() => void this.reconcile(), server.limits.declaredMs).unref();
   }
 
   /** Returns an error message if this member is not the writable leader. */
-  take(wanted: WantedAccounts): string | undefined {
+  setDesiredState(wanted: DesiredAccounts): string | undefined {
     const term = this.openTerm();
     if (term === undefined) return "this member is not the primary, or is not writable yet";
-    this.forgetOld();
-    const known = stillTrue(this.report, this.held?.wanted, wanted);
+    this.resetIfTermEnded();
+    const known = retainUnchangedResourceStates(this.report, this.held?.wanted, wanted);
     this.held = { wanted, term };
     this.report = { revision: wanted.revision, isComplete: false, ...known };
-    void this.lookOnce();
+    void this.reconcile();
     return undefined;
   }
 
   /** The report is empty once this agent is no longer the leader. */
   current(): AccountsReport {
-    this.forgetOld();
+    this.resetIfTermEnded();
     return this.report;
   }
 
-  private forgetOld(): void {
+  private resetIfTermEnded(): void {
     if (this.held === undefined || this.held.term === this.openTerm()) return;
     this.held = undefined;
     this.report = { isComplete: false, users: [], databases: [] };
@@ -84,41 +84,41 @@ export class DeclaredAccounts {
   }
 
   /** Only one run is active at a time. A declaration that arrives during a run is handled next. */
-  private async lookOnce(): Promise<void> {
-    this.forgetOld();
+  private async reconcile(): Promise<void> {
+    this.resetIfTermEnded();
     const { held } = this;
-    if (held === undefined || this.looking !== undefined) return;
-    this.looking = this.compare(held).catch((error: unknown) => {
-      const waitsFor = errorText(error).slice(0, 500);
+    if (held === undefined || this.running !== undefined) return;
+    this.running = this.compare(held).catch((error: unknown) => {
+      const waitsFor = getErrorMessage(error).slice(0, 500);
       this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
       if (this.held === held) this.report = { ...this.report, waitsFor };
-      setTimeout(() => void this.lookOnce(), RETRY_MS).unref();
+      setTimeout(() => void this.reconcile(), RETRY_MS).unref();
     });
-    await this.looking;
-    this.looking = undefined;
-    if (this.held !== held) void this.lookOnce();
+    await this.running;
+    this.running = undefined;
+    if (this.held !== held) void this.reconcile();
   }
 
   /** @throws errors that affect all resources. */
-  private async compare(held: Held): Promise<void> {
+  private async compare(held: Declaration): Promise<void> {
     const session = this.server.session("declared");
-    await this.keepLength(held.wanted.policy?.minLength);
-    if (await hasForeignTables(this.server, session))
+    await this.enforcePasswordLength(held.wanted.policy?.minLength);
+    if (await hasForeignGrantTables(this.server, session))
       throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
     const failed = new Map<string, string>();
     for (let pass = 1; ; pass += 1) {
-      const looked = await look(this.server, session, held.wanted);
+      const drift = await detectAccountDrift(this.server, session, held.wanted);
       if (this.held !== held) return;
-      const open = looked.all.filter(({ key, changes }) => changes.length > 0 && !failed.has(key));
-      const isLast = open.length === 0 || pass > PASSES;
-      this.tell(held.wanted, looked, { failed, isLast });
+      const pending = drift.all.filter(({ key, changes }) => changes.length > 0 && !failed.has(key));
+      const isLast = pending.length === 0 || pass > MAX_PASSES;
+      this.updateReport(held.wanted, drift, { failed, isLast });
       if (isLast) return;
-      if (pass === 1) open.forEach((one) => this.noteCorrection(one, looked));
-      for (let from = 0; from < open.length; from += TOGETHER) {
+      if (pass === 1) pending.forEach((one) => this.recordCorrection(one, drift));
+      for (let from = 0; from < pending.length; from += BATCH_SIZE) {
         if (this.held !== held) return;
-        const some = open.slice(from, from + TOGETHER);
-        await this.carryOut(session, some, failed);
-        const dropped = some.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
+        const batch = pending.slice(from, from + BATCH_SIZE);
+        await this.applyBatch(session, batch, failed);
+        const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
         await killOrphanedSessions(session, dropped);
       }
       // Retry once, because another resource may since have created a dependency such as a role.
@@ -126,14 +126,14 @@ export class DeclaredAccounts {
     }
   }
 
-  private tell(
-    { revision }: WantedAccounts,
-    { users, databases, digests }: Looked,
+  private updateReport(
+    { revision }: DesiredAccounts,
+    { users, databases, digests }: AccountDrift,
     { failed, isLast }: { readonly failed: ReadonlyMap<string, string>; readonly isLast: boolean },
   ): void {
-    const state = (decision: Keyed): DeclaredState[] => {
+    const state = (decision: KeyedPlan): DeclaredObjectState[] => {
       const { key } = decision;
-      const found = stateOf(decision, { failed: failed.get(key), isLast });
+      const found = buildDeclaredResourceState(decision, { failed: failed.get(key), isLast });
       if (found === undefined) return [];
       if (found.state === "applied") this.applied.set(key, digests.get(key) ?? "");
       const corrected = this.corrected.get(key);
@@ -148,7 +148,7 @@ export class DeclaredAccounts {
   }
 
   /** Records drift in a resource that was fully applied and has not changed since. */
-  private noteCorrection({ key, changes }: Keyed, { digests }: Looked): void {
+  private recordCorrection({ key, changes }: KeyedPlan, { digests }: AccountDrift): void {
     if (this.applied.get(key) !== digests.get(key)) return;
     this.applied.delete(key); // Report it once, however many attempts it takes.
     const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
@@ -164,35 +164,35 @@ export class DeclaredAccounts {
    * still apply.
    * @throws if mysqld does not respond or too few replicas can acknowledge.
    */
-  private async carryOut(
-    session: Session,
-    open: readonly Keyed[],
+  private async applyBatch(
+    session: MysqlSession,
+    pending: readonly KeyedPlan[],
     failed: Map<string, string>,
   ): Promise<void> {
-    await assertAcknowledged(this.server, session);
-    const statements = open.flatMap(({ changes }) => changes.map(({ sql }) => sql));
+    await assertReplicasCanAcknowledge(this.server, session);
+    const statements = pending.flatMap(({ changes }) => changes.map(({ sql }) => sql));
     try {
-      await session.batch(statements, LIMIT_MS);
+      await session.batch(statements, QUERY_TIMEOUT_MS);
     } catch (error) {
-      if (errorNumber(error) === undefined) throw error;
-      for (const one of open) await this.carryOutSingly(session, one, failed);
+      if (getMysqlErrorNumber(error) === undefined) throw error;
+      for (const one of pending) await this.applyIndividually(session, one, failed);
     }
   }
 
-  private async carryOutSingly(
-    session: Session,
-    { key, changes }: Keyed,
+  private async applyIndividually(
+    session: MysqlSession,
+    { key, changes }: KeyedPlan,
     failed: Map<string, string>,
   ): Promise<void> {
     for (const { sql, what } of changes)
       try {
-        await session.query(sql, LIMIT_MS);
+        await session.query(sql, QUERY_TIMEOUT_MS);
       } catch (error) {
-        const number = errorNumber(error);
+        const number = getMysqlErrorNumber(error);
         if (number === undefined) throw error;
         // Statements before the rejected one have already run in the batch.
-        if (!failed.has(key) && !DONE.includes(number))
-          failed.set(key, `MySQL rejected a change (${what}): ${errorText(error)}`);
+        if (!failed.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
+          failed.set(key, `MySQL rejected a change (${what}): ${getErrorMessage(error)}`);
       }
   }
 }
@@ -201,7 +201,7 @@ export class DeclaredAccounts {
  * Kills the connections of those `users` that have no account left for any host. MySQL would keep them open
  * with all their privileges.
  */
-async function killOrphanedSessions(session: Session, users: readonly string[]): Promise<void> {
+async function killOrphanedSessions(session: MysqlSession, users: readonly string[]): Promise<void> {
   if (users.length === 0) return;
   const all = users.map((user) => escape(user)).join(", ");
   const [accounts = [], connections = []] = await session.batch(
@@ -212,5 +212,6 @@ async function killOrphanedSessions(session: Session, users: readonly string[]):
     KILL_TIMEOUT_MS,
   );
   const orphans = connections.filter(({ user }) => !accounts.some((one) => one["user"] === user));
-  for (const { id } of orphans) await killOther((sql) => session.query(sql, KILL_TIMEOUT_MS), Number(id));
+  for (const { id } of orphans)
+    await killMysqlConnection((sql) => session.query(sql, KILL_TIMEOUT_MS), Number(id));
 }

@@ -4,14 +4,14 @@
  */
 import { escape } from "mysql2";
 import type { AccountLimits } from "../../api/wire/users";
-import type { Granted } from "../../api/plan/privileges";
-import { databaseScope, identifier, SERVER } from "../../api/mysql/scopes";
-import type { Row } from "../mysqld/session";
-import { privilegesOfRow, privilegesOfSet } from "./rows";
-import { attributesOf, termsOf, type Terms } from "./terms";
+import type { ResolvedPrivileges } from "../../api/plan/privileges";
+import { formatDatabaseScope, quoteIdentifier, GLOBAL_SCOPE } from "../../api/mysql/scopes";
+import type { SqlRow } from "../mysqld/session";
+import { parsePrivilegeColumns, parsePrivilegeSet } from "./rows";
+import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./terms";
 
 /** The actual or desired state of an account. */
-export interface AccountState extends Granted {
+export interface MysqlAccountState extends ResolvedPrivileges {
   readonly user: string;
   readonly host: string;
   readonly hashes: readonly string[];
@@ -19,14 +19,14 @@ export interface AccountState extends Granted {
   readonly tls: string;
   readonly limits: AccountLimits;
   readonly locked: boolean;
-  readonly terms: Terms;
+  readonly terms: AccountPasswordOptions;
   /** Formatted by quoteAccountName. */
   readonly roles: ReadonlySet<string>;
   /** The roles that are activated at login. */
   readonly defaultRoles: ReadonlySet<string>;
 }
 
-export interface FoundAccount extends AccountState {
+export interface ExistingMysqlAccount extends MysqlAccountState {
   /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
   /** Privileges on procedures and functions, by their database. */
@@ -40,12 +40,12 @@ export interface RoutineGrant {
   readonly privileges: ReadonlySet<string>;
 }
 
-export const accountText = (user: string, host: string): string => `${escape(user)}@${escape(host)}`;
+export const quoteAccountName = (user: string, host: string): string => `${escape(user)}@${escape(host)}`;
 
-export const OWNER = "porpoise";
+export const ACCOUNT_OWNER_ATTRIBUTE = "porpoise";
 
 /** Selects all accounts with these user names, for any host. `names` must not be empty. */
-export function readAccounts(names: readonly string[]): readonly string[] {
+export function buildSelectGrantTablesSql(names: readonly string[]): readonly string[] {
   const all = names.map((name) => escape(name)).join(", ");
   return [
     `SELECT * FROM mysql.user WHERE user IN (${all})`,
@@ -60,56 +60,62 @@ export function readAccounts(names: readonly string[]): readonly string[] {
 }
 
 /** Parses the results of `buildSelectGrantTablesSql`, keyed by quoted account name. */
-export function foundAccounts(answers: readonly (readonly Row[])[]): ReadonlyMap<string, FoundAccount> {
-  const [users = [], ...more] = answers;
-  const [dynamic, databases, tables, columns, routines, roles, defaults] = more.map(byAccount);
-  const account = (row: Row): FoundAccount => {
-    const of = (rows: ByAccount | undefined): readonly Row[] => rows?.get(keyOf(row)) ?? [];
+export function parseGrantTableRows(
+  results: readonly (readonly SqlRow[])[],
+): ReadonlyMap<string, ExistingMysqlAccount> {
+  const [users = [], ...more] = results;
+  const [dynamic, databases, tables, columns, routines, roles, defaults] = more.map(groupByAccount);
+  const account = (row: SqlRow): ExistingMysqlAccount => {
+    const selectRows = (rows: RowsByAccount | undefined): readonly SqlRow[] =>
+      rows?.get(getAccountKey(row)) ?? [];
     return {
-      ...ownOf(row),
-      privileges: merged([
-        [SERVER, privilegesOfRow(row)],
-        ...of(databases).map((one) => [databaseScope(text(one, "Db")), privilegesOfRow(one)] as const),
-        ...of(tables).map((one) => [tableOf(one), privilegesOfSet(one["priv"])] as const),
-        ...of(columns).map((one) => [tableOf(one), ofColumn(one)] as const),
+      ...parseUserRow(row),
+      privileges: mergePrivileges([
+        [GLOBAL_SCOPE, parsePrivilegeColumns(row)],
+        ...selectRows(databases).map(
+          (one) => [formatDatabaseScope(text(one, "Db")), parsePrivilegeColumns(one)] as const,
+        ),
+        ...selectRows(tables).map((one) => [parseTableScope(one), parsePrivilegeSet(one["priv"])] as const),
+        ...selectRows(columns).map((one) => [parseTableScope(one), parseColumnPrivileges(one)] as const),
       ]),
-      dynamic: new Map(of(dynamic).map((one) => [text(one, "priv"), one["grantable"] === "Y"])),
-      roles: new Set(of(roles).map(roleOf)),
-      defaultRoles: new Set(of(defaults).map(roleOf)),
-      routines: of(routines).map(routineOf),
+      dynamic: new Map(selectRows(dynamic).map((one) => [text(one, "priv"), one["grantable"] === "Y"])),
+      roles: new Set(selectRows(roles).map(parseRole)),
+      defaultRoles: new Set(selectRows(defaults).map(parseRole)),
+      routines: selectRows(routines).map(parseRoutineGrant),
     };
   };
-  return new Map(users.map((row) => [keyOf(row), account(row)]));
+  return new Map(users.map((row) => [getAccountKey(row), account(row)]));
 }
 
-type ByAccount = ReadonlyMap<string, readonly Row[]>;
+type RowsByAccount = ReadonlyMap<string, readonly SqlRow[]>;
 
 /** `SELECT *` returns User and Host, whereas the statements with aliases return user and host. */
-const keyOf = (row: Row): string =>
-  accountText(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
+const getAccountKey = (row: SqlRow): string =>
+  quoteAccountName(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
 
-function byAccount(rows: readonly Row[]): ByAccount {
-  const all = new Map<string, Row[]>();
-  for (const row of rows) all.set(keyOf(row), [...(all.get(keyOf(row)) ?? []), row]);
+function groupByAccount(rows: readonly SqlRow[]): RowsByAccount {
+  const all = new Map<string, SqlRow[]>();
+  for (const row of rows) all.set(getAccountKey(row), [...(all.get(getAccountKey(row)) ?? []), row]);
   return all;
 }
 
-const text = (row: Row, column: string): string => String(row[column] ?? "");
-const roleOf = (row: Row): string => accountText(text(row, "role"), text(row, "roleHost"));
-const tableOf = (row: Row): string => `${identifier(text(row, "db"))}.${identifier(text(row, "tab"))}`;
-const ofColumn = (row: Row): string[] =>
-  privilegesOfSet(row["priv"]).map((one) => `${one} (${identifier(text(row, "col"))})`);
+const text = (row: SqlRow, column: string): string => String(row[column] ?? "");
+const parseRole = (row: SqlRow): string => quoteAccountName(text(row, "role"), text(row, "roleHost"));
+const parseTableScope = (row: SqlRow): string =>
+  `${quoteIdentifier(text(row, "db"))}.${quoteIdentifier(text(row, "tab"))}`;
+const parseColumnPrivileges = (row: SqlRow): string[] =>
+  parsePrivilegeSet(row["priv"]).map((one) => `${one} (${quoteIdentifier(text(row, "col"))})`);
 
-const routineOf = (row: Row): RoutineGrant => ({
+const parseRoutineGrant = (row: SqlRow): RoutineGrant => ({
   database: text(row, "db"),
-  place: `${text(row, "type")} ${identifier(text(row, "db"))}.${identifier(text(row, "name"))}`,
-  privileges: new Set(privilegesOfSet(row["priv"])),
+  place: `${text(row, "type")} ${quoteIdentifier(text(row, "db"))}.${quoteIdentifier(text(row, "name"))}`,
+  privileges: new Set(parsePrivilegeSet(row["priv"])),
 });
 
 /** Merges a table's own row and the rows of its columns into one scope. */
-function merged(places: readonly (readonly [string, Iterable<string>])[]): Map<string, Set<string>> {
+function mergePrivileges(scopes: readonly (readonly [string, Iterable<string>])[]): Map<string, Set<string>> {
   const all = new Map<string, Set<string>>();
-  for (const [place, names] of places) {
+  for (const [place, names] of scopes) {
     const own = all.get(place) ?? new Set<string>();
     for (const name of names) own.add(name);
     if (own.size > 0) all.set(place, own);
@@ -119,16 +125,18 @@ function merged(places: readonly (readonly [string, Iterable<string>])[]): Map<s
 
 const PLUGIN = "caching_sha2_password";
 
-function ownOf(row: Row): Omit<FoundAccount, keyof Granted | "roles" | "defaultRoles" | "routines"> {
-  const { additional_password: second, metadata } = attributesOf(row["User_attributes"]);
-  const owner = metadata?.[OWNER];
+function parseUserRow(
+  row: SqlRow,
+): Omit<ExistingMysqlAccount, keyof ResolvedPrivileges | "roles" | "defaultRoles" | "routines"> {
+  const { additional_password: second, metadata } = parseUserAttributes(row["User_attributes"]);
+  const owner = metadata?.[ACCOUNT_OWNER_ATTRIBUTE];
   const hash = row["plugin"] === PLUGIN ? text(row, "authentication_string") : "";
   return {
     user: text(row, "User"),
     host: text(row, "Host"),
     // An expired password counts as different, because only setting it again makes it valid.
     hashes: row["password_expired"] === "Y" ? [""] : [hash, ...(second === undefined ? [] : [second])],
-    tls: tlsOf(row),
+    tls: parseTlsRequirement(row),
     limits: {
       connections: Number(row["max_user_connections"]),
       queriesPerHour: Number(row["max_questions"]),
@@ -136,13 +144,13 @@ function ownOf(row: Row): Omit<FoundAccount, keyof Granted | "roles" | "defaultR
       connectionsPerHour: Number(row["max_connections"]),
     },
     locked: row["account_locked"] === "Y",
-    terms: termsOf(row),
+    terms: parsePasswordOptions(row),
     ...(typeof owner === "string" && { owner }),
   };
 }
 
 /** A required issuer or cipher was added manually. It makes the result differ, so that it is reverted. */
-function tlsOf(row: Row): string {
+function parseTlsRequirement(row: SqlRow): string {
   const type = text(row, "ssl_type");
   const [subject, ...further] = ["x509_subject", "x509_issuer", "ssl_cipher"].map((one) => text(row, one));
   return type === "SPECIFIED" && further.join("") === "" ? (subject ?? "") : type;

@@ -3,14 +3,14 @@
  * only on the primary and only until mysqld exits. If it stayed in mysql.component, it would load with its
  * default rules at the next start, including on clones.
  */
-import { errorText } from "../../api/kinds/errorText";
-import type { Server } from "../mysqld/server";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { MysqldServer } from "../mysqld/server";
 
-const LIMIT_MS = 10_000;
-const READ =
+const QUERY_TIMEOUT_MS = 10_000;
+const SELECT_LENGTH_SQL =
   "SELECT variable_value length FROM performance_schema.global_variables WHERE variable_name = 'validate_password.length'";
 const URN = "file://component_validate_password";
-const LOAD = [
+const LOAD_COMPONENT_SQL = [
   "SET SESSION sql_log_bin=0",
   `INSTALL COMPONENT '${URN}'`,
   `DELETE FROM mysql.component WHERE component_urn = '${URN}'`,
@@ -23,23 +23,25 @@ const LOAD = [
 ];
 
 /** Returns a function that sets the minimum length, or removes it if given undefined. */
-export function lengthKeeper(server: Server): (least: number | undefined) => Promise<void> {
-  let isAsked = false;
-  return async (least) => {
-    if (least === undefined && !isAsked) return;
+export function createPasswordLengthEnforcer(
+  server: MysqldServer,
+): (minLength: number | undefined) => Promise<void> {
+  let isEnforced = false;
+  return async (minLength) => {
+    if (minLength === undefined && !isEnforced) return;
     // Use a separate session, so that a failure partway cannot leave binary logging off for other statements.
     const session = server.session("passwordLength");
     try {
-      const [found] = await session.query(READ, LIMIT_MS);
-      const wanted = least ?? 0;
+      const [found] = await session.query(SELECT_LENGTH_SQL, QUERY_TIMEOUT_MS);
+      const wanted = minLength ?? 0;
       if (found && Number(found["length"]) === wanted) return;
       await session.batch(
-        [...(found ? [] : LOAD), `SET GLOBAL validate_password.length=${wanted}`],
-        LIMIT_MS,
+        [...(found ? [] : LOAD_COMPONENT_SQL), `SET GLOBAL validate_password.length=${wanted}`],
+        QUERY_TIMEOUT_MS,
       );
-      isAsked = least !== undefined;
+      isEnforced = minLength !== undefined;
     } catch (error) {
-      server.options.log("failed to set the minimum password length", { error: errorText(error) });
+      server.options.log("failed to set the minimum password length", { error: getErrorMessage(error) });
     }
   };
 }

@@ -4,9 +4,9 @@
  * each account's REQUIRE clause (docs/adr/0045). Pure.
  */
 import { escape } from "mysql2";
-import type { Row } from "../mysqld/session";
-import type { Change } from "./change";
-import { accountText } from "./mysqlAccounts";
+import type { SqlRow } from "../mysqld/session";
+import type { DeclaredStateChange } from "./change";
+import { quoteAccountName } from "./mysqlAccounts";
 
 /** Marks a `router_require` that Porpoise has set. One that a user has set is never changed. */
 const MARK = "porpoise_router";
@@ -14,11 +14,14 @@ const MARK = "porpoise_router";
 export const READ_OUTDATED_ROUTER_REQUIRE = `SELECT user user, host host, ssl_type <> '' required FROM mysql.user
   WHERE IF(ssl_type = '', User_attributes->'$.metadata.${MARK}' IS NOT NULL, User_attributes->'$.metadata.router_require' IS NULL)`;
 
-export function routerRequireChanges(outdated: readonly Row[], ownUsers: readonly string[]): Change[] {
+export function planRouterRequireChanges(
+  outdated: readonly SqlRow[],
+  ownUsers: readonly string[],
+): DeclaredStateChange[] {
   return outdated
     .filter((row) => !ownUsers.includes(String(row["user"])))
     .map((row) => {
-      const account = accountText(String(row["user"]), String(row["host"]));
+      const account = quoteAccountName(String(row["user"]), String(row["host"]));
       const attributes =
         Number(row["required"]) === 1
           ? { router_require: { ssl: true }, [MARK]: true }

@@ -11,7 +11,7 @@ const COLUMNS: Readonly<Record<string, string>> = {
 };
 
 /** `row` comes from mysql.user or mysql.db. */
-export function privilegesOfRow(row: Readonly<Record<string, unknown>>): Set<string> {
+export function parsePrivilegeColumns(row: Readonly<Record<string, unknown>>): Set<string> {
   const columns = Object.entries(row).flatMap(([column, value]) =>
     value === "Y" && column.endsWith("_priv") ? [column.slice(0, -"_priv".length)] : [],
   );
@@ -19,7 +19,7 @@ export function privilegesOfRow(row: Readonly<Record<string, unknown>>): Set<str
 }
 
 /** `value` is a SET column, such as those of mysql.tables_priv. */
-export function privilegesOfSet(value: unknown): string[] {
+export function parsePrivilegeSet(value: unknown): string[] {
   const names = String(value ?? "").split(",");
   return names.filter((name) => name !== "").map((name) => COLUMNS[name] ?? name.toUpperCase());
 }

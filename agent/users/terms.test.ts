@@ -3,11 +3,11 @@
  * test/process/long/declaredPolicy.test.ts runs it against MySQL.
  */
 import { expect, test } from "vitest";
-import type { Row } from "../mysqld/session";
-import { policyChanges, termsClause, userTerms } from "./terms";
+import type { SqlRow } from "../mysqld/session";
+import { planPasswordPolicyChanges, buildPasswordOptionsClause, buildUserPasswordOptions } from "./terms";
 
 const POLICY = { lifetimeDays: 180, history: 5, failedLogins: 3 };
-const row = (user: string, more: object = {}): Row => ({
+const row = (user: string, more: object = {}): SqlRow => ({
   User: user,
   Host: "%",
   password_lifetime: null,
@@ -16,13 +16,13 @@ const row = (user: string, more: object = {}): Row => ({
   User_attributes: null,
   ...more,
 });
-const changed = (rows: readonly Row[], policy?: object): string[] =>
-  policyChanges(rows, policy, (name) => name === "app").map(({ sql }) => sql);
+const changed = (rows: readonly SqlRow[], policy?: object): string[] =>
+  planPasswordPolicyChanges(rows, policy, (name) => name === "app").map(({ sql }) => sql);
 
-const ASKED =
+const POLICY_CLAUSE =
   "PASSWORD EXPIRE INTERVAL 180 DAY PASSWORD HISTORY 5 PASSWORD REUSE INTERVAL DEFAULT FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1";
 const MARKED = { metadata: { porpoise_policy: true } };
-const AS_ASKED = {
+const POLICY_COLUMNS = {
   password_lifetime: 180,
   Password_reuse_history: 5,
   User_attributes: {
@@ -33,25 +33,31 @@ const AS_ASKED = {
 
 test("applies the password policy to an undeclared account, but not to the application account", () => {
   expect(changed([row("anna"), row("app")], POLICY)).toEqual([
-    `ALTER USER 'anna'@'%' ${ASKED} ATTRIBUTE '{\\"porpoise_policy\\":true}'`,
+    `ALTER USER 'anna'@'%' ${POLICY_CLAUSE} ATTRIBUTE '{\\"porpoise_policy\\":true}'`,
   ]);
 });
 
 test("skips accounts that already have the policy or have their own password options", () => {
-  expect(changed([row("anna", AS_ASKED), row("own", { password_lifetime: 30 })], POLICY)).toEqual([]);
+  expect(changed([row("anna", POLICY_COLUMNS), row("own", { password_lifetime: 30 })], POLICY)).toEqual([]);
 });
 
 test("restores MySQL's defaults when the password policy is removed", () => {
   const defaults =
     "PASSWORD EXPIRE DEFAULT PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT FAILED_LOGIN_ATTEMPTS 0 PASSWORD_LOCK_TIME 0";
-  expect(changed([row("anna", AS_ASKED), row("new")])).toEqual([
+  expect(changed([row("anna", POLICY_COLUMNS), row("new")])).toEqual([
     "ALTER USER 'anna'@'%' PASSWORD EXPIRE NEVER",
     `ALTER USER 'anna'@'%' ${defaults} ATTRIBUTE '{\\"porpoise_policy\\":null}'`,
   ]);
 });
 
 test("a declared user's password expires only if it is marked as expiring", () => {
-  expect(termsClause(userTerms({}, POLICY))).toContain("PASSWORD EXPIRE NEVER PASSWORD HISTORY 0");
-  expect(termsClause(userTerms({ expires: true }, POLICY))).toContain("PASSWORD EXPIRE INTERVAL 180 DAY");
-  expect(termsClause(userTerms({ expires: true }, POLICY))).toContain("FAILED_LOGIN_ATTEMPTS 3");
+  expect(buildPasswordOptionsClause(buildUserPasswordOptions({}, POLICY))).toContain(
+    "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0",
+  );
+  expect(buildPasswordOptionsClause(buildUserPasswordOptions({ expires: true }, POLICY))).toContain(
+    "PASSWORD EXPIRE INTERVAL 180 DAY",
+  );
+  expect(buildPasswordOptionsClause(buildUserPasswordOptions({ expires: true }, POLICY))).toContain(
+    "FAILED_LOGIN_ATTEMPTS 3",
+  );
 });

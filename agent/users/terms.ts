@@ -3,12 +3,12 @@
  * cluster's password policy unless they have options of their own.
  */
 import { escape } from "mysql2";
-import type { PasswordPolicy, WantedUser } from "../../api/wire/users";
-import type { Row } from "../mysqld/session";
-import type { Change } from "./change";
+import type { PasswordPolicy, DesiredUser } from "../../api/wire/users";
+import type { SqlRow } from "../mysqld/session";
+import type { DeclaredStateChange } from "./change";
 
 /** As in mysql.user, null means the server's default and 0 disables the option. */
-export interface Terms {
+export interface AccountPasswordOptions {
   readonly lifetimeDays: number | null;
   readonly history: number | null;
   readonly reuseDays: number | null;
@@ -17,24 +17,39 @@ export interface Terms {
   readonly lockDays: number;
 }
 
-const DEFAULT: Terms = { lifetimeDays: null, history: null, reuseDays: null, failedLogins: 0, lockDays: 0 };
+const DEFAULT_OPTIONS: AccountPasswordOptions = {
+  lifetimeDays: null,
+  history: null,
+  reuseDays: null,
+  failedLogins: 0,
+  lockDays: 0,
+};
 
-const lockOf = ({
+const getLockoutOptions = ({
   failedLogins = 0,
   lockDays = 1,
-}: PasswordPolicy): Pick<Terms, "failedLogins" | "lockDays"> =>
+}: PasswordPolicy): Pick<AccountPasswordOptions, "failedLogins" | "lockDays"> =>
   failedLogins === 0 ? { failedLogins: 0, lockDays: 0 } : { failedLogins, lockDays };
 
 /** MySQL receives only hashes for a declared user, so it cannot enforce a password history. */
-export const userTerms = ({ expires }: Pick<WantedUser, "expires">, policy: PasswordPolicy = {}): Terms => ({
+export const buildUserPasswordOptions = (
+  { expires }: Pick<DesiredUser, "expires">,
+  policy: PasswordPolicy = {},
+): AccountPasswordOptions => ({
   lifetimeDays: expires === true ? (policy.lifetimeDays ?? 0) : 0,
   history: 0,
   reuseDays: 0,
-  ...lockOf(policy),
+  ...getLockoutOptions(policy),
 });
 
 /** Returns the clause for CREATE USER and ALTER USER. */
-export function termsClause({ lifetimeDays, history, reuseDays, failedLogins, lockDays }: Terms): string {
+export function buildPasswordOptionsClause({
+  lifetimeDays,
+  history,
+  reuseDays,
+  failedLogins,
+  lockDays,
+}: AccountPasswordOptions): string {
   const orDefault = (value: number | null, text = String(value)): string =>
     value === null ? "DEFAULT" : text;
   const expire = lifetimeDays === 0 ? "NEVER" : orDefault(lifetimeDays, `INTERVAL ${lifetimeDays} DAY`);
@@ -45,7 +60,7 @@ export function termsClause({ lifetimeDays, history, reuseDays, failedLogins, lo
   ].join(" ");
 }
 
-export interface Attributes {
+export interface MysqlUserAttributes {
   readonly additional_password?: string;
   readonly Password_locking?: {
     readonly failed_login_attempts?: number;
@@ -55,13 +70,15 @@ export interface Attributes {
 }
 
 /** The driver may already have parsed the JSON column. */
-export const attributesOf = (value: unknown): Attributes =>
-  (typeof value === "string" ? (JSON.parse(value) as Attributes | null) : (value as Attributes | null)) ?? {};
+export const parseUserAttributes = (value: unknown): MysqlUserAttributes =>
+  (typeof value === "string"
+    ? (JSON.parse(value) as MysqlUserAttributes | null)
+    : (value as MysqlUserAttributes | null)) ?? {};
 
 /** `row` comes from mysql.user. */
-export function termsOf(row: Row): Terms {
+export function parsePasswordOptions(row: SqlRow): AccountPasswordOptions {
   const number = (column: string): number | null => (row[column] === null ? null : Number(row[column]));
-  const { Password_locking: lock = {} } = attributesOf(row["User_attributes"]);
+  const { Password_locking: lock = {} } = parseUserAttributes(row["User_attributes"]);
   return {
     lifetimeDays: number("password_lifetime"),
     history: number("Password_reuse_history"),
@@ -71,8 +88,8 @@ export function termsOf(row: Row): Terms {
   };
 }
 
-export const isSameTerms = (a: Terms, b: Terms): boolean =>
-  (Object.keys(DEFAULT) as (keyof Terms)[]).every((key) => a[key] === b[key]);
+export const arePasswordOptionsEqual = (a: AccountPasswordOptions, b: AccountPasswordOptions): boolean =>
+  (Object.keys(DEFAULT_OPTIONS) as (keyof AccountPasswordOptions)[]).every((key) => a[key] === b[key]);
 
 // Undeclared accounts
 
@@ -80,28 +97,28 @@ export const isSameTerms = (a: Terms, b: Terms): boolean =>
 const MARK = "porpoise_policy";
 
 /** Selects the accounts that have a password and belong to no MySQLUser. */
-export const READ_OTHERS = `SELECT user User, host Host, password_lifetime, Password_reuse_history, Password_reuse_time, User_attributes FROM mysql.user WHERE authentication_string <> '' AND user NOT LIKE 'mysql.%' AND NOT COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.porpoise'), 0)`;
+export const SELECT_UNDECLARED_ACCOUNTS_SQL = `SELECT user User, host Host, password_lifetime, Password_reuse_history, Password_reuse_time, User_attributes FROM mysql.user WHERE authentication_string <> '' AND user NOT LIKE 'mysql.%' AND NOT COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.porpoise'), 0)`;
 
 /** `isExempt` matches Porpoise's system accounts and the accounts in the cluster's Secrets. */
-export function policyChanges(
-  rows: readonly Row[],
+export function planPasswordPolicyChanges(
+  rows: readonly SqlRow[],
   policy: PasswordPolicy = {},
   isExempt: (name: string) => boolean,
-): Change[] {
+): DeclaredStateChange[] {
   const { lifetimeDays = null, history = null, reuseDays = null } = policy;
-  const wanted: Terms = { lifetimeDays, history, reuseDays, ...lockOf(policy) };
+  const desired: AccountPasswordOptions = { lifetimeDays, history, reuseDays, ...getLockoutOptions(policy) };
   return rows.flatMap((row) => {
-    const found = termsOf(row);
-    const isMarked = attributesOf(row["User_attributes"]).metadata?.[MARK] === true;
-    const mayChange = isMarked || isSameTerms(found, DEFAULT);
-    if (!mayChange || isSameTerms(found, wanted) || isExempt(String(row["User"]))) return [];
-    const who = `${escape(String(row["User"]))}@${escape(String(row["Host"]))}`;
-    const mark = JSON.stringify({ [MARK]: isSameTerms(wanted, DEFAULT) ? null : true });
-    const sql = `ALTER USER ${who} ${termsClause(wanted)} ATTRIBUTE ${escape(mark)}`;
+    const found = parsePasswordOptions(row);
+    const isMarked = parseUserAttributes(row["User_attributes"]).metadata?.[MARK] === true;
+    const mayChange = isMarked || arePasswordOptionsEqual(found, DEFAULT_OPTIONS);
+    if (!mayChange || arePasswordOptionsEqual(found, desired) || isExempt(String(row["User"]))) return [];
+    const account = `${escape(String(row["User"]))}@${escape(String(row["Host"]))}`;
+    const mark = JSON.stringify({ [MARK]: arePasswordOptionsEqual(desired, DEFAULT_OPTIONS) ? null : true });
+    const sql = `ALTER USER ${account} ${buildPasswordOptionsClause(desired)} ATTRIBUTE ${escape(mark)}`;
     // MySQL 9.7.4 applies EXPIRE DEFAULT only to the table, so the previous lifetime would stay in effect
     // until a restart.
-    const isStale = wanted.lifetimeDays === null && found.lifetimeDays !== null;
-    const before = isStale ? [`ALTER USER ${who} PASSWORD EXPIRE NEVER`] : [];
-    return [...before, sql].map((one) => ({ sql: one, what: `password policy of ${who} set` }));
+    const isStale = desired.lifetimeDays === null && found.lifetimeDays !== null;
+    const before = isStale ? [`ALTER USER ${account} PASSWORD EXPIRE NEVER`] : [];
+    return [...before, sql].map((one) => ({ sql: one, what: `password policy of ${account} set` }));
   });
 }

@@ -3,34 +3,34 @@
  * replicas read it once they have caught up. Equal checksums are conclusive, but concurrent writes can cause
  * a difference. The chunk is then read again under a lock that is held until every replica has responded.
  */
-import { READ_EXECUTED } from "../../api/wire/outside";
-import type { ChecksumAnswer, ChecksumRequest } from "../../api/wire/verification";
+import { SELECT_GTID_EXECUTED } from "../../api/wire/outside";
+import type { ChecksumResponse, ChecksumRequest } from "../../api/wire/verification";
 import { formatCount } from "../../lib/formatCount";
-import { sumOf, type Part } from "./parts";
-import type { Row } from "../mysqld/session";
-import type { TableReader } from "../replication/control";
+import { buildChunkChecksumQuery, type TableChunk } from "./parts";
+import type { SqlRow } from "../mysqld/session";
+import type { SqlBatchRunner } from "../replication/control";
 import { sleep } from "../sleep";
-import { PART_LIMIT_MS, sumIn, type Sum } from "./reader";
+import { CHUNK_READ_TIMEOUT_MS, parseChunkChecksum, type ChunkChecksum } from "./reader";
 import type { TableShape } from "./shape";
 
-export interface Others {
+export interface ChecksumPeers {
   readonly names: readonly string[];
   /** @throws if the member does not respond; ChecksumUnsupportedError */
-  ask(instance: string, request: ChecksumRequest): Promise<ChecksumAnswer>;
+  ask(instance: string, request: ChecksumRequest): Promise<ChecksumResponse>;
 }
 
 /** The member's agent is too old to compute checksums. */
-export class OldMember extends Error {}
+export class ChecksumUnsupportedError extends Error {}
 
-export type Verdict =
+export type ChunkComparisonResult =
   | { readonly is: "equal"; readonly rows: number }
   /** `what` describes the problem in a complete clause. */
   | { readonly is: "different"; readonly rows: number; readonly what: string }
   | { readonly is: "unknown"; readonly rows: number; readonly what: string };
 
-const TRIES = 8;
+const MAX_ATTEMPTS = 8;
 /** The number of attempts before the first one that takes a lock. */
-const FREE_TRIES = 2;
+const MIN_UNLOCKED_ATTEMPTS = 2;
 /** The pause between attempts, which lets blocked writers continue. */
 const PAUSE_MS = 500;
 /**
@@ -38,20 +38,20 @@ const PAUSE_MS = 500;
  * whereas reading the chunk again would only move the target. With a lock the wait is short, because writers
  * are blocked.
  */
-const FREE_WAIT_MS = 20_000;
+const UNLOCKED_WAIT_MS = 20_000;
 const LOCKED_WAIT_MS = 1_000;
-const LOOK_LIMIT_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
-export async function compare(
-  reader: TableReader,
-  others: Others,
-  { shape, part }: { readonly shape: TableShape; readonly part: Part },
-): Promise<Verdict> {
-  let last = await compareFree(reader, others, { shape, part });
-  for (let turn = 1; turn < TRIES && last.is !== "equal"; turn += 1) {
+export async function compareTableChunk(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  { shape, part }: { readonly shape: TableShape; readonly part: TableChunk },
+): Promise<ChunkComparisonResult> {
+  let last = await compareUnlocked(reader, peers, { shape, part });
+  for (let attempt = 1; attempt < MAX_ATTEMPTS && last.is !== "equal"; attempt += 1) {
     await sleep(PAUSE_MS);
-    const isLocked = last.is === "different" && turn >= FREE_TRIES;
-    last = await (isLocked ? compareLocked : compareFree)(reader, others, { shape, part });
+    const isLocked = last.is === "different" && attempt >= MIN_UNLOCKED_ATTEMPTS;
+    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { shape, part });
     if (isLocked && last.is === "different") return last;
   }
   return last.is === "different"
@@ -59,79 +59,98 @@ export async function compare(
     : last;
 }
 
-interface Asked {
+interface ChunkTarget {
   readonly shape: TableShape;
-  readonly part: Part;
+  readonly part: TableChunk;
 }
 
 /**
  * Returns the GTIDs that replicas must have applied. They are read after the chunk, in the same round trip.
  */
-const gtidsIn = (rows: readonly Row[] | undefined): string =>
+const parseExecutedGtids = (rows: readonly SqlRow[] | undefined): string =>
   String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
 
-async function compareFree(reader: TableReader, others: Others, asked: Asked): Promise<Verdict> {
-  const [sums, executed] = await reader.ask([sumOf(asked.shape, asked.part), READ_EXECUTED], PART_LIMIT_MS);
-  return judge(others, {
-    ...asked,
-    own: sumIn(sums?.[0]),
-    gtids: gtidsIn(executed),
-    waitMs: FREE_WAIT_MS,
+async function compareUnlocked(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  target: ChunkTarget,
+): Promise<ChunkComparisonResult> {
+  const [sums, executed] = await reader.runBatch(
+    [buildChunkChecksumQuery(target.shape, target.part), SELECT_GTID_EXECUTED],
+    CHUNK_READ_TIMEOUT_MS,
+  );
+  return compareWithPeers(peers, {
+    ...target,
+    own: parseChunkChecksum(sums?.[0]),
+    gtids: parseExecutedGtids(executed),
+    waitMs: UNLOCKED_WAIT_MS,
   });
 }
 
-async function compareLocked(reader: TableReader, others: Others, asked: Asked): Promise<Verdict> {
+async function compareLocked(
+  reader: SqlBatchRunner,
+  peers: ChecksumPeers,
+  target: ChunkTarget,
+): Promise<ChunkComparisonResult> {
   try {
     const begin = ["SET SESSION innodb_lock_wait_timeout=1", "START TRANSACTION"];
-    const answers = await reader.ask([...begin, sumOf(asked.shape, asked.part, true)], PART_LIMIT_MS);
-    const own = sumIn(answers.at(-1)?.[0]);
-    const judgeNow = async (): Promise<Verdict> => {
-      const [executed] = await reader.ask([READ_EXECUTED], LOOK_LIMIT_MS);
-      return judge(others, { ...asked, own, gtids: gtidsIn(executed), waitMs: LOCKED_WAIT_MS });
+    const answers = await reader.runBatch(
+      [...begin, buildChunkChecksumQuery(target.shape, target.part, true)],
+      CHUNK_READ_TIMEOUT_MS,
+    );
+    const own = parseChunkChecksum(answers.at(-1)?.[0]);
+    const compareNow = async (): Promise<ChunkComparisonResult> => {
+      const [executed] = await reader.runBatch([SELECT_GTID_EXECUTED], QUERY_TIMEOUT_MS);
+      return compareWithPeers(peers, {
+        ...target,
+        own,
+        gtids: parseExecutedGtids(executed),
+        waitMs: LOCKED_WAIT_MS,
+      });
     };
-    const first = await judgeNow();
+    const first = await compareNow();
     // The last commit before the lock may have entered gtid_executed slightly later.
-    return first.is === "different" ? await judgeNow() : first;
+    return first.is === "different" ? await compareNow() : first;
   } catch (error) {
     if (!isLockTimeout(error)) throw error;
     return { is: "unknown", rows: 0, what: "the rows are locked by a client transaction" };
   } finally {
-    await reader.ask(["ROLLBACK"], LOOK_LIMIT_MS);
+    await reader.runBatch(["ROLLBACK"], QUERY_TIMEOUT_MS);
   }
 }
 
 const isLockTimeout = (error: unknown): boolean =>
   (error as { readonly errno?: unknown } | null)?.errno === 1205;
 
-async function judge(
-  others: Others,
+async function compareWithPeers(
+  peers: ChecksumPeers,
   {
     shape,
     part,
     own,
     gtids,
     waitMs,
-  }: Asked & { readonly own: Sum; readonly gtids: string; readonly waitMs: number },
-): Promise<Verdict> {
+  }: ChunkTarget & { readonly own: ChunkChecksum; readonly gtids: string; readonly waitMs: number },
+): Promise<ChunkComparisonResult> {
   const { database, table } = shape;
   const request = { database, table, ...part, gtids, waitMs };
   const answers = await Promise.all(
-    others.names.map(async (name) => ({ name, answer: await others.ask(name, request).catch(asLate) })),
+    peers.names.map(async (name) => ({ name, answer: await peers.ask(name, request).catch(treatAsLate) })),
   );
-  return verdictOf(shape, own, answers);
+  return evaluateChunkChecksums(shape, own, answers);
 }
 
 /** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */
-function asLate(error: unknown): ChecksumAnswer {
-  if (error instanceof OldMember) throw error;
+function treatAsLate(error: unknown): ChecksumResponse {
+  if (error instanceof ChecksumUnsupportedError) throw error;
   return { late: true };
 }
 
-export function verdictOf(
+export function evaluateChunkChecksums(
   { digest }: Pick<TableShape, "digest">,
-  own: Sum,
-  answers: readonly { readonly name: string; readonly answer: ChecksumAnswer }[],
-): Verdict {
+  own: ChunkChecksum,
+  answers: readonly { readonly name: string; readonly answer: ChecksumResponse }[],
+): ChunkComparisonResult {
   const rows = Number(own.rows);
   const wrong = answers.flatMap(({ name, answer }) => {
     if (answer.late) return [];

@@ -1,8 +1,8 @@
 /** Runs a verification job from its first query to its report. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { VerifyReport } from "../../api/wire/verification";
-import type { Row } from "../mysqld/session";
-import { createVerification } from "./job";
+import type { DataVerificationReport } from "../../api/wire/verification";
+import type { SqlRow } from "../mysqld/session";
+import { createDataVerifier } from "./job";
 
 const ID = { type: "bigint", whole: "bigint", extra: "", position: 1, prefix: null, bytes: "16384" };
 
@@ -11,7 +11,7 @@ afterEach(() => void vi.useRealTimers());
 
 test("finishes verifying a table into which clients keep inserting", async () => {
   let rows = 5_000;
-  const answer = (sql: string): Row[] => {
+  const answer = (sql: string): SqlRow[] => {
     if (sql.includes("information_schema.COLUMNS")) return [{ name: "id", ...ID }];
     if (sql.includes("information_schema")) return [{ db: "app", name: "t" }];
     if (sql.includes("gtid_executed")) return [{ gtids: "" }];
@@ -23,16 +23,17 @@ test("finishes verifying a table into which clients keep inserting", async () =>
     const nth = after + Number(/LIMIT (\d+), 1/.exec(sql)?.[1]) + 1;
     return nth > upTo ? [] : [{ k0: nth }];
   };
-  const verification = createVerification({
+  const verification = createDataVerifier({
     self: "shop-0",
-    reader: { ask: async (statements) => statements.map(answer) },
+    reader: { runBatch: async (statements) => statements.map(answer) },
     others: () => ({ names: [], ask: async () => ({}) }),
     leads: () => true,
     now: () => Date.now(),
   });
-  const look = (): VerifyReport => verification.handle({ id: "same" }) as VerifyReport;
-  look();
+  const pollReport = (): DataVerificationReport =>
+    verification.handle({ id: "same" }) as DataVerificationReport;
+  pollReport();
   await vi.advanceTimersByTimeAsync(30_000);
-  expect(look()).toMatchObject({ done: true, tables: 1, tablesDone: 1, different: [], skipped: [] });
-  expect(look().rows).toBeLessThan(10_000);
+  expect(pollReport()).toMatchObject({ done: true, tables: 1, tablesDone: 1, different: [], skipped: [] });
+  expect(pollReport().rows).toBeLessThan(10_000);
 });

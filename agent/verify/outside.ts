@@ -2,41 +2,48 @@
  * Compares this cluster with the external server that it replicates from. The external server reads each
  * chunk first, through the replication link, and this member reads it after catching up.
  */
-import { OUTSIDE_ROWS } from "../../api/wire/link";
-import type { TableReader } from "../replication/control";
-import type { LinkSession } from "../site/askLink";
-import type { Others } from "./compare";
-import { answerChecksum, type Reader } from "./reader";
+import { EXTERNAL_ROWS_SCHEMA } from "../../api/wire/link";
+import type { SqlBatchRunner } from "../replication/control";
+import type { ReplicationLinkSession } from "../site/askLink";
+import type { ChecksumPeers } from "./compare";
+import { handleChecksumRequest, type TableChunkReader } from "./reader";
 
-export interface Sides {
+export interface DataComparisonSides {
   readonly name: string;
   /** The reference side, which reads each chunk first. */
-  readonly reader: Reader;
-  readonly others: () => Others;
+  readonly reader: TableChunkReader;
+  readonly others: () => ChecksumPeers;
   close(): void;
 }
 
-export async function withOutside(link: LinkSession, self: string, own: TableReader): Promise<Sides> {
-  const ask: TableReader["ask"] = async (asked, limitMs) => {
+export async function openExternalComparison(
+  link: ReplicationLinkSession,
+  self: string,
+  own: SqlBatchRunner,
+): Promise<DataComparisonSides> {
+  const ask: SqlBatchRunner["runBatch"] = async (requested, limitMs) => {
     // MySQL 5.7 and MariaDB do not support FOR SHARE.
-    const statements = asked.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
-    return (await link.ask({ about: "rows", statements }, OUTSIDE_ROWS, limitMs)).answers;
+    const statements = requested.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
+    return (await link.query({ about: "rows", statements }, EXTERNAL_ROWS_SCHEMA, limitMs)).answers;
   };
   try {
-    const [[{ version = "" } = {}] = []] = await ask(["SELECT VERSION() version"], VERSION_MS);
+    const [[{ version = "" } = {}] = []] = await ask(["SELECT VERSION() version"], VERSION_TIMEOUT_MS);
     const across = { withoutJson: String(version).startsWith("5.") };
-    const here: Reader = { ask: (statements, limitMs) => own.ask(statements, limitMs), across };
-    const others: Others = {
+    const localReader: TableChunkReader = {
+      runBatch: (statements, limitMs) => own.runBatch(statements, limitMs),
+      across,
+    };
+    const others: ChecksumPeers = {
       names: [self],
       async ask(_, request) {
-        const answer = await answerChecksum(here, request);
+        const answer = await handleChecksumRequest(localReader, request);
         if (typeof answer === "string") throw new Error(answer);
         return answer;
       },
     };
     return {
       name: "the source server",
-      reader: { ask, across },
+      reader: { runBatch: ask, across },
       others: () => others,
       close: () => link.close(),
     };
@@ -46,4 +53,4 @@ export async function withOutside(link: LinkSession, self: string, own: TableRea
   }
 }
 
-const VERSION_MS = 10_000;
+const VERSION_TIMEOUT_MS = 10_000;

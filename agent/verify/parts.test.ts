@@ -1,9 +1,9 @@
 /** Tests the queries that read table chunks, and how chunks are described, compared and sized. */
 import { expect, test } from "vitest";
-import { endOf, inWords, sumOf } from "./parts";
-import { shapeOf, type TableShape } from "./shape";
-import { verdictOf } from "./compare";
-import { nextRows } from "./job";
+import { buildChunkEndQuery, describeTableChunk, buildChunkChecksumQuery } from "./parts";
+import { parseTableShape, type TableShape } from "./shape";
+import { evaluateChunkChecksums } from "./compare";
+import { computeNextChunkSize } from "./job";
 
 const column = (
   name: string,
@@ -19,18 +19,18 @@ const column = (
   prefix,
   bytes: "16384",
 });
-const shape = (...columns: ReturnType<typeof column>[]): TableShape => shapeOf("app", "t", columns)!;
+const shape = (...columns: ReturnType<typeof column>[]): TableShape => parseTableShape("app", "t", columns)!;
 const BY_ID = shape(column("id", "bigint", 1), column("f", "float"));
 const BY_TWO = shape(column("a", "varchar", 1), column("b", "binary", 2));
 
 test("builds indexable range conditions for single-column and composite keys", () => {
-  expect(sumOf(BY_ID, { after: ["5"], upTo: ["9007199254740993"] }, true)).toMatch(
+  expect(buildChunkChecksumQuery(BY_ID, { after: ["5"], upTo: ["9007199254740993"] }, true)).toMatch(
     /FORCE INDEX \(PRIMARY\) WHERE `id` > 5 AND `id` <= 9007199254740993 FOR SHARE$/,
   );
-  expect(endOf(BY_TWO, { after: ["o'x", "00FF"] }, 100)).toContain(
+  expect(buildChunkEndQuery(BY_TWO, { after: ["o'x", "00FF"] }, 100)).toContain(
     "WHERE `a` >= 'o\\'x' AND (`a` > 'o\\'x' OR (`b` > X'00FF')) ORDER BY `a`, `b` LIMIT 99, 1",
   );
-  expect(() => sumOf(BY_ID, { after: ["1 OR 1"] })).toThrow(
+  expect(() => buildChunkChecksumQuery(BY_ID, { after: ["1 OR 1"] })).toThrow(
     "does not match the type of its primary key column",
   );
 });
@@ -42,8 +42,10 @@ test.each([
 ])("a table cannot be split into chunks if it has %s", (_, { key }) => expect(key).toEqual([]));
 
 test("describes a chunk without revealing text from its rows", () => {
-  expect(inWords(BY_ID, { after: ["5"], upTo: ["9"] }, 0, 4)).toBe("id above 5 up to 9");
-  expect(inWords(BY_TWO, { upTo: ["Smith", "00"] }, 100, 50)).toBe("about rows 101 to 150 by primary key");
+  expect(describeTableChunk(BY_ID, { after: ["5"], upTo: ["9"] }, 0, 4)).toBe("id above 5 up to 9");
+  expect(describeTableChunk(BY_TWO, { upTo: ["Smith", "00"] }, 100, 50)).toBe(
+    "about rows 101 to 150 by primary key",
+  );
 });
 
 test.each([
@@ -54,7 +56,7 @@ test.each([
   [{}, "different", "the table is missing on shop-1"],
   [{ late: true }, "unknown", "shop-1 did not catch up in time"],
 ])("evaluates the checksum response %j as %s", (answer, is, what) => {
-  const verdict = verdictOf(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", answer }]);
+  const verdict = evaluateChunkChecksums(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", answer }]);
   expect(verdict).toEqual({ is, rows: 2, ...(what !== undefined && { what }) });
 });
 
@@ -63,4 +65,4 @@ test.each([
   ["is capped to keep locks small", 25_000, 50, 50_000],
   ["shrinks after a slow read", 50_000, 1_000, 12_500],
   ["never falls below the minimum", 2_000, 5_000, 1_000],
-])("the chunk size %s", (_, rows, readMs, next) => expect(nextRows(rows, readMs)).toBe(next));
+])("the chunk size %s", (_, rows, readMs, next) => expect(computeNextChunkSize(rows, readMs)).toBe(next));

@@ -1,71 +1,72 @@
 /** Builds the statements that read a table in chunks by primary key. */
 import { escape } from "mysql2";
-import { identifier } from "../../api/mysql/scopes";
-import type { KeyColumn, TableShape } from "./shape";
+import { quoteIdentifier } from "../../api/mysql/scopes";
+import type { PrimaryKeyColumn, TableShape } from "./shape";
 
 /**
  * A primary key range: `after` is exclusive and `upTo` is inclusive. A missing bound leaves that end open.
  */
-export interface Part {
+export interface TableChunk {
   readonly after?: readonly string[];
   readonly upTo?: readonly string[];
 }
 
-const nameOf = ({ database, table }: TableShape): string => `${identifier(database)}.${identifier(table)}`;
+const quoteTableName = ({ database, table }: TableShape): string =>
+  `${quoteIdentifier(database)}.${quoteIdentifier(table)}`;
 
 /** Row hashes are summed, because duplicate rows in a table without a key would cancel out in an XOR. */
-export function sumOf(shape: TableShape, part: Part, locks = false): string {
+export function buildChunkChecksumQuery(shape: TableShape, chunk: TableChunk, locks = false): string {
   const hash = `CAST(CONV(LEFT(SHA2(${shape.rowText}, 256), 15), 16, 10) AS UNSIGNED)`;
   const order = shape.key.length > 0 ? " FORCE INDEX (PRIMARY)" : "";
-  const sums = `SELECT COUNT(*) \`rows\`, COALESCE(SUM(${hash}), 0) \`sum\` FROM ${nameOf(shape)}${order}`;
-  return `${sums} WHERE ${within(shape.key, part)}${locks ? " FOR SHARE" : ""}`;
+  const sums = `SELECT COUNT(*) \`rows\`, COALESCE(SUM(${hash}), 0) \`sum\` FROM ${quoteTableName(shape)}${order}`;
+  return `${sums} WHERE ${buildRangeCondition(shape.key, chunk)}${locks ? " FOR SHARE" : ""}`;
 }
 
 /** Selects the key of row number `rows` in the range. The result is empty if the range has fewer rows. */
-export function endOf(shape: TableShape, part: Part, rows: number): string {
-  const columns = shape.key.map(({ name }) => identifier(name)).join(", ");
-  const where = within(shape.key, part);
-  return `SELECT ${valuesOf(shape.key)} FROM ${nameOf(shape)} FORCE INDEX (PRIMARY) WHERE ${where} ORDER BY ${columns} LIMIT ${rows - 1}, 1`;
+export function buildChunkEndQuery(shape: TableShape, chunk: TableChunk, rows: number): string {
+  const columns = shape.key.map(({ name }) => quoteIdentifier(name)).join(", ");
+  const where = buildRangeCondition(shape.key, chunk);
+  return `SELECT ${buildKeyColumns(shape.key)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) WHERE ${where} ORDER BY ${columns} LIMIT ${rows - 1}, 1`;
 }
 
-export function lastOf(shape: TableShape): string {
-  const columns = shape.key.map(({ name }) => `${identifier(name)} DESC`).join(", ");
-  return `SELECT ${valuesOf(shape.key)} FROM ${nameOf(shape)} FORCE INDEX (PRIMARY) ORDER BY ${columns} LIMIT 1`;
+export function buildLastKeyQuery(shape: TableShape): string {
+  const columns = shape.key.map(({ name }) => `${quoteIdentifier(name)} DESC`).join(", ");
+  return `SELECT ${buildKeyColumns(shape.key)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) ORDER BY ${columns} LIMIT 1`;
 }
 
 /** Key values are read as text so that none is rounded. */
-const valuesOf = (key: readonly KeyColumn[]): string =>
+const buildKeyColumns = (key: readonly PrimaryKeyColumn[]): string =>
   key
     .map(({ name, kind }, at) => {
-      const column = identifier(name);
+      const column = quoteIdentifier(name);
       return `${kind === "binary" ? `HEX(${column})` : `CAST(${column} AS CHAR)`} k${at}`;
     })
     .join(", ");
 
-function within(key: readonly KeyColumn[], { after, upTo }: Part): string {
+function buildRangeCondition(key: readonly PrimaryKeyColumn[], { after, upTo }: TableChunk): string {
   const conditions = [
-    ...(after ? [beyond(key, after, ">", ">")] : []),
-    ...(upTo ? [beyond(key, upTo, "<", "<=")] : []),
+    ...(after ? [buildBoundCondition(key, after, ">", ">")] : []),
+    ...(upTo ? [buildBoundCondition(key, upTo, "<", "<=")] : []),
   ];
   return conditions.length === 0 ? "TRUE" : conditions.join(" AND ");
 }
 
 /** Compares column by column, because MySQL does not use a range scan for `(a, b) > (1, 2)`. */
-function beyond(
-  [first, ...others]: readonly KeyColumn[],
+function buildBoundCondition(
+  [first, ...others]: readonly PrimaryKeyColumn[],
   [value = "", ...values]: readonly string[],
   sign: "<" | ">",
   last: "<=" | ">",
 ): string {
   if (!first) return "TRUE";
-  const [column, literal] = [identifier(first.name), literalOf(first, value)];
+  const [column, literal] = [quoteIdentifier(first.name), formatKeyLiteral(first, value)];
   if (others.length === 0) return `${column} ${last} ${literal}`;
-  const rest = beyond(others, values, sign, last);
+  const rest = buildBoundCondition(others, values, sign, last);
   return `${column} ${sign}= ${literal} AND (${column} ${sign} ${literal} OR (${rest}))`;
 }
 
 /** @throws Error if the value is invalid for the column's type */
-function literalOf({ kind }: KeyColumn, value: string): string {
+function formatKeyLiteral({ kind }: PrimaryKeyColumn, value: string): string {
   if (kind === "text") return escape(value);
   const pattern = kind === "binary" ? /^[0-9A-F]*$/ : /^-?\d+(\.\d+)?$/;
   if (!pattern.test(value))
@@ -74,9 +75,9 @@ function literalOf({ kind }: KeyColumn, value: string): string {
 }
 
 /** Only integer keys are shown, because a text key could contain personal data. */
-export function inWords(
+export function describeTableChunk(
   { key }: TableShape,
-  { after, upTo }: Part,
+  { after, upTo }: TableChunk,
   rowsBefore: number,
   rows: number,
 ): string {

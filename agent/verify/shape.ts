@@ -1,8 +1,8 @@
 /** The parts of a table's definition that a checksum needs. */
 import { createHash } from "node:crypto";
 import { escape } from "mysql2";
-import { identifier } from "../../api/mysql/scopes";
-import type { Row } from "../mysqld/session";
+import { quoteIdentifier } from "../../api/mysql/scopes";
+import type { SqlRow } from "../mysqld/session";
 
 export interface TableShape {
   readonly database: string;
@@ -10,19 +10,19 @@ export interface TableShape {
   /** An SQL expression that serialises a row. */
   readonly rowText: string;
   /** The primary key columns. Empty if the table has no key by which it can be split into chunks. */
-  readonly key: readonly KeyColumn[];
+  readonly key: readonly PrimaryKeyColumn[];
   /** A hash of the column definitions, which should be equal on all members. */
   readonly digest: string;
   /** InnoDB's estimate of the data size. */
   readonly bytes: number;
 }
 
-export interface KeyColumn {
+export interface PrimaryKeyColumn {
   readonly name: string;
   readonly kind: "integer" | "number" | "text" | "binary";
 }
 
-export const columnsOf = (database: string, table: string): string =>
+export const buildTableColumnsQuery = (database: string, table: string): string =>
   `SELECT c.COLUMN_NAME name, c.DATA_TYPE type, c.COLUMN_TYPE whole, c.EXTRA extra, c.COLLATION_NAME collation, k.SEQ_IN_INDEX position,
     t.DATA_LENGTH bytes, k.SUB_PART prefix
   FROM information_schema.COLUMNS c
@@ -33,38 +33,42 @@ export const columnsOf = (database: string, table: string): string =>
   ORDER BY c.ORDINAL_POSITION`;
 
 /** Settings for comparing servers of different vendors or release series. */
-export interface Across {
+export interface CrossVersionComparison {
   /** Skips JSON columns, which MySQL 5.7 serialises differently. */
   readonly withoutJson: boolean;
 }
 
 /** Returns undefined if the table does not exist. */
-export function shapeOf(
+export function parseTableShape(
   database: string,
   table: string,
-  columns: readonly Row[],
-  across?: Across,
+  columns: readonly SqlRow[],
+  across?: CrossVersionComparison,
 ): TableShape | undefined {
   const [first] = columns;
   if (!first) return undefined;
   // Each server computes virtual columns itself.
   const stored = columns.filter((column) => !String(column["extra"]).includes("VIRTUAL"));
-  const told = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
-  const texts = told.map((column) => textOf(identifier(String(column["name"])), String(column["type"])));
-  const nulls = stored.map((column) => `ISNULL(${identifier(String(column["name"]))})`);
-  const shape = columns.map(across ? inAnySeries : ({ name, whole, position }) => [name, whole, position]);
+  const compared = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
+  const texts = compared.map((column) =>
+    buildColumnExpression(quoteIdentifier(String(column["name"])), String(column["type"])),
+  );
+  const nulls = stored.map((column) => `ISNULL(${quoteIdentifier(String(column["name"]))})`);
+  const shape = columns.map(
+    across ? normaliseAcrossVersions : ({ name, whole, position }) => [name, whole, position],
+  );
   return {
     database,
     table,
     rowText: `CONCAT_WS('#', ${[...texts, `CONCAT(${nulls.join(", ")})`].join(", ")})`,
-    key: keyOf(columns),
+    key: findChunkKey(columns),
     digest: createHash("sha256").update(JSON.stringify(shape)).digest("hex").slice(0, 16),
     bytes: Number(first["bytes"] ?? 0),
   };
 }
 
 /** Integer display widths and collation names differ between versions. */
-const inAnySeries = ({ name, type, collation, position }: Row): readonly unknown[] => [
+const normaliseAcrossVersions = ({ name, type, collation, position }: SqlRow): readonly unknown[] => [
   name,
   String(type).replace("geometrycollection", "geomcollection"),
   String(collation ?? "").replace(/^utf8_/, "utf8mb3_"),
@@ -72,7 +76,7 @@ const inAnySeries = ({ name, type, collation, position }: Row): readonly unknown
 ];
 
 /** A FLOAT would lose digits as text. Strings are compared by their bytes, whatever their collation. */
-function textOf(column: string, type: string): string {
+function buildColumnExpression(column: string, type: string): string {
   if (type === "float") return `${column} + 0e0`;
   if (type === "bit") return `${column} + 0`;
   if (type === "json") return `CAST(${column} AS CHAR)`;
@@ -80,7 +84,7 @@ function textOf(column: string, type: string): string {
   return /blob|geom|point|string|polygon|vector/.test(type) ? `SHA2(${column}, 256)` : column;
 }
 
-const KINDS: readonly (readonly [RegExp, KeyColumn["kind"]])[] = [
+const KEY_KINDS: readonly (readonly [RegExp, PrimaryKeyColumn["kind"]])[] = [
   [/^(tiny|small|medium|big)?int$/, "integer"],
   [/^decimal$/, "number"],
   [/^(var)?char$|^date(time)?$|^time(stamp)?$|^year$/, "text"],
@@ -88,13 +92,14 @@ const KINDS: readonly (readonly [RegExp, KeyColumn["kind"]])[] = [
 ];
 
 /** A key is unusable if it has a prefix column, or one that does not sort by its text, such as an ENUM. */
-function keyOf(columns: readonly Row[]): readonly KeyColumn[] {
+function findChunkKey(columns: readonly SqlRow[]): readonly PrimaryKeyColumn[] {
   const inKey = columns
     .filter(({ position }) => Number(position) > 0)
     .sort((a, b) => Number(a["position"]) - Number(b["position"]));
   const key = inKey.map(({ name, type, prefix }) => ({
     name: String(name),
-    kind: (prefix ?? null) === null ? KINDS.find(([pattern]) => pattern.test(String(type)))?.[1] : undefined,
+    kind:
+      (prefix ?? null) === null ? KEY_KINDS.find(([pattern]) => pattern.test(String(type)))?.[1] : undefined,
   }));
-  return key.every((column): column is KeyColumn => column.kind !== undefined) ? key : [];
+  return key.every((column): column is PrimaryKeyColumn => column.kind !== undefined) ? key : [];
 }

@@ -4,7 +4,7 @@ import type { MySQLCluster } from "./mysqlcluster";
 /**
  * Returns the controller's reason for rejecting a spec that was stored while the webhooks were unavailable.
  */
-export function refusedWith({ status }: Pick<MySQLCluster, "status">): string | undefined {
+export function getSpecRejection({ status }: Pick<MySQLCluster, "status">): string | undefined {
   const stalled = status?.conditions?.find(({ type }) => type === "Stalled");
   return stalled?.status === "True" && stalled.reason === "Refused" ? stalled.message : undefined;
 }
@@ -13,9 +13,9 @@ export function refusedWith({ status }: Pick<MySQLCluster, "status">): string | 
  * Returns true if the controller has accepted this generation of the spec. A rule added by a later release
  * does not reject a spec that was already accepted.
  */
-export function isAccepted(cluster: Pick<MySQLCluster, "metadata" | "status">): boolean {
+export function isSpecAccepted(cluster: Pick<MySQLCluster, "metadata" | "status">): boolean {
   const { metadata, status } = cluster;
   const isSeen =
     status?.observedGeneration !== undefined && status.observedGeneration === metadata.generation;
-  return isSeen && refusedWith(cluster) === undefined;
+  return isSeen && getSpecRejection(cluster) === undefined;
 }

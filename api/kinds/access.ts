@@ -43,10 +43,10 @@ export const ACCESS_RULES = {
   checkPromotion: "allowed",
 } as const satisfies Record<string, AccessLevel>;
 
-export type Action = keyof typeof ACCESS_RULES;
+export type CrossNamespaceAction = keyof typeof ACCESS_RULES;
 
 /** An entry of `status.access.approvals`, which only the controller writes. */
-export interface Approval {
+export interface AccessApproval {
   readonly action: "replicate" | "clone";
   /** The other cluster, as "namespace/name". */
   readonly cluster: string;
@@ -55,12 +55,12 @@ export interface Approval {
 }
 
 /** The fields of a requester or target that the decision reads. */
-export interface Party {
+export interface AccessParty {
   readonly metadata: { readonly name?: string; readonly namespace?: string };
   readonly status?: object;
 }
 
-export interface Target extends Party {
+export interface AccessTarget extends AccessParty {
   readonly spec?: {
     readonly allowedNamespaces?: readonly string[];
     readonly trustedNamespaces?: readonly string[];
@@ -78,16 +78,20 @@ export interface AccessDenial {
 }
 
 /** In a list of namespaces, this entry matches every namespace. */
-export const ALL = "*";
+export const NAMESPACE_WILDCARD = "*";
 
-export const qualifiedName = ({ metadata }: Pick<Party, "metadata">): string =>
+export const formatQualifiedName = ({ metadata }: Pick<AccessParty, "metadata">): string =>
   `${metadata.namespace ?? ""}/${metadata.name ?? ""}`;
 
 /** Returns why `requester` may not perform `action` on `target`, or undefined if it may. */
-export function accessDenial(requester: Party, action: Action, target: Target): AccessDenial | undefined {
+export function findAccessDenial(
+  requester: AccessParty,
+  action: CrossNamespaceAction,
+  target: AccessTarget,
+): AccessDenial | undefined {
   const { namespace = "" } = requester.metadata;
   if (namespace === target.metadata.namespace) return undefined;
-  const name = qualifiedName(target);
+  const name = formatQualifiedName(target);
   if (!Object.hasOwn(ACCESS_RULES, action))
     return {
       reason: "NoRule",
@@ -96,11 +100,12 @@ export function accessDenial(requester: Party, action: Action, target: Target): 
       waitsFor: `a request from the namespace of ${name}`,
     };
   const level = ACCESS_RULES[action];
-  const isIn = (list: readonly string[] = []) => list.includes(namespace) || list.includes(ALL);
+  const isIn = (list: readonly string[] = []) =>
+    list.includes(namespace) || list.includes(NAMESPACE_WILDCARD);
   if (isIn(target.spec?.trustedNamespaces)) return undefined;
   const isAllowed = isIn(target.spec?.allowedNamespaces);
   const needsTrust =
-    level === "trusted" || (level === "approved" && !findApproval(requester, action, target));
+    level === "trusted" || (level === "approved" && !findAccessApproval(requester, action, target));
   if (isAllowed && !needsTrust) return undefined;
   const verb = isAllowed ? "trust" : "allow";
   const list = needsTrust ? "trustedNamespaces" : "allowedNamespaces";
@@ -113,14 +118,18 @@ export function accessDenial(requester: Party, action: Action, target: Target): 
 }
 
 /** A switchover reverses the direction of replication, so each cluster must be entitled to follow the other. */
-export const switchoverDenial = (one: Target, other: Target): AccessDenial | undefined =>
-  accessDenial(one, "replicate", other) ?? accessDenial(other, "replicate", one);
+export const findSwitchoverDenial = (one: AccessTarget, other: AccessTarget): AccessDenial | undefined =>
+  findAccessDenial(one, "replicate", other) ?? findAccessDenial(other, "replicate", one);
 
 /** An approval to replicate covers both directions, whichever cluster records it. One to clone does not. */
-export function findApproval(requester: Party, action: Action, target: Party): Approval | undefined {
-  const recorded = (holder: Pick<MySQLCluster, "status">, other: Party) =>
+export function findAccessApproval(
+  requester: AccessParty,
+  action: CrossNamespaceAction,
+  target: AccessParty,
+): AccessApproval | undefined {
+  const recorded = (holder: Pick<MySQLCluster, "status">, other: AccessParty) =>
     holder.status?.access?.approvals?.find(
-      (one) => one.action === action && one.cluster === qualifiedName(other),
+      (one) => one.action === action && one.cluster === formatQualifiedName(other),
     );
   return recorded(requester, target) ?? (action === "replicate" ? recorded(target, requester) : undefined);
 }

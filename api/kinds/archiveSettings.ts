@@ -13,7 +13,9 @@ export interface ArchiveSettings {
 const DEFAULTS = { interval: "30s", keep: "7d" } as const;
 
 /** Returns undefined if binary logs are not archived, because there is no store or archiving is disabled. */
-export function archiveSettings({ backup }: Pick<MySQLClusterSpec, "backup">): ArchiveSettings | undefined {
+export function resolveArchiveSettings({
+  backup,
+}: Pick<MySQLClusterSpec, "backup">): ArchiveSettings | undefined {
   const { enabled = true, store, interval, keep } = backup?.archive ?? {};
   if ((backup?.stores ?? []).length === 0 || !enabled) return undefined;
   return {

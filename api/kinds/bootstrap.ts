@@ -1,7 +1,7 @@
 /** Determines where a new cluster's initial data comes from. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
-import { movesIn } from "./outside";
-import { isInPods } from "./podData";
+import { replicatesFromExternalServer } from "./outside";
+import { usesEphemeralStorage } from "./podData";
 
 type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
 
@@ -9,31 +9,36 @@ type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
  * Returns true if a Job must create the initial data, because an empty server does not satisfy
  * `bootstrap.init`.
  */
-export function beginsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boolean {
+export function bootstrapsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boolean {
   const { charset, collation, sqlFrom = [] } = bootstrap?.init ?? {};
   return charset !== undefined || collation !== undefined || sqlFrom.length > 0;
 }
 
 /** Returns true if the initial data is copied from a server that Porpoise does not manage. */
-export const beginsOutside = (spec: Spec): boolean =>
-  movesIn(spec) || spec.bootstrap?.clone?.endpoints !== undefined;
+export const bootstrapsFromExternalServer = (spec: Spec): boolean =>
+  replicatesFromExternalServer(spec) || spec.bootstrap?.clone?.endpoints !== undefined;
 
 /**
  * Returns true if the initial data is cloned from another cluster, which is the default for a replica
  * cluster. A replica cluster without persistent volumes starts empty instead, and replays all of the source's
  * binary logs.
  */
-export function beginsAsCopy(spec: Spec): boolean {
+export function bootstrapsFromCluster(spec: Spec): boolean {
   const { bootstrap, replicaOf, storage } = spec;
   if (bootstrap?.clone?.cluster !== undefined) return true;
-  const isNamed = bootstrap?.restore !== undefined || storage?.dataSource !== undefined;
-  return replicaOf !== undefined && !movesIn(spec) && !isNamed && !isInPods(spec);
+  const hasOtherSource = bootstrap?.restore !== undefined || storage?.dataSource !== undefined;
+  return (
+    replicaOf !== undefined &&
+    !replicatesFromExternalServer(spec) &&
+    !hasOtherSource &&
+    !usesEphemeralStorage(spec)
+  );
 }
 
 /** Returns true if the first instance bootstraps the cluster from data that is already on its volume. */
-export const beginsWithData = (spec: Spec): boolean =>
+export const bootstrapsWithData = (spec: Spec): boolean =>
   spec.bootstrap?.restore !== undefined ||
   spec.storage?.dataSource !== undefined ||
-  beginsWithSql(spec) ||
-  beginsOutside(spec) ||
-  beginsAsCopy(spec);
+  bootstrapsWithSql(spec) ||
+  bootstrapsFromExternalServer(spec) ||
+  bootstrapsFromCluster(spec);

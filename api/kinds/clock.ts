@@ -2,17 +2,17 @@
 import { Cron } from "croner";
 import type { MySQLBackupScheduleSpec } from "./mysqlbackupschedule";
 
-export interface Clock {
+export interface CronSchedule {
   /** Returns the first run after the given time, or undefined if there is none, as for 30 February. */
   next(after: Date): Date | undefined;
   /** Returns the last `count` runs at or before the given time, newest first. */
   last(count: number, until: Date): readonly Date[];
 }
 
-export type Times = Pick<MySQLBackupScheduleSpec, "schedule" | "timeZone">;
+export type CronScheduleSpec = Pick<MySQLBackupScheduleSpec, "schedule" | "timeZone">;
 
 /** @throws Error for an invalid expression or an unknown time zone. */
-export function clockOf({ schedule, timeZone = "UTC" }: Times): Clock {
+export function parseCronSchedule({ schedule, timeZone = "UTC" }: CronScheduleSpec): CronSchedule {
   // As in cron, 5/15 means 5-59/15.
   const cron = new Cron(schedule, { timezone: timeZone, mode: "5-part", sloppyRanges: true, paused: true });
   return {
@@ -22,28 +22,31 @@ export function clockOf({ schedule, timeZone = "UTC" }: Times): Clock {
 }
 
 /** An arbitrary date. The validity of a schedule does not depend on it. */
-const SOME_DAY = new Date(Date.UTC(2026, 0, 1));
+const REFERENCE_DATE = new Date(Date.UTC(2026, 0, 1));
 
-export interface TimesFault {
+export interface CronScheduleProblem {
   readonly field: "schedule" | "timeZone";
   /** What is wrong with the field. */
   readonly what: string;
 }
 
 /** Returns the cron library's error without its prefix, or undefined if the schedule is valid. */
-export function faultOfTimes({ schedule, timeZone }: Times): TimesFault | undefined {
-  const said = refusal({ schedule });
-  if (said !== undefined) {
-    const what = said.replace(/^CronPattern: (Syntax error, )?/, "").replace(/\.$/, "");
+export function validateCronSchedule({
+  schedule,
+  timeZone,
+}: CronScheduleSpec): CronScheduleProblem | undefined {
+  const parseError = findParseError({ schedule });
+  if (parseError !== undefined) {
+    const what = parseError.replace(/^CronPattern: (Syntax error, )?/, "").replace(/\.$/, "");
     return { field: "schedule", what };
   }
-  if (timeZone === undefined || refusal({ schedule, timeZone }) === undefined) return undefined;
+  if (timeZone === undefined || findParseError({ schedule, timeZone }) === undefined) return undefined;
   return { field: "timeZone", what: "unknown time zone" };
 }
 
-function refusal(times: Times): string | undefined {
+function findParseError(times: CronScheduleSpec): string | undefined {
   try {
-    clockOf(times).next(SOME_DAY);
+    parseCronSchedule(times).next(REFERENCE_DATE);
     return undefined;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -54,10 +57,10 @@ function refusal(times: Times): string | undefined {
  * Returns the shortest interval between the first runs of a year, or undefined if the schedule never runs.
  * @throws Error if the schedule is invalid.
  */
-export function shortestPauseMs(times: Times): number | undefined {
-  const clock = clockOf(times);
+export function computeShortestRunIntervalMs(times: CronScheduleSpec): number | undefined {
+  const clock = parseCronSchedule(times);
   const runs: Date[] = [];
-  for (let at: Date | undefined = SOME_DAY; at && runs.length < 4;) {
+  for (let at: Date | undefined = REFERENCE_DATE; at && runs.length < 4;) {
     at = clock.next(at);
     if (at) runs.push(at);
   }

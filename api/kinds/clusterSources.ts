@@ -1,11 +1,11 @@
 /** The clusters in other namespaces whose data a MySQLCluster asks for. Pure. */
-import type { Approval } from "./access";
+import type { AccessApproval } from "./access";
 import type { MySQLCluster } from "./mysqlcluster";
-import type { Path } from "./problem";
+import type { FieldPath } from "./problem";
 
-export interface ClusterSource {
-  readonly action: Approval["action"];
-  readonly path: Path;
+export interface CrossNamespaceSource {
+  readonly action: AccessApproval["action"];
+  readonly path: FieldPath;
   readonly name: string;
   readonly namespace: string;
   /** "namespace/name" */
@@ -14,7 +14,7 @@ export interface ClusterSource {
 
 type Requester = Pick<MySQLCluster, "metadata" | "spec">;
 
-export function foreignSources({ metadata, spec }: Requester): ClusterSource[] {
+export function listCrossNamespaceSources({ metadata, spec }: Requester): CrossNamespaceSource[] {
   const fields = [
     { action: "clone", path: ["spec", "bootstrap", "clone"], source: spec.bootstrap?.clone },
     { action: "replicate", path: ["spec", "replicaOf"], source: spec.replicaOf },
@@ -26,11 +26,13 @@ export function foreignSources({ metadata, spec }: Requester): ClusterSource[] {
   });
 }
 
-export const isSameRequest = (a: Approval, b: Approval): boolean =>
+export const isSameAccessRequest = (a: AccessApproval, b: AccessApproval): boolean =>
   a.action === b.action && a.cluster === b.cluster;
 
 /** The sources that a creation or an update introduces. */
-export function addedSources(next: Requester, previous?: Requester): ClusterSource[] {
-  const before = previous ? foreignSources(previous) : [];
-  return foreignSources(next).filter((source) => !before.some((one) => isSameRequest(one, source)));
+export function listAddedClusterSources(next: Requester, previous?: Requester): CrossNamespaceSource[] {
+  const before = previous ? listCrossNamespaceSources(previous) : [];
+  return listCrossNamespaceSources(next).filter(
+    (source) => !before.some((one) => isSameAccessRequest(one, source)),
+  );
 }

@@ -3,10 +3,10 @@
  * this list. Pure.
  */
 
-const ITS_OWN = ["global_status", "global_variables", "slave_status"];
+const EXPORTER_DEFAULTS = ["global_status", "global_variables", "slave_status"];
 
 /** Additional collectors that common dashboards need. Each runs one cheap query. */
-const OURS = [
+const PORPOISE_DEFAULTS = [
   "info_schema.processlist",
   "info_schema.innodb_metrics",
   "binlog_size",
@@ -15,7 +15,7 @@ const OURS = [
 ];
 
 /** These return the same values on every member, so only one member is queried. */
-const OF_CLUSTER = ["info_schema.tables", "info_schema.innodb_tablespaces", "auto_increment.columns"];
+const CLUSTER_WIDE = ["info_schema.tables", "info_schema.innodb_tablespaces", "auto_increment.columns"];
 
 const OTHERS = [
   ...["engine_innodb_status", "engine_tokudb_status", "heartbeat", "mysql.user", "slave_hosts"],
@@ -28,9 +28,14 @@ const OTHERS = [
   ...["perf_schema.tableiowaits", "perf_schema.tablelocks", "sys.user_summary"],
 ];
 
-export const COLLECTORS: readonly string[] = [...ITS_OWN, ...OURS, ...OF_CLUSTER, ...OTHERS].sort();
+export const EXPORTER_COLLECTORS: readonly string[] = [
+  ...EXPORTER_DEFAULTS,
+  ...PORPOISE_DEFAULTS,
+  ...CLUSTER_WIDE,
+  ...OTHERS,
+].sort();
 
-export interface ChosenCollectors {
+export interface EnabledCollectors {
   /** Collectors that run on every member. */
   readonly each: readonly string[];
   /** Collectors that run on one member. */
@@ -41,16 +46,18 @@ export interface ChosenCollectors {
  * @param requested additional collectors from the spec
  * @param args extra exporter arguments, which can also enable or disable collectors
  */
-export function chosenCollectors(
-  asked: readonly string[] = [],
+export function selectExporterCollectors(
+  requested: readonly string[] = [],
   args: readonly string[] = [],
-): ChosenCollectors {
-  const named = (form: RegExp): readonly string[] => args.flatMap((one) => form.exec(one)?.[1] ?? []);
-  const off = named(/^--no-collect\.([\w.]+)$/);
-  const on = named(/^--collect\.([\w.]+)$/).filter((one) => COLLECTORS.includes(one));
-  const all = [...new Set([...ITS_OWN, ...OURS, ...asked, ...on])].filter((one) => !off.includes(one));
+): EnabledCollectors {
+  const matchArgs = (form: RegExp): readonly string[] => args.flatMap((one) => form.exec(one)?.[1] ?? []);
+  const off = matchArgs(/^--no-collect\.([\w.]+)$/);
+  const on = matchArgs(/^--collect\.([\w.]+)$/).filter((one) => EXPORTER_COLLECTORS.includes(one));
+  const all = [...new Set([...EXPORTER_DEFAULTS, ...PORPOISE_DEFAULTS, ...requested, ...on])].filter(
+    (one) => !off.includes(one),
+  );
   return {
-    each: all.filter((one) => !OF_CLUSTER.includes(one)),
-    once: all.filter((one) => OF_CLUSTER.includes(one)),
+    each: all.filter((one) => !CLUSTER_WIDE.includes(one)),
+    once: all.filter((one) => CLUSTER_WIDE.includes(one)),
   };
 }

@@ -1,14 +1,20 @@
 import { expect, test } from "vitest";
-import { CONDITIONS, CONDITIONS_OF, isBad, setCondition, type Observed } from "./conditions";
+import {
+  CONDITION_REASONS,
+  CONDITIONS_BY_KIND,
+  isConditionAbnormal,
+  setCondition,
+  type ObservedCondition,
+} from "./conditions";
 
 const [T1, T2] = ["2026-11-21T10:00:00Z", "2026-11-21T11:00:00Z"];
-const down: Observed = {
+const down: ObservedCondition = {
   type: "Available",
   status: "False",
   reason: "NoPrimary",
   message: "shop has no primary.",
 };
-const up: Observed = {
+const up: ObservedCondition = {
   type: "Available",
   status: "True",
   reason: "AsExpected",
@@ -40,10 +46,12 @@ test.each([
   ["Reconciling", "False", false],
   ["Failed", "True", true],
   ["Failed", "False", false],
-] as const)("%s=%s is abnormal: %s", (type, status, bad) => expect(isBad({ type, status })).toBe(bad));
+] as const)("%s=%s is abnormal: %s", (type, status, bad) =>
+  expect(isConditionAbnormal({ type, status })).toBe(bad),
+);
 
 test("every condition belongs to a kind, and every kind starts with Ready or Complete", () => {
-  const told = new Set<string>(Object.values(CONDITIONS_OF).flat());
-  expect([...told].sort()).toEqual(Object.keys(CONDITIONS).sort());
-  for (const types of Object.values(CONDITIONS_OF)) expect(types[0]).toMatch(/^(Ready|Complete)$/);
+  const usedTypes = new Set<string>(Object.values(CONDITIONS_BY_KIND).flat());
+  expect([...usedTypes].sort()).toEqual(Object.keys(CONDITION_REASONS).sort());
+  for (const types of Object.values(CONDITIONS_BY_KIND)) expect(types[0]).toMatch(/^(Ready|Complete)$/);
 });

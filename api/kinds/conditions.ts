@@ -10,7 +10,7 @@
  * The reasons of each condition type in its abnormal state. Ready takes the reason of the first abnormal
  * condition. Complete=False is not an error: its reason reports the action's progress.
  */
-export const CONDITIONS = {
+export const CONDITION_REASONS = {
   Ready: [
     "ClusterMissing",
     "NotAdmitted",
@@ -64,10 +64,10 @@ export const CONDITIONS = {
   Failed: ["Refused", "TimedOut", "Cancelled", "ClusterMissing", "Error"],
 } as const;
 
-export type ConditionType = keyof typeof CONDITIONS;
+export type ConditionType = keyof typeof CONDITION_REASONS;
 
 /** The conditions of each kind, in the order in which the status lists them. */
-export const CONDITIONS_OF = {
+export const CONDITIONS_BY_KIND = {
   MySQLCluster: [
     "Ready",
     "Available",
@@ -97,24 +97,27 @@ export const CONDITIONS_OF = {
 /**
  * Reasons reserved for future use. The compiler rejects code that reports them while they are in this list.
  */
-export const NOT_TOLD_YET = ["Fenced", "Promoting"] as const;
+export const RESERVED_CONDITION_REASONS = ["Fenced", "Promoting"] as const;
 
-type BadReason = Exclude<(typeof CONDITIONS)[ConditionType][number], (typeof NOT_TOLD_YET)[number]>;
+type AbnormalReason = Exclude<
+  (typeof CONDITION_REASONS)[ConditionType][number],
+  (typeof RESERVED_CONDITION_REASONS)[number]
+>;
 
 /** Kubernetes requires a reason even when a condition is in its normal state. */
-export const GOOD = "AsExpected";
-export type Reason = BadReason | typeof GOOD;
+export const HEALTHY_REASON = "AsExpected";
+export type ConditionReason = AbnormalReason | typeof HEALTHY_REASON;
 
 /**
  * These conditions are abnormal when True (the kstatus convention, plus Failed). The others are abnormal when
  * False.
  */
-export const BAD_WHEN_TRUE: readonly ConditionType[] = ["Reconciling", "Stalled", "Failed"];
+export const ABNORMAL_TRUE_CONDITIONS: readonly ConditionType[] = ["Reconciling", "Stalled", "Failed"];
 
-export interface Condition {
+export interface StatusCondition {
   readonly type: ConditionType;
   readonly status: "True" | "False" | "Unknown";
-  readonly reason: Reason;
+  readonly reason: ConditionReason;
   /** A sentence that says what was observed and, if it is abnormal, what happens next. */
   readonly message: string;
   readonly observedGeneration?: number;
@@ -123,32 +126,32 @@ export interface Condition {
 }
 
 /** A condition before its transition time is assigned. */
-export type Observed = Omit<Condition, "lastTransitionTime">;
+export type ObservedCondition = Omit<StatusCondition, "lastTransitionTime">;
 
 /**
  * Returns the list with the condition added or replaced. The transition time becomes `now` (RFC 3339) only if
  * the status changed. An unchanged condition returns the same list, so that the status write can be skipped.
  */
 export function setCondition(
-  conditions: readonly Condition[],
-  observed: Observed,
+  conditions: readonly StatusCondition[],
+  observed: ObservedCondition,
   now: string,
-): readonly Condition[] {
+): readonly StatusCondition[] {
   const at = conditions.findIndex(({ type }) => type === observed.type);
   const before = conditions[at];
   const lastTransitionTime = before?.status === observed.status ? before.lastTransitionTime : now;
-  const next: Condition = { ...observed, lastTransitionTime };
+  const next: StatusCondition = { ...observed, lastTransitionTime };
   if (before === undefined) return [...conditions, next];
-  if (same(before, next)) return conditions;
+  if (isSameCondition(before, next)) return conditions;
   return conditions.map((condition, i) => (i === at ? next : condition));
 }
 
 /** Returns true if the condition reports a problem or unfinished work. Unknown does not count as True. */
-export function isBad({ type, status }: Pick<Condition, "type" | "status">): boolean {
-  return BAD_WHEN_TRUE.includes(type) ? status === "True" : status !== "True";
+export function isConditionAbnormal({ type, status }: Pick<StatusCondition, "type" | "status">): boolean {
+  return ABNORMAL_TRUE_CONDITIONS.includes(type) ? status === "True" : status !== "True";
 }
 
-function same(a: Condition, b: Condition): boolean {
+function isSameCondition(a: StatusCondition, b: StatusCondition): boolean {
   return (
     a.status === b.status &&
     a.reason === b.reason &&

@@ -3,19 +3,24 @@
  * before the new writer accepts writes. It is removed once the cluster's data records the same change. Pure.
  */
 import { ANNOTATION } from "./labels";
-import type { Metadata } from "./metadata";
+import type { KubernetesMetadata } from "./metadata";
 
-export interface Deposition {
+export interface ForcedDemotion {
   readonly epoch: number;
   /** The new writer's cluster ID. `by` is its name, in the format of `status.replicaOf.source`. */
   readonly writer: string;
   readonly by: string;
 }
 
-export const formatDeposition = ({ epoch, writer, by }: Deposition): string => `${by} ${writer} ${epoch}`;
+export const formatForcedDemotion = ({ epoch, writer, by }: ForcedDemotion): string =>
+  `${by} ${writer} ${epoch}`;
 
 /** A malformed annotation is ignored. */
-export function depositionOf({ metadata }: { readonly metadata: Metadata }): Deposition | undefined {
+export function readForcedDemotion({
+  metadata,
+}: {
+  readonly metadata: KubernetesMetadata;
+}): ForcedDemotion | undefined {
   const text = metadata.annotations?.[ANNOTATION.deposed] ?? "";
   const [, by, writer = "", epoch] = /^([^\s/@]+[/@][^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
   return by === undefined ? undefined : { epoch: Number(epoch), writer, by };

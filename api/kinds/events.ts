@@ -3,7 +3,7 @@
  * administrator's attention. Some reasons are reserved for future features and are never emitted.
  */
 
-export const EVENTS = {
+export const EVENT_TYPE_BY_REASON = {
   Created: "Normal",
   PrimaryElected: "Normal",
   SwitchedOver: "Normal",
@@ -56,7 +56,7 @@ export const EVENTS = {
   Reverted: "Normal",
 } as const satisfies Record<string, "Normal" | "Warning">;
 
-export type EventReason = keyof typeof EVENTS;
+export type EventReason = keyof typeof EVENT_TYPE_BY_REASON;
 
 /** The content of an event. The code that records it supplies the involved object. */
 export interface ClusterEvent {

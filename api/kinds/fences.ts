@@ -3,32 +3,36 @@
  * MySQLOperation adds and removes the entries. Pure.
  */
 import { ANNOTATION } from "./labels";
-import type { Metadata } from "./metadata";
+import type { KubernetesMetadata } from "./metadata";
 
 /** Who requested the fence, and when (RFC 3339). */
-export interface Fence {
+export interface InstanceFence {
   readonly by: string;
   readonly since: string;
 }
 
-export type Fences = Readonly<Record<string, Fence>>;
+export type FencesByInstance = Readonly<Record<string, InstanceFence>>;
 
 /** Malformed entries are ignored. */
-export function fencesOf({ metadata }: { readonly metadata: Metadata }): Fences {
+export function readFencedInstances({
+  metadata,
+}: {
+  readonly metadata: KubernetesMetadata;
+}): FencesByInstance {
   const text = metadata.annotations?.[ANNOTATION.fenced];
   try {
     const all = Object.entries(JSON.parse(text ?? "{}") as object);
-    return Object.fromEntries(all.filter((entry): entry is [string, Fence] => isFence(entry[1])));
+    return Object.fromEntries(all.filter((entry): entry is [string, InstanceFence] => isFence(entry[1])));
   } catch {
     return {};
   }
 }
 
-function isFence(value: unknown): value is Fence {
-  const { by, since } = (value ?? {}) as Partial<Record<keyof Fence, unknown>>;
+function isFence(value: unknown): value is InstanceFence {
+  const { by, since } = (value ?? {}) as Partial<Record<keyof InstanceFence, unknown>>;
   return typeof by === "string" && typeof since === "string";
 }
 
 /** Returns null, which removes the annotation, if no instance is fenced. */
-export const formatFences = (fences: Fences): string | null =>
+export const formatFenceAnnotation = (fences: FencesByInstance): string | null =>
   Object.keys(fences).length === 0 ? null : JSON.stringify(fences);

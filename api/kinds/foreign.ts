@@ -5,7 +5,7 @@ import { LABEL } from "./labels";
  * @param object the object's kind and name
  * @param owner the cluster that the object's label names, if any
  */
-export function notOursText(object: string, owner: string | undefined, cluster: string): string {
+export function describeNameConflict(object: string, owner: string | undefined, cluster: string): string {
   if (owner !== undefined)
     return `${object} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`;
   const what = `${object} is not managed by Porpoise (it has no label ${LABEL.cluster}: ${cluster}) and was not modified.`;

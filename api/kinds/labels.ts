@@ -126,33 +126,33 @@ export const ANNOTATION = {
  * tracks by `app.kubernetes.io/instance`, it treats them as part of an application and would prune them
  * because they are not in Git. Flux prunes only what it applied, so it needs no annotation.
  */
-export const UNPRUNED = {
+export const NO_PRUNE_ANNOTATIONS = {
   "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
   "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
 } as const;
 
 /** Returns the annotations that an ownerless object is missing. Values that a user has set are preserved. */
-export function lackingUnpruned({
+export function findMissingNoPruneAnnotations({
   annotations = {},
   ownerReferences = [],
 }: {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly ownerReferences?: readonly object[];
 }): Readonly<Record<string, string>> | undefined {
-  const missing = Object.entries(UNPRUNED).filter(([key]) => annotations[key] === undefined);
+  const missing = Object.entries(NO_PRUNE_ANNOTATIONS).filter(([key]) => annotations[key] === undefined);
   return ownerReferences.length > 0 || missing.length === 0 ? undefined : Object.fromEntries(missing);
 }
 
-export const FINALIZER = "porpoise.dev/cleanup";
-export const MANAGER = "porpoise";
+export const CLEANUP_FINALIZER = "porpoise.dev/cleanup";
+export const MANAGER_NAME = "porpoise";
 
 /** Labels of every object that belongs to the cluster. */
-export function clusterLabels(cluster: string, component: string): Record<string, string> {
+export function buildClusterLabels(cluster: string, component: string): Record<string, string> {
   return {
     [LABEL.name]: "mysql",
     [LABEL.instance]: cluster,
     [LABEL.component]: component,
-    [LABEL.managedBy]: MANAGER,
+    [LABEL.managedBy]: MANAGER_NAME,
     [LABEL.cluster]: cluster,
   };
 }

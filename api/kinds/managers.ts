@@ -2,7 +2,7 @@
  * Finds the fields that a GitOps tool manages, from metadata.managedFields. The tool reverts any other change
  * to such a field at its next sync. Pure.
  */
-import type { Metadata } from "./metadata";
+import type { KubernetesMetadata } from "./metadata";
 
 /** Patterns for field manager names, each with the tool's display name. */
 const TOOLS: readonly (readonly [RegExp, string])[] = [
@@ -21,35 +21,35 @@ interface Managed {
 }
 
 interface Owned {
-  readonly metadata: Metadata;
+  readonly metadata: KubernetesMetadata;
 }
 
 /** Returns the GitOps tool that manages any part of the object, if there is one. */
-export function toolOf({ metadata }: Owned): string | undefined {
+export function findGitOpsTool({ metadata }: Owned): string | undefined {
   const { managedFields = [] } = metadata as Managed;
-  return managedFields.flatMap(({ manager = "" }) => toolNamed(manager) ?? [])[0];
+  return managedFields.flatMap(({ manager = "" }) => identifyTool(manager) ?? [])[0];
 }
 
-const toolNamed = (manager: string): string | undefined =>
+const identifyTool = (manager: string): string | undefined =>
   TOOLS.find(([pattern]) => pattern.test(manager))?.[1];
 
 /** Maps each managed leaf of the spec, such as "spec.config.max_connections", to the tool that owns it. */
-export function toolsByField({ metadata }: Owned): ReadonlyMap<string, string> {
+export function mapFieldsToGitOpsTools({ metadata }: Owned): ReadonlyMap<string, string> {
   const { managedFields = [] } = metadata as Managed;
   return new Map(
     managedFields.flatMap(({ manager = "", fieldsV1 }) => {
-      const tool = toolNamed(manager);
+      const tool = identifyTool(manager);
       const spec = fieldsV1?.["f:spec"];
       return tool === undefined || spec === undefined
         ? []
-        : leaves(spec, "spec").map((field) => [field, tool] as const);
+        : listLeafFields(spec, "spec").map((field) => [field, tool] as const);
     }),
   );
 }
 
 /** The "." key and list items (k:, v:) are not fields. A list counts as one field. */
-function leaves(fields: Fields, at: string): string[] {
+function listLeafFields(fields: Fields, at: string): string[] {
   const inner = Object.entries(fields).filter(([key]) => key.startsWith("f:"));
   if (inner.length === 0) return [at];
-  return inner.flatMap(([key, below]) => leaves(below, `${at}.${key.slice(2)}`));
+  return inner.flatMap(([key, below]) => listLeafFields(below, `${at}.${key.slice(2)}`));
 }

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { serverId } from "../mysql/serverId";
-import { membersOf, votersOf } from "./members";
+import { computeServerId } from "../mysql/serverId";
+import { listDeclaredMembers, listDeclaredVoters } from "./members";
 import type { MySQLClusterSpec } from "./mysqlcluster";
-import { restartOrder } from "../plan/rollout";
+import { sortInRestartOrder } from "../plan/rollout";
 
 const shop = (spec: MySQLClusterSpec) => ({ metadata: { name: "shop", namespace: "retail" }, spec });
 
@@ -22,7 +22,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     ["shop-0 voter", "shop-reports-0 learner", "shop-reports-1 learner", "shop-hourago-0 learner 1h"],
   ],
 ])("lists the members of a cluster with %s", (_, spec, list) => {
-  const text = membersOf(shop(spec)).map(
+  const text = listDeclaredMembers(shop(spec)).map(
     ({ name, kind, delay }) => `${name} ${kind}${delay === "0s" ? "" : ` ${delay}`}`,
   );
   expect(text).toEqual(list);
@@ -32,7 +32,7 @@ test("server IDs count up from serverIdBase and never collide with those of read
   const pools = [..."abcdef"].map((name) => ({ name }));
   const idsAt = (serverIdBase: number) => {
     const cluster = shop({ serverIdBase, skipOrdinals: [1], readReplicas: pools });
-    return membersOf(cluster).map((member) => serverId(cluster, member));
+    return listDeclaredMembers(cluster).map((member) => computeServerId(cluster, member));
   };
   expect(idsAt(100).slice(0, 3)).toEqual([100, 102, 103]);
   const [, , , ...others] = idsAt(100);
@@ -41,13 +41,17 @@ test("server IDs count up from serverIdBase and never collide with those of read
 
 test("the instances and the witness vote, but read replicas do not", () => {
   const spec = { instances: 2, witness: {}, readReplicas: [{ name: "reports" }] };
-  expect(votersOf(shop(spec)).map(({ name }) => name)).toEqual(["shop-0", "shop-1", "shop-witness"]);
+  expect(listDeclaredVoters(shop(spec)).map(({ name }) => name)).toEqual([
+    "shop-0",
+    "shop-1",
+    "shop-witness",
+  ]);
 });
 
 test("restarts read replicas first and the primary last", () => {
   const spec = { instances: 4, witness: {}, readReplicas: [{ name: "reports", instances: 2 }] };
   // The schema allows four instances with a witness, so this spec covers every kind of member.
-  expect(restartOrder(membersOf(shop(spec)), "shop-2").map(({ name }) => name)).toEqual([
+  expect(sortInRestartOrder(listDeclaredMembers(shop(spec)), "shop-2").map(({ name }) => name)).toEqual([
     "shop-reports-1",
     "shop-reports-0",
     "shop-witness",

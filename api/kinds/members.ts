@@ -2,49 +2,64 @@
  * Lists the members that a MySQLCluster's spec declares: the instances, the witness and the read replicas.
  * Admission, the controller and the intent all use this list.
  */
-import { instanceOrdinals, withDefaults, type MySQLCluster, type MySQLClusterSpec } from "./mysqlcluster";
-import { names } from "./names";
+import {
+  listInstanceOrdinals,
+  applyClusterDefaults,
+  type MySQLCluster,
+  type MySQLClusterSpec,
+} from "./mysqlcluster";
+import { resourceNames } from "./names";
 
 export type MemberKind = "voter" | "witness" | "learner";
 
 /** "" for spec.instances, "witness", or the name of a pool. Members of a group share a pod template. */
-export type GroupName = string;
-export const VOTERS: GroupName = "";
-export const WITNESS: GroupName = "witness";
+export type MemberGroupName = string;
+export const INSTANCES_GROUP: MemberGroupName = "";
+export const WITNESS_GROUP: MemberGroupName = "witness";
 
-export interface SpecMember {
+export interface DeclaredMember {
   /** Instance name: "shop-0", "shop-witness", "shop-reports-0". */
   readonly name: string;
   readonly kind: MemberKind;
-  readonly group: GroupName;
+  readonly group: MemberGroupName;
   /** The member's ordinal within its group. */
   readonly ordinal: number;
   /** The replication delay of a read replica, or "0s" for none. */
   readonly delay: string;
 }
 
-export type ReadReplicas = NonNullable<MySQLClusterSpec["readReplicas"]>[number];
+export type ReadReplicaPoolSpec = NonNullable<MySQLClusterSpec["readReplicas"]>[number];
 
 /** Returns the instances by ordinal, then the witness, then the pools. */
-export function membersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): readonly SpecMember[] {
+export function listDeclaredMembers(
+  cluster: Pick<MySQLCluster, "metadata" | "spec">,
+): readonly DeclaredMember[] {
   const c = cluster.metadata.name;
-  const spec = withDefaults(cluster.spec);
+  const spec = applyClusterDefaults(cluster.spec);
   const { witness, readReplicas = [] } = spec;
   const plain = { delay: "0s" } as const;
   return [
-    ...instanceOrdinals(spec).map((ordinal): SpecMember => ({
-      name: names.instance(c, ordinal),
+    ...listInstanceOrdinals(spec).map((ordinal): DeclaredMember => ({
+      name: resourceNames.instance(c, ordinal),
       kind: "voter",
-      group: VOTERS,
+      group: INSTANCES_GROUP,
       ordinal,
       ...plain,
     })),
     ...(witness
-      ? [{ name: names.witness(c), kind: "witness", group: WITNESS, ordinal: 0, ...plain } as const]
+      ? [
+          {
+            name: resourceNames.witness(c),
+            kind: "witness",
+            group: WITNESS_GROUP,
+            ordinal: 0,
+            ...plain,
+          } as const,
+        ]
       : []),
     ...readReplicas.flatMap(({ name: pool, instances: size = 1, delay = "0s" }) =>
-      range(size).map((ordinal): SpecMember => ({
-        name: names.poolInstance(c, pool, ordinal),
+      range(size).map((ordinal): DeclaredMember => ({
+        name: resourceNames.poolInstance(c, pool, ordinal),
         kind: "learner",
         group: pool,
         ordinal,
@@ -55,8 +70,10 @@ export function membersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): rea
 }
 
 /** Members with a vote: the instances and the witness. */
-export function votersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): readonly SpecMember[] {
-  return membersOf(cluster).filter(({ kind }) => kind !== "learner");
+export function listDeclaredVoters(
+  cluster: Pick<MySQLCluster, "metadata" | "spec">,
+): readonly DeclaredMember[] {
+  return listDeclaredMembers(cluster).filter(({ kind }) => kind !== "learner");
 }
 
 /**
@@ -64,13 +81,13 @@ export function votersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): read
  * pods. Until they are replaced, the cluster can tolerate only the pod deletions that the controller performs
  * itself.
  */
-export function deletedVolumesOf(
+export function listDeletedVoterVolumes(
   cluster: Pick<MySQLCluster, "metadata" | "spec" | "status">,
 ): readonly string[] {
-  const voters = votersOf(cluster).map(({ name }) => name);
+  const voters = listDeclaredVoters(cluster).map(({ name }) => name);
   return (cluster.status?.members ?? [])
     .filter(({ name, volumeDeleted }) => volumeDeleted === true && voters.includes(name))
-    .map(({ name }) => names.dataVolume(name));
+    .map(({ name }) => resourceNames.dataVolume(name));
 }
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);

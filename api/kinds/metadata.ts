@@ -9,7 +9,7 @@ export interface OwnerReference {
   readonly blockOwnerDeletion?: boolean;
 }
 
-export interface Metadata {
+export interface KubernetesMetadata {
   readonly name: string;
   readonly namespace?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -27,6 +27,6 @@ export interface Metadata {
 }
 
 /** The metadata of a Porpoise custom resource. All of them are namespaced. */
-export interface ObjectMeta extends Metadata {
+export interface NamespacedMetadata extends KubernetesMetadata {
   readonly namespace: string;
 }

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { MySQLClusterDefaults } from "../generated/mysqlcluster";
 import {
-  instanceNames,
-  memoryOf,
-  withDefaults,
+  listInstanceNames,
+  getMysqlMemory,
+  applyClusterDefaults,
   type MySQLCluster,
   type MySQLClusterSpec,
 } from "./mysqlcluster";
@@ -16,12 +16,12 @@ const cluster = (spec: MySQLClusterSpec = {}): MySQLCluster => ({
 });
 
 test("an empty spec defaults to three instances", () => {
-  expect(withDefaults(undefined)).toEqual(MySQLClusterDefaults);
-  expect(instanceNames(cluster())).toEqual(["shop-0", "shop-1", "shop-2"]);
+  expect(applyClusterDefaults(undefined)).toEqual(MySQLClusterDefaults);
+  expect(listInstanceNames(cluster())).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
 test("defaults fill in only the fields that the spec omits", () => {
-  const spec = withDefaults({
+  const spec = applyClusterDefaults({
     instances: 5,
     resources: { requests: { memory: "4Gi" } },
     storage: { accessModes: ["ReadWriteOncePod"] },
@@ -34,6 +34,6 @@ test("defaults fill in only the fields that the spec omits", () => {
 });
 
 test("MySQL's memory is the limit if set, and otherwise the request", () => {
-  expect(memoryOf(cluster())).toBe("1Gi");
-  expect(memoryOf(cluster({ resources: { limits: { memory: "16Gi" } } }))).toBe("16Gi");
+  expect(getMysqlMemory(cluster())).toBe("1Gi");
+  expect(getMysqlMemory(cluster({ resources: { limits: { memory: "16Gi" } } }))).toBe("16Gi");
 });

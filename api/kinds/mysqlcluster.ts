@@ -1,5 +1,5 @@
 /** The MySQLCluster resource. Its types are generated from crds/mysqlcluster.yaml. */
-import type { ObjectMeta } from "./metadata";
+import type { NamespacedMetadata } from "./metadata";
 import {
   MySQLClusterDefaults,
   type DefaultedMySQLClusterSpec,
@@ -10,7 +10,7 @@ import { API_VERSION } from "./names";
 import { parseQuantity } from "./quantity";
 
 /** A value of `spec.config`. */
-export type OptionValue = string | number | boolean;
+export type MysqlOptionValue = string | number | boolean;
 
 export type {
   DefaultedMySQLClusterSpec,
@@ -22,12 +22,12 @@ export type {
 
 export const MYSQLCLUSTER_KIND = "MySQLCluster";
 
-export type { ObjectMeta };
+export type { NamespacedMetadata };
 
 export interface MySQLCluster {
   readonly apiVersion: typeof API_VERSION;
   readonly kind: typeof MYSQLCLUSTER_KIND;
-  readonly metadata: ObjectMeta;
+  readonly metadata: NamespacedMetadata;
   /**
    * Always present, because the schema defaults it to {}. In tests and files its fields may be missing their
    * defaults: see `applyClusterDefaults`.
@@ -40,29 +40,29 @@ export interface MySQLCluster {
  * Returns the spec with the schema's defaults, as the API server would store it. Objects at admission already
  * have their defaults, but objects from tests and files do not.
  */
-export function withDefaults(spec: MySQLClusterSpec | undefined): DefaultedMySQLClusterSpec {
-  return overlay(MySQLClusterDefaults, belowLists(spec ?? {})) as DefaultedMySQLClusterSpec;
+export function applyClusterDefaults(spec: MySQLClusterSpec | undefined): DefaultedMySQLClusterSpec {
+  return overlay(MySQLClusterDefaults, applyListItemDefaults(spec ?? {})) as DefaultedMySQLClusterSpec;
 }
 
 /**
  * Applies defaults inside list items. The schema cannot do this, because tools that merge manifests compare
  * lists as a whole and would report a permanent difference.
  */
-function belowLists(spec: MySQLClusterSpec): MySQLClusterSpec {
+function applyListItemDefaults(spec: MySQLClusterSpec): MySQLClusterSpec {
   const { readReplicas, backup } = spec;
   const stores = backup?.stores?.map((store) =>
     store.s3 ? { ...store, s3: { pathStyle: false, ...store.s3 } } : store,
   );
   return {
     ...spec,
-    ...(readReplicas && { readReplicas: readReplicas.map(poolWithDefaults) }),
+    ...(readReplicas && { readReplicas: readReplicas.map(applyPoolDefaults) }),
     ...(stores && { backup: { ...backup, stores } }),
   };
 }
 
 type Pool = NonNullable<MySQLClusterSpec["readReplicas"]>[number];
 
-const poolWithDefaults = (pool: Pool): Pool => ({
+const applyPoolDefaults = (pool: Pool): Pool => ({
   instances: 1,
   delay: "0s",
   ...pool,
@@ -70,9 +70,9 @@ const poolWithDefaults = (pool: Pool): Pool => ({
 });
 
 /** Deeply merges `overrides` into `defaults`. The defaults contain no maps, so every key is a field. */
-function overlay(defaults: object, written: object): object {
+function overlay(defaults: object, overrides: object): object {
   const merged: Record<string, unknown> = { ...defaults };
-  for (const [field, value] of Object.entries(written) as [string, unknown][]) {
+  for (const [field, value] of Object.entries(overrides) as [string, unknown][]) {
     const below = merged[field];
     if (value === undefined || value === null) continue;
     merged[field] = isObject(below) && isObject(value) ? overlay(below, value) : value;
@@ -84,7 +84,7 @@ const isObject = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Returns the lowest ordinals that are not in `skipOrdinals`, one for each instance. */
-export function instanceOrdinals({
+export function listInstanceOrdinals({
   instances,
   skipOrdinals = [],
 }: Pick<DefaultedMySQLClusterSpec, "instances" | "skipOrdinals">): number[] {
@@ -93,16 +93,16 @@ export function instanceOrdinals({
 }
 
 /** Names of the instances, by ordinal: "shop-0", "shop-1", … */
-export function instanceNames(cluster: MySQLCluster): string[] {
-  const ordinals = instanceOrdinals(withDefaults(cluster.spec));
+export function listInstanceNames(cluster: MySQLCluster): string[] {
+  const ordinals = listInstanceOrdinals(applyClusterDefaults(cluster.spec));
   return ordinals.map((ordinal) => `${cluster.metadata.name}-${ordinal}`);
 }
 
 /** Memory of each MySQL container as a quantity: the limit, else the request (which has a default). */
-export function memoryOf(cluster: MySQLCluster): string {
-  const { limits, requests } = withDefaults(cluster.spec).resources;
+export function getMysqlMemory(cluster: MySQLCluster): string {
+  const { limits, requests } = applyClusterDefaults(cluster.spec).resources;
   return String(limits?.memory ?? requests.memory);
 }
 
 /** Returns the memory on which the defaults and percentages in my.cnf are based. */
-export const memoryBytes = (cluster: MySQLCluster): number => parseQuantity(memoryOf(cluster));
+export const getMysqlMemoryBytes = (cluster: MySQLCluster): number => parseQuantity(getMysqlMemory(cluster));

@@ -6,18 +6,22 @@ import {
   type MySQLOperationStatus,
 } from "../generated/mysqloperation";
 import { parseDurationMs } from "./duration";
-import type { ApiObject } from "./object";
+import type { PorpoiseResource } from "./object";
 
 export type { MySQLOperationSpec, MySQLOperationStatus } from "../generated/mysqloperation";
 
 export const MYSQLOPERATION_KIND = "MySQLOperation";
 
-export type MySQLOperation = ApiObject<typeof MYSQLOPERATION_KIND, MySQLOperationSpec, MySQLOperationStatus>;
+export type MySQLOperation = PorpoiseResource<
+  typeof MYSQLOPERATION_KIND,
+  MySQLOperationSpec,
+  MySQLOperationStatus
+>;
 
 export type OperationType = MySQLOperationSpec["type"];
 
 /** The operation types that this release implements. Admission rejects the others. */
-export const SUPPORTED_TYPES = [
+export const SUPPORTED_OPERATION_TYPES = [
   "switchover",
   "restart",
   "rebuild",
@@ -32,14 +36,14 @@ export const SUPPORTED_TYPES = [
   "verify",
   "promote",
 ] as const;
-export type SupportedType = (typeof SUPPORTED_TYPES)[number];
+export type SupportedOperationType = (typeof SUPPORTED_OPERATION_TYPES)[number];
 
-export function isSupported(type: OperationType): type is SupportedType {
-  return (SUPPORTED_TYPES as readonly string[]).includes(type);
+export function isSupportedOperationType(type: OperationType): type is SupportedOperationType {
+  return (SUPPORTED_OPERATION_TYPES as readonly string[]).includes(type);
 }
 
 /** The spec with the schema's defaults, as the API server would store it. */
-export function withOperationDefaults(spec: MySQLOperationSpec): DefaultedMySQLOperationSpec {
+export function applyOperationDefaults(spec: MySQLOperationSpec): DefaultedMySQLOperationSpec {
   return { ...MySQLOperationDefaults, ...spec };
 }
 
@@ -47,10 +51,10 @@ export function withOperationDefaults(spec: MySQLOperationSpec): DefaultedMySQLO
  * The cap on `timeout`. An operation's preconditions do not hold for weeks, and an unfinished operation
  * blocks all others.
  */
-export const TIMEOUT_MAX = "7d";
+export const MAX_OPERATION_TIMEOUT = "7d";
 
 /** Returns `timeout`, capped at MAX_OPERATION_TIMEOUT. */
-export function timeoutOf({ timeout }: Pick<DefaultedMySQLOperationSpec, "timeout">): string {
-  const isLonger = parseDurationMs(timeout) > parseDurationMs(TIMEOUT_MAX);
-  return isLonger ? TIMEOUT_MAX : String(timeout);
+export function getOperationTimeout({ timeout }: Pick<DefaultedMySQLOperationSpec, "timeout">): string {
+  const isLonger = parseDurationMs(timeout) > parseDurationMs(MAX_OPERATION_TIMEOUT);
+  return isLonger ? MAX_OPERATION_TIMEOUT : String(timeout);
 }

@@ -1,9 +1,13 @@
 /** The MySQLReadPool resource. Its types are generated from crds/mysqlreadpool.yaml. */
 import type { MySQLReadPoolSpec, MySQLReadPoolStatus } from "../generated/mysqlreadpool";
-import type { ApiObject } from "./object";
+import type { PorpoiseResource } from "./object";
 
 export type { MySQLReadPoolSpec, MySQLReadPoolStatus } from "../generated/mysqlreadpool";
 
 export const MYSQLREADPOOL_KIND = "MySQLReadPool";
 
-export type MySQLReadPool = ApiObject<typeof MYSQLREADPOOL_KIND, MySQLReadPoolSpec, MySQLReadPoolStatus>;
+export type MySQLReadPool = PorpoiseResource<
+  typeof MYSQLREADPOOL_KIND,
+  MySQLReadPoolSpec,
+  MySQLReadPoolStatus
+>;

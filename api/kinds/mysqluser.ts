@@ -1,14 +1,14 @@
 /** The MySQLUser resource. Its types are generated from crds/mysqluser.yaml. */
 import type { MySQLUserSpec, MySQLUserStatus } from "../generated/mysqluser";
-import type { ApiObject } from "./object";
+import type { PorpoiseResource } from "./object";
 
 export type { MySQLUserSpec, MySQLUserStatus } from "../generated/mysqluser";
 
 export const MYSQLUSER_KIND = "MySQLUser";
 
-export type MySQLUser = ApiObject<typeof MYSQLUSER_KIND, MySQLUserSpec, MySQLUserStatus>;
+export type MySQLUser = PorpoiseResource<typeof MYSQLUSER_KIND, MySQLUserSpec, MySQLUserStatus>;
 
 /** Name of the account in MySQL. */
-export function accountName({ metadata, spec }: MySQLUser): string {
+export function getAccountName({ metadata, spec }: MySQLUser): string {
   return spec.name ?? metadata.name;
 }

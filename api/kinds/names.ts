@@ -2,16 +2,16 @@
  * Defines the names of all Kubernetes objects. `c` is the name of a MySQLCluster, at most 32 characters long.
  */
 
-export const GROUP = "porpoise.dev";
-export const API_VERSION = `${GROUP}/v1`;
+export const API_GROUP = "porpoise.dev";
+export const API_VERSION = `${API_GROUP}/v1`;
 
 /** The namespace and `app` label of the controller's pods. Pepr does not allow other values. */
-export const CONTROLLER = { namespace: "pepr-system", app: "pepr-porpoise-watcher" } as const;
+export const CONTROLLER_PODS = { namespace: "pepr-system", app: "pepr-porpoise-watcher" } as const;
 
 /** The common name prefix of a CA that the controller generated for a cluster. */
-export const AUTHORITY = "porpoise ";
+export const CA_COMMON_NAME_PREFIX = "porpoise ";
 
-export const names = {
+export const resourceNames = {
   /** The name of an instance and of its StatefulSet. */
   instance: (c: string, ordinal: number): string => `${c}-${ordinal}`,
   /** An instance of a pool of read replicas. */
@@ -68,35 +68,35 @@ export const names = {
 } as const;
 
 /** Every Secret that cluster `c` has: accounts, certificates, their CA. */
-export const secretNames = (c: string): readonly string[] => [
-  names.rootSecret(c),
-  names.appSecret(c),
-  names.systemSecret(c),
-  names.caSecret(c),
-  names.tlsSecret(c),
-  names.agentSecret(c),
-  names.proxy(c),
+export const listClusterSecretNames = (c: string): readonly string[] => [
+  resourceNames.rootSecret(c),
+  resourceNames.appSecret(c),
+  resourceNames.systemSecret(c),
+  resourceNames.caSecret(c),
+  resourceNames.tlsSecret(c),
+  resourceNames.agentSecret(c),
+  resourceNames.proxy(c),
 ];
 
 /**
  * Returns the DNS name of an instance's pod. publishNotReadyAddresses makes it resolve before the pod is
  * ready.
  */
-export function instanceHost(c: string, instance: string, namespace: string): string {
-  return `${names.pod(instance)}.${names.instancesService(c)}.${namespace}.svc`;
+export function buildInstanceHostname(c: string, instance: string, namespace: string): string {
+  return `${resourceNames.pod(instance)}.${resourceNames.instancesService(c)}.${namespace}.svc`;
 }
 
 /**
  * Returns the instance name in a member ID, `<instance>.<nonce>`. An instance whose volume was wiped keeps
  * its name but becomes a new member.
  */
-export function instanceOfMember(memberId: string): string {
+export function getInstanceName(memberId: string): string {
   const dot = memberId.lastIndexOf(".");
   return dot < 0 ? memberId : memberId.slice(0, dot);
 }
 
 /** Ordinal of an instance of cluster `c`, or undefined when the name is not one of its instances. */
-export function ordinalOf(c: string, instance: string): number | undefined {
+export function parseInstanceOrdinal(c: string, instance: string): number | undefined {
   const match = new RegExp(`^${c}-(\\d+)$`).exec(instance);
   return match?.[1] === undefined ? undefined : Number(match[1]);
 }

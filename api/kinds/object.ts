@@ -1,11 +1,11 @@
 /** The shape that all Porpoise custom resources share. */
 import { API_VERSION } from "./names";
-import type { ObjectMeta } from "./mysqlcluster";
+import type { NamespacedMetadata } from "./mysqlcluster";
 
-export interface ApiObject<Kind extends string = string, Spec = object, Status = object> {
+export interface PorpoiseResource<Kind extends string = string, Spec = object, Status = object> {
   readonly apiVersion: typeof API_VERSION;
   readonly kind: Kind;
-  readonly metadata: ObjectMeta;
+  readonly metadata: NamespacedMetadata;
   readonly spec: Spec;
   readonly status?: Status;
 }
@@ -17,6 +17,6 @@ export interface ClusterRef {
 }
 
 /** Returns the namespace of the referenced cluster, which defaults to the object's own namespace. */
-export function clusterNamespaceOf({ metadata, spec }: ApiObject<string, ClusterRef>): string {
+export function getClusterNamespace({ metadata, spec }: PorpoiseResource<string, ClusterRef>): string {
   return spec.clusterNamespace ?? metadata.namespace;
 }

@@ -6,11 +6,11 @@ import type { MySQLClusterSpec } from "./mysqlcluster";
  * is no limit.
  * @param userInterval `spec.rotate` of the MySQLUser
  */
-export function passwordAgeMs(
-  own: string | undefined,
+export function computeMaxPasswordAgeMs(
+  userInterval: string | undefined,
   passwords: MySQLClusterSpec["passwords"],
 ): number | undefined {
-  const rotate = own ?? passwords?.rotate;
+  const rotate = userInterval ?? passwords?.rotate;
   const ages = [rotate, passwords?.policy?.lifetime].flatMap((age) =>
     age === undefined ? [] : [parseDurationMs(age)],
   );

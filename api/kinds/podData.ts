@@ -4,5 +4,5 @@ import type { MySQLClusterSpec } from "./mysqlcluster";
 /**
  * Returns true if instances have no persistent volumes. A recreated pod then starts empty but still votes.
  */
-export const isInPods = ({ storage }: Pick<MySQLClusterSpec, "storage">): boolean =>
+export const usesEphemeralStorage = ({ storage }: Pick<MySQLClusterSpec, "storage">): boolean =>
   storage?.emptyDir !== undefined;

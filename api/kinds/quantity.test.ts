@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
-  canonicalQuantity,
-  exactQuantity,
+  canonicaliseQuantity,
+  parseQuantityNanos,
   formatMysqlSize,
   formatQuantity,
   parseMysqlSize,
@@ -64,7 +64,7 @@ test.each<[string | number, string]>([
   ["500m", "500m"],
   ["16Gi", "16Gi"],
   ["128M", "128M"],
-])("the canonical form of %s is %s", (text, canonical) => expect(canonicalQuantity(text)).toBe(canonical));
+])("the canonical form of %s is %s", (text, canonical) => expect(canonicaliseQuantity(text)).toBe(canonical));
 
 const UNITS = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const quantity = fc
@@ -74,9 +74,9 @@ const quantity = fc
 test("canonicalisation preserves the value and is idempotent", () => {
   fc.assert(
     fc.property(quantity, (text) => {
-      const canonical = canonicalQuantity(text);
-      expect(exactQuantity(canonical)).toBe(exactQuantity(text));
-      expect(canonicalQuantity(canonical)).toBe(canonical);
+      const canonical = canonicaliseQuantity(text);
+      expect(parseQuantityNanos(canonical)).toBe(parseQuantityNanos(text));
+      expect(canonicaliseQuantity(canonical)).toBe(canonical);
     }),
   );
 });
@@ -85,11 +85,11 @@ test("two quantities have the same canonical form if and only if they are equal"
   const other = fc
     .tuple(fc.nat({ max: 64 }), fc.constantFrom("", "k", "Ki", "Mi"))
     .map((parts) => parts.join(""));
-  const inKi = (text: string): string => `${Number(exactQuantity(text) ?? 0) / 1e9 / 1024}Ki`;
+  const inKi = (text: string): string => `${Number(parseQuantityNanos(text) ?? 0) / 1e9 / 1024}Ki`;
   fc.assert(
     fc.property(other, other, (a, b) => {
-      expect(canonicalQuantity(a) === canonicalQuantity(b)).toBe(parseQuantity(a) === parseQuantity(b));
-      expect(canonicalQuantity(inKi(a))).toBe(canonicalQuantity(a));
+      expect(canonicaliseQuantity(a) === canonicaliseQuantity(b)).toBe(parseQuantity(a) === parseQuantity(b));
+      expect(canonicaliseQuantity(inKi(a))).toBe(canonicaliseQuantity(a));
     }),
   );
 });

@@ -20,7 +20,7 @@ const QUANTITY = /^\+?(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,2})|([a-zA-Z]*))$/;
  * Returns a quantity in billionths, rounded up as Kubernetes does, or undefined if it is invalid. Negative
  * values are invalid, as in the schema.
  */
-export function exactQuantity(text: string | number): bigint | undefined {
+export function parseQuantityNanos(text: string | number): bigint | undefined {
   const [, whole = "", part = "", exponent = "0", unit = ""] = QUANTITY.exec(String(text)) ?? [];
   const factor = BILLIONTHS.get(unit);
   if (factor === undefined || whole + part === "") return undefined;
@@ -33,8 +33,8 @@ export function exactQuantity(text: string | number): bigint | undefined {
  * Returns the quantity as the smallest possible integer with a unit. Users normally write it that way, so
  * most values are unchanged. Invalid text is returned as it is.
  */
-export function canonicalQuantity(text: string | number): string {
-  const exact = exactQuantity(text);
+export function canonicaliseQuantity(text: string | number): string {
+  const exact = parseQuantityNanos(text);
   if (exact === undefined || exact === 0n) return exact === undefined ? String(text) : "0";
   let [unit, number] = ["n", exact];
   for (const [name, factor] of BILLIONTHS)
@@ -44,7 +44,7 @@ export function canonicalQuantity(text: string | number): string {
 
 /** Returns a memory or storage quantity in bytes. @throws Error if the text is not a quantity. */
 export function parseQuantity(text: string | number): number {
-  const exact = exactQuantity(text);
+  const exact = parseQuantityNanos(text);
   if (exact === undefined)
     throw new Error(`invalid quantity "${text}": use a number followed by Ki, Mi, Gi or Ti`);
   return Number(exact / 10n ** 9n);

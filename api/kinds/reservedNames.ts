@@ -17,4 +17,5 @@ export const isReservedDatabase = (name: string): boolean =>
  * Returns true for names that are reserved only as a precaution. They give no extra access, so a cluster that
  * has used one since 0.1.0 may keep it.
  */
-export const isHarmless = (name: string): boolean => /^(root$|porpoise(?!(_repl|_link)?$))/i.test(name);
+export const isHarmlessReservedName = (name: string): boolean =>
+  /^(root$|porpoise(?!(_repl|_link)?$))/i.test(name);

@@ -3,10 +3,10 @@
  * the rules in package.json from which the roles are installed, and docs/rbac.md. Pure.
  */
 
-export const VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"] as const;
-export type Verb = (typeof VERBS)[number];
+export const RBAC_VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"] as const;
+export type RbacVerb = (typeof RBAC_VERBS)[number];
 
-export interface Right {
+export interface RbacPermission {
   readonly apiVersion: string;
   readonly kinds: readonly string[];
   /** Restricts the permission to a subresource. */
@@ -17,10 +17,10 @@ export interface Right {
    * With `watch`, the controller caches its clusters' objects of these kinds, and each change triggers a
    * reconcile.
    */
-  readonly verbs: readonly Verb[];
+  readonly verbs: readonly RbacVerb[];
   /** Why the permission is needed. It completes a sentence in docs/rbac.md that starts with "The account". */
   readonly why: string;
 }
 
 /** The verbs for objects that the controller applies, watches, and deletes when they are no longer needed. */
-export const KEEP: readonly Verb[] = VERBS.filter((verb) => verb !== "update");
+export const MANAGED_RESOURCE_VERBS: readonly RbacVerb[] = RBAC_VERBS.filter((verb) => verb !== "update");

@@ -1,9 +1,9 @@
 /** Annotations that keep a cluster with outdated data from becoming a second writer (docs/adr/0043). Pure. */
 import { ANNOTATION } from "./labels";
-import type { Metadata } from "./metadata";
+import type { KubernetesMetadata } from "./metadata";
 
 interface Annotated {
-  readonly metadata: Metadata;
+  readonly metadata: KubernetesMetadata;
 }
 
 export const formatWriterEpoch = (epoch: number): string => (epoch === Infinity ? "unknown" : String(epoch));
@@ -12,19 +12,19 @@ export const formatWriterEpoch = (epoch: number): string => (epoch === Infinity 
 export const parseWriterEpoch = (text = "0"): number => (/^\d{1,15}$/.test(text) ? Number(text) : Infinity);
 
 /** The lowest epoch in which the cluster may be the writer: 0 for any, Infinity if its role is unknown. */
-export const minimumWriterEpochOf = ({ metadata }: Annotated): number =>
+export const readMinimumWriterEpoch = ({ metadata }: Annotated): number =>
   parseWriterEpoch(metadata.annotations?.[ANNOTATION.writerEpoch]);
 
 /** A forced promotion, recorded on the promoted cluster because the lost one may have no object. */
-export interface Takeover {
+export interface ForcedTakeover {
   /** The cluster ID of the former writer. */
   readonly former: string;
   readonly epoch: number;
 }
 
-export const formatTakeover = ({ former, epoch }: Takeover): string => `${former} ${epoch}`;
+export const formatForcedTakeover = ({ former, epoch }: ForcedTakeover): string => `${former} ${epoch}`;
 
-export function takeoverOf({ metadata }: Annotated): Takeover | undefined {
+export function readForcedTakeover({ metadata }: Annotated): ForcedTakeover | undefined {
   const text = metadata.annotations?.[ANNOTATION.tookOver] ?? "";
   const [, former, epoch] = /^([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
   return former === undefined ? undefined : { former, epoch: Number(epoch) };

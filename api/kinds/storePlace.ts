@@ -2,23 +2,23 @@
 import type { MySQLClusterSpec } from "./mysqlcluster";
 import type { MySQLBackupStoreSpec } from "./mysqlbackupstore";
 
-export type StorePlace = Omit<MySQLBackupStoreSpec, "allowedNamespaces">;
+export type StoreLocationSpec = Omit<MySQLBackupStoreSpec, "allowedNamespaces">;
 
 /** An entry of spec.backup.stores: an inline location or a reference to a MySQLBackupStore. */
-export type NamedStore = NonNullable<NonNullable<MySQLClusterSpec["backup"]>["stores"]>[number];
+export type ClusterStoreEntry = NonNullable<NonNullable<MySQLClusterSpec["backup"]>["stores"]>[number];
 
 /** Joins the parts with slashes, ignoring their own leading and trailing slashes. */
-export const joinPath = (...parts: readonly (string | undefined)[]): string =>
+export const joinStorePath = (...parts: readonly (string | undefined)[]): string =>
   parts
     .map((part) => (part ?? "").replace(/^\/+|\/+$/g, ""))
     .filter((part) => part !== "")
     .join("/");
 
 /** Returns the location for display, such as s3://shop-mysql/prod. */
-export function locationOf({ s3, gcs, azure, pvc, nfs }: StorePlace, path = ""): string {
-  if (s3) return `s3://${joinPath(s3.bucket, s3.prefix, path)}`;
-  if (gcs) return `gs://${joinPath(gcs.bucket, gcs.prefix, path)}`;
-  if (azure) return `azure://${joinPath(azure.container, azure.prefix, path)}`;
-  if (pvc) return `pvc://${joinPath(pvc.claimName, pvc.path, path)}`;
-  return `nfs://${joinPath(nfs?.server, nfs?.path, path)}`;
+export function formatStoreUrl({ s3, gcs, azure, pvc, nfs }: StoreLocationSpec, path = ""): string {
+  if (s3) return `s3://${joinStorePath(s3.bucket, s3.prefix, path)}`;
+  if (gcs) return `gs://${joinStorePath(gcs.bucket, gcs.prefix, path)}`;
+  if (azure) return `azure://${joinStorePath(azure.container, azure.prefix, path)}`;
+  if (pvc) return `pvc://${joinStorePath(pvc.claimName, pvc.path, path)}`;
+  return `nfs://${joinStorePath(nfs?.server, nfs?.path, path)}`;
 }

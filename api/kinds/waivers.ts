@@ -2,7 +2,7 @@
 import { ANNOTATION } from "./labels";
 import type { MySQLCluster } from "./mysqlcluster";
 
-export function isAllowed({ metadata }: Pick<MySQLCluster, "metadata">, waiver: string): boolean {
+export function hasWaiver({ metadata }: Pick<MySQLCluster, "metadata">, waiver: string): boolean {
   const names = metadata.annotations?.[ANNOTATION.allow] ?? "";
   return names.split(",").some((name) => name.trim() === waiver);
 }

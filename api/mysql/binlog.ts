@@ -6,16 +6,16 @@
  * 9.7.4. Untagged GTIDs have type 33. Tagged GTIDs have type 42 and use the self-describing serialisation
  * (`libs/mysql/serialization`). PREVIOUS_GTIDS (35) has two layouts, distinguished by byte 7.
  */
-import { formatGtidSet, parseGtidSet, uuidText, type GtidSet } from "./gtid";
+import { formatGtidSet, parseGtidSet, formatUuid, type GtidSet } from "./gtid";
 
-export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
-export const ENCRYPTED_MAGIC = Buffer.from([0xfd, 0x62, 0x69, 0x6e]);
-export const HEADER_BYTES = 19;
+export const BINLOG_MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
+export const ENCRYPTED_BINLOG_MAGIC = Buffer.from([0xfd, 0x62, 0x69, 0x6e]);
+export const EVENT_HEADER_BYTES = 19;
 /** The part of a GTID event that is read. It covers the UUID, the number and a tag of up to 32 characters. */
-export const GTID_BYTES = 128;
+export const GTID_EVENT_PREFIX_BYTES = 128;
 
 /** The type codes of binary log events. */
-export const EVENT = {
+export const BINLOG_EVENT = {
   query: 2,
   stop: 3,
   rotate: 4,
@@ -36,16 +36,16 @@ export const EVENT = {
 } as const;
 
 /** The event types that start a transaction with a GTID. */
-export const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
+export const GTID_EVENT_TYPES: ReadonlySet<number> = new Set([BINLOG_EVENT.gtid, BINLOG_EVENT.taggedGtid]);
 
-export interface EventHeader {
+export interface BinlogEventHeader {
   readonly type: number;
   /** Header, body and checksum. */
   readonly length: number;
 }
 
 /** Replaces Buffer's out-of-range error with one that describes the problem with the log. */
-const whole =
+const withTruncationError =
   <A extends unknown[], T>(read: (...from: A) => T) =>
   (...from: A): T => {
     try {
@@ -56,10 +56,10 @@ const whole =
   };
 
 /** @throws Error when the bytes cannot be a header. */
-export function eventHeader(bytes: Buffer): EventHeader {
+export function parseBinlogEventHeader(bytes: Buffer): BinlogEventHeader {
   const type = bytes.readUInt8(4);
   const length = bytes.readUInt32LE(9);
-  if (type === 0 || length < HEADER_BYTES)
+  if (type === 0 || length < EVENT_HEADER_BYTES)
     throw new Error(`invalid event header: type ${type}, length ${length}`);
   return { type, length };
 }
@@ -67,15 +67,15 @@ export function eventHeader(bytes: Buffer): EventHeader {
 /**
  * Returns `uuid:7` or `uuid:tag:7`. `body` starts after the header. @throws Error if the event is malformed.
  */
-export const gtidOf = whole((type: number, body: Buffer): string => {
-  if (type === EVENT.taggedGtid) return taggedGtid(body);
+export const parseGtidEvent = withTruncationError((type: number, body: Buffer): string => {
+  if (type === BINLOG_EVENT.taggedGtid) return parseTaggedGtid(body);
   // One byte of flags, 16 of UUID, 8 of number.
-  return `${uuidText(body.subarray(1, 17))}:${wholeNumber(body, 17)}`;
+  return `${formatUuid(body.subarray(1, 17))}:${readSafeInteger(body, 17)}`;
 });
 
 /** Each field is preceded by its ID: 0 flags, 1 UUID (16 integers), 2 transaction number, 3 tag. */
-function taggedGtid(body: Buffer): string {
-  const read = reader(body);
+function parseTaggedGtid(body: Buffer): string {
+  const read = createReader(body);
   read.number(); // version
   read.number(); // length of the message
   read.number(); // last field that must be understood
@@ -88,7 +88,7 @@ function taggedGtid(body: Buffer): string {
   const gno = (zigzag >> 1n) ^ -(zigzag & 1n);
   expectField(read.number(), 3);
   const tag = read.bytes(Number(read.number())).toString("latin1");
-  return [uuidText(uuid), ...(tag === "" ? [] : [tag]), gno.toString()].join(":");
+  return [formatUuid(uuid), ...(tag === "" ? [] : [tag]), gno.toString()].join(":");
 }
 
 function expectField(got: bigint, wanted: number): void {
@@ -97,26 +97,26 @@ function expectField(got: bigint, wanted: number): void {
 }
 
 /** `body` excludes the checksum. @throws Error if the event is malformed. */
-export const previousGtids = whole((body: Buffer): GtidSet => {
+export const parsePreviousGtidsEvent = withTruncationError((body: Buffer): GtidSet => {
   const tagged = body.readUInt8(7) === 1;
-  const sources = tagged ? body.readUIntLE(1, 6) : wholeNumber(body, 0);
-  const read = reader(body, 8);
+  const sources = tagged ? body.readUIntLE(1, 6) : readSafeInteger(body, 0);
+  const read = createReader(body, 8);
   const parts: string[] = [];
   for (let source = 0; source < sources; source += 1) {
-    const uuid = uuidText(read.bytes(16));
+    const uuid = formatUuid(read.bytes(16));
     const tag = tagged ? read.bytes(Number(read.number())).toString("latin1") : "";
     const name = tag === "" ? uuid : `${uuid}:${tag}`;
-    const intervals = wholeNumber(read.bytes(8), 0);
+    const intervals = readSafeInteger(read.bytes(8), 0);
     for (let interval = 0; interval < intervals; interval += 1) {
-      const first = wholeNumber(read.bytes(8), 0);
-      const end = wholeNumber(read.bytes(8), 0); // Exclusive.
+      const first = readSafeInteger(read.bytes(8), 0);
+      const end = readSafeInteger(read.bytes(8), 0); // Exclusive.
       parts.push(`${name}:${first}-${end - 1}`);
     }
   }
   return parseGtidSet(parts.join(","));
 });
 
-export interface TransactionHead {
+export interface TransactionHeader {
   readonly gtid: string;
   /** The total size of the transaction's events, including the GTID event and all checksums. */
   readonly bytes: number;
@@ -125,36 +125,39 @@ export interface TransactionHead {
 }
 
 /** Parses a GTID event. `body` starts after the header. @throws Error if the event is malformed. */
-export const transactionHead = whole((type: number, body: Buffer): TransactionHead => {
-  const gtid = gtidOf(type, body);
-  return { gtid, ...(type === EVENT.taggedGtid ? taggedTimes(body) : times(body)) };
+export const parseTransactionHeader = withTruncationError((type: number, body: Buffer): TransactionHeader => {
+  const gtid = parseGtidEvent(type, body);
+  return {
+    gtid,
+    ...(type === BINLOG_EVENT.taggedGtid ? parseTaggedTimeAndLength(body) : parseTimeAndLength(body)),
+  };
 });
 
 /**
  * The 7-byte timestamps follow the flags, UUID, number, a type byte and two group commit counters. The packed
  * transaction length comes after them.
  */
-const TIMES_AT = 42;
+const TIMESTAMPS_OFFSET = 42;
 /** This bit is set in the immediate commit timestamp if the original commit timestamp follows. */
 const ORIGINAL_FOLLOWS = 0x80;
 
-function times(body: Buffer): Omit<TransactionHead, "gtid"> {
-  const hasOriginal = (body.readUInt8(TIMES_AT + 6) & ORIGINAL_FOLLOWS) !== 0;
-  const at = hasOriginal ? TIMES_AT + 7 : TIMES_AT;
+function parseTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
+  const hasOriginal = (body.readUInt8(TIMESTAMPS_OFFSET + 6) & ORIGINAL_FOLLOWS) !== 0;
+  const at = hasOriginal ? TIMESTAMPS_OFFSET + 7 : TIMESTAMPS_OFFSET;
   const committed = body.readUIntLE(at, 4) + body.readUIntLE(at + 4, 3) * 2 ** 32;
-  return { committed, bytes: packedNumber(body, at + 7) };
+  return { committed, bytes: readPackedInteger(body, at + 7) };
 }
 
 /** Values up to 250 take one byte. Otherwise, the first byte encodes how many bytes follow. */
-function packedNumber(body: Buffer, at: number): number {
+function readPackedInteger(body: Buffer, at: number): number {
   const first = body.readUInt8(at);
   if (first <= 250) return first;
-  return first === 254 ? wholeNumber(body, at + 1) : body.readUIntLE(at + 1, first - 250);
+  return first === 254 ? readSafeInteger(body, at + 1) : body.readUIntLE(at + 1, first - 250);
 }
 
 /** Fields 6 and 7 are the timestamps, and field 8 is the length. Field 7 is omitted if it equals field 6. */
-function taggedTimes(body: Buffer): Omit<TransactionHead, "gtid"> {
-  const read = reader(body);
+function parseTaggedTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
+  const read = createReader(body);
   const found = new Map<number, number>();
   for (let skipped = 0; skipped < 3; skipped += 1) read.number();
   while (!found.has(8)) {
@@ -170,7 +173,7 @@ function taggedTimes(body: Buffer): Omit<TransactionHead, "gtid"> {
  * Returns true if events end in a 4-byte checksum. The byte before the format description's own checksum
  * indicates this.
  */
-export const hasChecksum = whole(
+export const hasEventChecksums = withTruncationError(
   (formatDescriptionBody: Buffer): boolean =>
     formatDescriptionBody.readUInt8(formatDescriptionBody.length - 5) === 1,
 );
@@ -180,7 +183,7 @@ interface Reader {
   bytes(count: number): Buffer;
 }
 
-function reader(buffer: Buffer, start = 0): Reader {
+function createReader(buffer: Buffer, start = 0): Reader {
   let at = start;
   const bytes = (count: number): Buffer => {
     if (count < 0 || at + count > buffer.length) throw new Error("the binary log event is truncated");
@@ -205,13 +208,13 @@ function reader(buffer: Buffer, start = 0): Reader {
   };
 }
 
-function wholeNumber(bytes: Buffer, offset: number): number {
+function readSafeInteger(bytes: Buffer, offset: number): number {
   const value = bytes.readBigUInt64LE(offset);
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(`number too large in a binary log: ${value}`);
   return Number(value);
 }
 
 /** Combines GTIDs into the canonical text of one set. */
-export function gtidText(gtids: readonly string[]): string {
+export function formatGtidList(gtids: readonly string[]): string {
   return formatGtidSet(parseGtidSet(gtids.join(",")));
 }

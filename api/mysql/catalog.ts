@@ -4,19 +4,19 @@
  * effect until the rollout reaches that cluster (capabilities/catalog/). Pure.
  */
 import { ANNOTATION } from "../kinds/labels";
-import type { ApiObject } from "../kinds/object";
-import { seriesOf } from "./versions";
+import type { PorpoiseResource } from "../kinds/object";
+import { getMysqlSeriesName } from "./versions";
 
 /** The data of a catalog ConfigMap, which maps series or patch versions to full image references. */
-export type Catalog = Readonly<Record<string, string>>;
+export type ImageCatalog = Readonly<Record<string, string>>;
 
-interface ImageWords {
+interface ImageSpec {
   readonly version: string | number;
   readonly image?: string;
   readonly imageCatalog?: string;
 }
 
-export interface Taken {
+export interface AdoptedImage {
   /** For example "catalog mysql 9.7" or "release 9.7". A different source means that the spec has changed. */
   readonly source: string;
   readonly image: string;
@@ -25,18 +25,20 @@ export interface Taken {
 }
 
 /** Returns where the image comes from when `spec.image` is not set. */
-export const sourceOf = ({ imageCatalog, version }: ImageWords): string =>
-  imageCatalog === undefined ? `release ${seriesOf(version)}` : `catalog ${imageCatalog} ${version}`;
+export const getImageSource = ({ imageCatalog, version }: ImageSpec): string =>
+  imageCatalog === undefined
+    ? `release ${getMysqlSeriesName(version)}`
+    : `catalog ${imageCatalog} ${version}`;
 
 /** Returns the entry for the exact version, or else the entry for its series. */
-export const imageIn = (catalog: Catalog, version: string | number): string | undefined =>
-  catalog[String(version)] ?? catalog[seriesOf(version)];
+export const findCatalogImage = (catalog: ImageCatalog, version: string | number): string | undefined =>
+  catalog[String(version)] ?? catalog[getMysqlSeriesName(version)];
 
 /**
  * Returns the problem as a predicate that follows the image's name. A catalog image must be pinned to a
  * version.
  */
-export function faultOfImage(image: string): string | undefined {
+export function validateCatalogImage(image: string): string | undefined {
   if (!/^[\w.-]+(:\d+)?(\/[\w.-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/.test(image))
     return "is not a valid image reference";
   if (image.includes("@")) return undefined;
@@ -45,16 +47,18 @@ export function faultOfImage(image: string): string | undefined {
   return tag === "latest" ? "uses the mutable tag latest" : undefined;
 }
 
-type Annotated = { readonly metadata: Pick<ApiObject["metadata"], "annotations"> };
+type Annotated = { readonly metadata: Pick<PorpoiseResource["metadata"], "annotations"> };
 
 /**
  * Returns the recorded image regardless of the current spec, or undefined if the annotation is missing or
  * malformed.
  */
-export function noteOf({ metadata }: Annotated): Taken | undefined {
+export function readAdoptedImage({ metadata }: Annotated): AdoptedImage | undefined {
   try {
-    const note = JSON.parse(metadata.annotations?.[ANNOTATION.takenImage] ?? "") as Partial<Taken> | null;
-    const { source, image, at } = note ?? {};
+    const adopted = JSON.parse(
+      metadata.annotations?.[ANNOTATION.takenImage] ?? "",
+    ) as Partial<AdoptedImage> | null;
+    const { source, image, at } = adopted ?? {};
     return typeof source === "string" && typeof image === "string" && typeof at === "string"
       ? { source, image, at }
       : undefined;
@@ -64,7 +68,9 @@ export function noteOf({ metadata }: Annotated): Taken | undefined {
 }
 
 /** Returns the recorded image if its source still matches the spec. */
-export function takenImage(cluster: Annotated & { readonly spec: ImageWords }): string | undefined {
-  const note = noteOf(cluster);
-  return note?.source === sourceOf(cluster.spec) ? note.image : undefined;
+export function getCurrentAdoptedImage(
+  cluster: Annotated & { readonly spec: ImageSpec },
+): string | undefined {
+  const adopted = readAdoptedImage(cluster);
+  return adopted?.source === getImageSource(cluster.spec) ? adopted.image : undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Bandwidth limits for cloning. The agents apply them, and change plans use them to estimate durations. Pure.
  */
-import { bareOption } from "./options";
+import { toBareOptionName } from "./options";
 
 /**
  * The default limit for each kind of donor. A cloud volume or a 1 Gbit/s link carries about 120 MiB/s (gp3:
@@ -12,16 +12,16 @@ import { bareOption } from "./options";
  */
 export const CLONE_MIB_PER_S = { replica: 64, primary: 32, nobody: 0 } as const;
 
-export type CloneDonor = keyof typeof CLONE_MIB_PER_S;
+export type CloneDonorRole = keyof typeof CLONE_MIB_PER_S;
 
 /** The option with which a user overrides the limit. */
 export const CLONE_BANDWIDTH_OPTION = "clone_max_data_bandwidth";
 
 /** Returns the effective limit, or 0 for no limit. `config` is `spec.config`. */
-export function cloneMibPerS(
-  donor: CloneDonor,
+export function getCloneBandwidthMibPerS(
+  donor: CloneDonorRole,
   config: Readonly<Record<string, string | number | boolean>> = {},
 ): number {
-  const asked = Object.entries(config).find(([name]) => bareOption(name) === CLONE_BANDWIDTH_OPTION);
-  return asked === undefined ? CLONE_MIB_PER_S[donor] : Number(asked[1]);
+  const override = Object.entries(config).find(([name]) => toBareOptionName(name) === CLONE_BANDWIDTH_OPTION);
+  return override === undefined ? CLONE_MIB_PER_S[donor] : Number(override[1]);
 }

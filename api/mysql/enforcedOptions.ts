@@ -3,10 +3,10 @@
  * could make fencing miss a writer, break replication or delay a failover. All of these options are dynamic,
  * so existing clusters are corrected without a restart. Pure.
  */
-import { bareOption } from "./options";
+import { toBareOptionName } from "./options";
 import { parseMysqlSize } from "../kinds/quantity";
 
-interface Enforced {
+interface EnforcedOption {
   readonly value: string;
   /**
    * Makes `value` a maximum or a minimum. Values within the bound are allowed, as is 0, which disables the
@@ -18,26 +18,33 @@ interface Enforced {
   readonly byAgents?: true;
 }
 
-const LARGEST: Enforced = { value: "1073741824", why: "a replica stops at any row that exceeds this limit" };
+const REPLICA_PACKET_SIZE: EnforcedOption = {
+  value: "1073741824",
+  why: "a replica stops at any row that exceeds this limit",
+};
 
 /**
  * A replica starts its workers one at a time after each failover. On a busy machine with 9.7.4, 1,024 workers
  * took 10 to 40 s, and four took 0.1 s.
  */
-const WORKERS: Enforced = { value: "64", bound: "most", why: "more workers delay every failover" };
+const MAX_APPLIER_WORKERS: EnforcedOption = {
+  value: "64",
+  bound: "most",
+  why: "more workers delay every failover",
+};
 
 /**
  * A member that was down or was just cloned needs the logs written since. Without them it is cloned
  * repeatedly.
  */
-const KEPT: Enforced = {
+const MIN_BINLOG_RETENTION: EnforcedOption = {
   value: "600",
   bound: "least",
   why: "a member that was offline needs the binary logs to catch up",
 };
 
 /** A donor rejects a clone if the value is smaller (error 3957). */
-const PACKET: Enforced = {
+const MIN_PACKET_SIZE: EnforcedOption = {
   value: "2097152",
   bound: "least",
   why: "cloning a member fails with a smaller value",
@@ -48,41 +55,41 @@ const PACKET: Enforced = {
  * whole tables (measured on 9.7.4). A server that last started with OFF must therefore start with OFF again
  * (agent/mysqld/redoChecksums.ts).
  */
-const CHECKED: Enforced = { value: "ON", why: "a crash could lose commits", byAgents: true };
+const REDO_CHECKSUMS: EnforcedOption = { value: "ON", why: "a crash could lose commits", byAgents: true };
 
-const ENFORCED: Readonly<Record<string, Enforced>> = {
-  binlog_expire_logs_seconds: KEPT,
-  innodb_log_checksums: CHECKED,
-  max_allowed_packet: PACKET,
+const ENFORCED: Readonly<Record<string, EnforcedOption>> = {
+  binlog_expire_logs_seconds: MIN_BINLOG_RETENTION,
+  innodb_log_checksums: REDO_CHECKSUMS,
+  max_allowed_packet: MIN_PACKET_SIZE,
   // With ON, the process list omits sessions for which the performance schema has no capacity.
   performance_schema_show_processlist: {
     value: "OFF",
     why: "the agents need a complete process list to find writing sessions",
   },
-  replica_max_allowed_packet: LARGEST,
-  replica_parallel_workers: WORKERS,
-  slave_max_allowed_packet: LARGEST,
-  slave_parallel_workers: WORKERS,
+  replica_max_allowed_packet: REPLICA_PACKET_SIZE,
+  replica_parallel_workers: MAX_APPLIER_WORKERS,
+  slave_max_allowed_packet: REPLICA_PACKET_SIZE,
+  slave_parallel_workers: MAX_APPLIER_WORKERS,
 };
 
 /** Returns the value that replaces `value` in my.cnf, or undefined if it is not replaced. */
-export function enforcedInFile(option: string, value: string): string | undefined {
-  const held = enforcedValue(option, value);
-  return held?.byAgents === true ? undefined : held?.value;
+export function getEnforcedConfigValue(option: string, value: string): string | undefined {
+  const enforced = findEnforcedOption(option, value);
+  return enforced?.byAgents === true ? undefined : enforced?.value;
 }
 
 /** Returns the override and its reason, or undefined if `value` (in my.cnf syntax) is allowed. */
-export function enforcedValue(option: string, value: string): Enforced | undefined {
-  const held = ENFORCED[bareOption(option)];
-  if (held === undefined || plain(held.value) === plain(value)) return undefined;
-  const [asked, bound] = [Number(plain(value)), Number(held.value)];
-  if (held.bound === "most") return asked > bound ? held : undefined;
-  if (held.bound === "least") return asked > 0 && asked < bound ? held : undefined;
-  return held;
+export function findEnforcedOption(option: string, value: string): EnforcedOption | undefined {
+  const enforced = ENFORCED[toBareOptionName(option)];
+  if (enforced === undefined || normaliseValue(enforced.value) === normaliseValue(value)) return undefined;
+  const [requested, bound] = [Number(normaliseValue(value)), Number(enforced.value)];
+  if (enforced.bound === "most") return requested > bound ? enforced : undefined;
+  if (enforced.bound === "least") return requested > 0 && requested < bound ? enforced : undefined;
+  return enforced;
 }
 
 /** Converts booleans to 1 or 0, and sizes to bytes. */
-function plain(value: string): string {
+function normaliseValue(value: string): string {
   if (/^(on|true)$/i.test(value)) return "1";
   if (/^(off|false)$/i.test(value)) return "0";
   return String(parseMysqlSize(value) ?? value);

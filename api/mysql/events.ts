@@ -3,13 +3,13 @@
  * them. Pure.
  */
 import { LINK_USERNAME } from "../kinds/reservedNames";
-import { HEADER_BYTES } from "./binlog";
+import { EVENT_HEADER_BYTES } from "./binlog";
 
 /**
  * Agent tables that are specific to one cluster. The `event` and `site` tables describe the data, so they are
  * not listed.
  */
-export const OF_ONE_CLUSTER: ReadonlySet<string> = new Set([
+export const CLUSTER_LOCAL_TABLES: ReadonlySet<string> = new Set([
   "porpoise.term",
   "porpoise.nudge",
   "porpoise.account",
@@ -17,11 +17,11 @@ export const OF_ONE_CLUSTER: ReadonlySet<string> = new Set([
 ]);
 
 /** The accounts with which a cluster's members authenticate to each other. */
-export type OwnAccounts = readonly string[];
+export type InternalAccountNames = readonly string[];
 
 /** The length-prefixed, null-terminated names follow the table ID (6 bytes) and the flags (2 bytes). */
-export function tableOf(event: Buffer): string {
-  const at = HEADER_BYTES + 8;
+export function readMappedTableName(event: Buffer): string {
+  const at = EVENT_HEADER_BYTES + 8;
   const database = event.readUInt8(at);
   const table = event.readUInt8(at + 1 + database + 1);
   const name = (from: number, length: number): string => event.toString("utf8", from, from + length);
@@ -29,29 +29,29 @@ export function tableOf(event: Buffer): string {
 }
 
 const POST_HEADER_BYTES = 13;
-export const CHECKSUM_BYTES = 4;
+export const EVENT_CHECKSUM_BYTES = 4;
 
 /** The statement text follows the status variables and the database name. */
-export function textAt(event: Buffer): number {
-  const database = event.readUInt8(HEADER_BYTES + 8);
-  const settings = event.readUInt16LE(HEADER_BYTES + 11);
-  return HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
+export function findQueryTextOffset(event: Buffer): number {
+  const database = event.readUInt8(EVENT_HEADER_BYTES + 8);
+  const settings = event.readUInt16LE(EVENT_HEADER_BYTES + 11);
+  return EVENT_HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
 }
 
 /** Returns the statement's default database, or "" if it had none. */
-export function databaseOf(event: Buffer): string {
-  const end = textAt(event) - 1;
-  return event.toString("utf8", end - event.readUInt8(HEADER_BYTES + 8), end);
+export function readQueryDatabase(event: Buffer): string {
+  const end = findQueryTextOffset(event) - 1;
+  return event.toString("utf8", end - event.readUInt8(EVENT_HEADER_BYTES + 8), end);
 }
 
-export const textOf = (event: Buffer): string =>
-  event.toString("utf8", textAt(event), event.length - CHECKSUM_BYTES);
+export const readQueryText = (event: Buffer): string =>
+  event.toString("utf8", findQueryTextOffset(event), event.length - EVENT_CHECKSUM_BYTES);
 
 /**
  * mysqld logs account statements in this normalised form. The agents never mix internal and other accounts in
  * one statement.
  */
-export function isAboutOwnAccounts(text: string, accounts: OwnAccounts): boolean {
+export function isInternalAccountStatement(text: string, accounts: InternalAccountNames): boolean {
   if (!/^\s*((CREATE|ALTER|DROP|RENAME)\s+USER|GRANT|REVOKE|SET\s+PASSWORD)\b/i.test(text)) return false;
   const named = text.match(/(['`])((?:(?!\1).)*)\1@(['`])/g)?.map((who) => who.slice(1, -3)) ?? [];
   return named.length > 0 && named.every((name) => name === LINK_USERNAME || accounts.includes(name));

@@ -5,19 +5,25 @@
  * on the databases that store accounts, where MySQL prefers the exact name. The difference is visible in SHOW
  * GRANTS. Pure.
  */
-import { addedUp, type Privileges } from "./overlaps";
-import { DATABASE_LEVEL, list } from "./privilegeNames";
-import { covers, databaseScope, exactScope, OF_ACCOUNTS, SERVER } from "./scopes";
+import { mergeOverlappingGrants, type PrivilegesByScope } from "./overlaps";
+import { DATABASE_PRIVILEGES, splitPrivilegeList } from "./privilegeNames";
+import {
+  scopeCoversDatabase,
+  formatDatabaseScope,
+  formatExactDatabaseScope,
+  ACCOUNT_DATABASES,
+  GLOBAL_SCOPE,
+} from "./scopes";
 
-const EVERY_NAME = databaseScope("%");
+const ANY_DATABASE = formatDatabaseScope("%");
 
 /** These privileges stay global, because tools check for them at that level. */
-const OF_SERVER = list("SELECT, SHOW VIEW, PROCESS, SHOW DATABASES, REPLICATION CLIENT");
+const KEPT_GLOBAL = splitPrivilegeList("SELECT, SHOW VIEW, PROCESS, SHOW DATABASES, REPLICATION CLIENT");
 /** These privileges cannot modify a table. */
-const HARMLESS = list("SELECT, SHOW VIEW, LOCK TABLES, EXECUTE, CREATE TEMPORARY TABLES");
+const NON_WRITING = splitPrivilegeList("SELECT, SHOW VIEW, LOCK TABLES, EXECUTE, CREATE TEMPORARY TABLES");
 
-interface Written {
-  readonly privileges: Privileges;
+interface DeclaredGrants {
+  readonly privileges: PrivilegesByScope;
   readonly dynamic: ReadonlyMap<string, boolean>;
 }
 
@@ -26,14 +32,16 @@ interface Written {
  * `mergeOverlappingGrants`. Global grants are not rewritten if `withRoles` is set: MySQL also prefers an
  * exact name across an account and its roles, and would ignore what one of them holds through the pattern.
  */
-export function settled(
-  written: Written,
+export function resolveEffectiveGrants(
+  declared: DeclaredGrants,
   { databases, withRoles }: { readonly databases: readonly string[]; readonly withRoles: boolean },
-): Privileges {
-  const spread = withRoles ? written.privileges : everywhere(written);
-  const all = addedUp(spread, databases);
-  if (spread === written.privileges) return all;
-  const ofAccounts = OF_ACCOUNTS.map((name) => [exactScope(name), inAccounts(name, written)] as const);
+): PrivilegesByScope {
+  const spread = withRoles ? declared.privileges : rewriteGlobalGrants(declared);
+  const all = mergeOverlappingGrants(spread, databases);
+  if (spread === declared.privileges) return all;
+  const ofAccounts = ACCOUNT_DATABASES.map(
+    (name) => [formatExactDatabaseScope(name), listAccountDatabasePrivileges(name, declared)] as const,
+  );
   return new Map([...all, ...ofAccounts]);
 }
 
@@ -41,23 +49,25 @@ export function settled(
  * The grants of an administrator, who has global privileges beyond data access, are unchanged
  * (docs/security.md).
  */
-export function everywhere({ privileges, dynamic }: Written): Privileges {
-  const server = [...(privileges.get(SERVER) ?? [])];
-  const data = server.filter((name) => !OF_SERVER.includes(name));
-  const isAdministrator = dynamic.size > 0 || data.some((name) => !DATABASE_LEVEL.includes(name));
+export function rewriteGlobalGrants({ privileges, dynamic }: DeclaredGrants): PrivilegesByScope {
+  const server = [...(privileges.get(GLOBAL_SCOPE) ?? [])];
+  const data = server.filter((name) => !KEPT_GLOBAL.includes(name));
+  const isAdministrator = dynamic.size > 0 || data.some((name) => !DATABASE_PRIVILEGES.includes(name));
   if (data.length === 0 || isAdministrator) return privileges;
   const rest = server.filter((name) => !data.includes(name));
   return new Map([
-    ...[...privileges].filter(([place]) => place !== SERVER),
-    ...(rest.length > 0 ? [[SERVER, new Set(rest)] as const] : []),
-    [EVERY_NAME, new Set([...(privileges.get(EVERY_NAME) ?? []), ...data])],
+    ...[...privileges].filter(([scope]) => scope !== GLOBAL_SCOPE),
+    ...(rest.length > 0 ? [[GLOBAL_SCOPE, new Set(rest)] as const] : []),
+    [ANY_DATABASE, new Set([...(privileges.get(ANY_DATABASE) ?? []), ...data])],
   ]);
 }
 
 /** The result is never empty, because without a grant of its own the database would match the pattern. */
-function inAccounts(name: string, { privileges }: Written): ReadonlySet<string> {
-  const names = [...privileges].flatMap(([place, own]) =>
-    covers(place, name) ? [...own].filter((one) => place !== SERVER || HARMLESS.includes(one)) : [],
+function listAccountDatabasePrivileges(name: string, { privileges }: DeclaredGrants): ReadonlySet<string> {
+  const names = [...privileges].flatMap(([scope, own]) =>
+    scopeCoversDatabase(scope, name)
+      ? [...own].filter((one) => scope !== GLOBAL_SCOPE || NON_WRITING.includes(one))
+      : [],
   );
   return new Set(names.length > 0 ? names : ["SHOW VIEW"]);
 }

@@ -1,12 +1,12 @@
 /** Decodes a text file in any of the encodings that common editors use. Pure. */
 
 /** Uses the byte order mark if present. Otherwise it detects the encoding, falling back to Windows-1252. */
-export function textOf(bytes: Uint8Array): string {
-  const text = decoded(bytes, encodingOf(bytes));
+export function decodeTextFile(bytes: Uint8Array): string {
+  const text = decode(bytes, detectEncoding(bytes));
   return text.startsWith("\uFEFF") ? text.slice(1) : text;
 }
 
-function encodingOf(bytes: Uint8Array): string {
+function detectEncoding(bytes: Uint8Array): string {
   const [a = 0, b = 0] = bytes;
   if (a === 0xff && b === 0xfe) return "utf-16le";
   if (a === 0xfe && b === 0xff) return "utf-16be";
@@ -15,7 +15,7 @@ function encodingOf(bytes: Uint8Array): string {
   return bytes.length > 1 && a === 0 && b !== 0 ? "utf-16be" : "utf-8";
 }
 
-function decoded(bytes: Uint8Array, encoding: string): string {
+function decode(bytes: Uint8Array, encoding: string): string {
   if (encoding !== "utf-8") return new TextDecoder(encoding).decode(bytes);
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);

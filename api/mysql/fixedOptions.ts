@@ -4,7 +4,8 @@
  */
 import { parseMysqlSize } from "../kinds/quantity";
 
-export const FIXED_OPTIONS = { lower_case_table_names: "0", innodb_page_size: "16384" } as const;
+export const INIT_ONLY_OPTIONS = { lower_case_table_names: "0", innodb_page_size: "16384" } as const;
 
 /** Converts a size such as 16k to 16384. */
-export const fixedValue = (value: unknown): string => String(parseMysqlSize(String(value)) ?? Number(value));
+export const normaliseInitOnlyValue = (value: unknown): string =>
+  String(parseMysqlSize(String(value)) ?? Number(value));

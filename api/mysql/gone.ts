@@ -6,7 +6,7 @@ import { compareSeries } from "./versions";
 
 type Row = Readonly<Record<string, unknown>>;
 
-export interface Incompatibility {
+export interface UpgradeIncompatibility {
   /** The first series that is affected. */
   readonly series: string;
   readonly what: string;
@@ -45,7 +45,7 @@ const QUOTED = /\\'(?:\\\\(?:\\.|[^\\])|[^\\]|\\[^'\\])*\\'|'(?:\\.|[^'\\])*'|`[
  * table and then cannot open it, or crashes while upgrading. The query also returns a column `db`.
  * @param version of the server that is queried, as VERSION() returns it
  */
-export function hashFunctionsInTables(version: string): Incompatibility {
+export function buildHashFunctionCheck(version: string): UpgradeIncompatibility {
   const isMariadb = /mariadb/i.test(version);
   const isAtLeast80 = (patch: number): boolean =>
     !isMariadb &&
@@ -76,7 +76,7 @@ export function hashFunctionsInTables(version: string): Incompatibility {
 }
 
 /** @param version of the server that is queried, as VERSION() returns it */
-export const listIncompatibilities = (version: string): readonly Incompatibility[] => [
+export const listUpgradeIncompatibilities = (version: string): readonly UpgradeIncompatibility[] => [
   {
     series: "8.4",
     what: "stored programs that use removed statements such as SHOW MASTER STATUS or START SLAVE",
@@ -104,15 +104,15 @@ export const listIncompatibilities = (version: string): readonly Incompatibility
     sql: NATIVE_ACCOUNTS,
     remedy: CHANGE_PLUGIN,
   },
-  hashFunctionsInTables(version),
+  buildHashFunctionCheck(version),
 ];
 
 /** Further objects are only counted, so that the remedy fits into a status message. */
-const NAMED_MAX = 10;
+const MAX_LISTED_OBJECTS = 10;
 
 /** Names the affected objects among the rows of the rule's query, with the remedy. Undefined if there are none. */
-export function describeAffected(
-  { what, isAffected, remedy }: Incompatibility,
+export function describeIncompatibleObjects(
+  { what, isAffected, remedy }: UpgradeIncompatibility,
   rows: readonly Row[],
 ): string | undefined {
   const names = rows
@@ -120,6 +120,6 @@ export function describeAffected(
     .map(({ name }) => String(name))
     .sort();
   if (names.length === 0) return undefined;
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
-  return `${what}: ${names.slice(0, NAMED_MAX).join(", ")}${more} (${remedy})`;
+  const more = names.length > MAX_LISTED_OBJECTS ? ` and ${names.length - MAX_LISTED_OBJECTS} more` : "";
+  return `${what}: ${names.slice(0, MAX_LISTED_OBJECTS).join(", ")}${more} (${remedy})`;
 }

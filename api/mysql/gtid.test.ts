@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  containsGtid,
-  countGtid,
-  filterGtid,
+  containsGtidSet,
+  countGtids,
+  filterGtidSet,
   formatGtidSet,
   hasGtid,
-  lastOf,
+  getLastGtidNumber,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidSet,
 } from "./gtid";
 
@@ -47,11 +47,11 @@ test("GTID set operations agree with a naive set of strings", () => {
   fc.assert(
     fc.property(arbitrarySet, arbitrarySet, (a, b) => {
       const [x, y] = [members(a), members(b)];
-      expect(members(unionGtid(a, b))).toEqual(new Set([...x, ...y]));
-      expect(members(subtractGtid(a, b))).toEqual(new Set([...x].filter((n) => !y.has(n))));
-      expect(containsGtid(a, b)).toBe([...y].every((n) => x.has(n)));
+      expect(members(unionGtidSets(a, b))).toEqual(new Set([...x, ...y]));
+      expect(members(subtractGtidSet(a, b))).toEqual(new Set([...x].filter((n) => !y.has(n))));
+      expect(containsGtidSet(a, b)).toBe([...y].every((n) => x.has(n)));
       for (const gtid of y) expect(hasGtid(a, gtid)).toBe(x.has(gtid));
-      expect(countGtid(a)).toBe(x.size);
+      expect(countGtids(a)).toBe(x.size);
       expect(canonical(formatGtidSet(a))).toBe(formatGtidSet(a));
     }),
   );
@@ -59,7 +59,7 @@ test("GTID set operations agree with a naive set of strings", () => {
 
 test("filters by source UUID and finds a source's last transaction number", () => {
   const set = parseGtidSet(`${A}:1-4:t:9,${B}:3`);
-  expect(formatGtidSet(filterGtid(set, (uuid) => uuid === A))).toBe(`${A}:1-4,${A}:t:9`);
-  expect(lastOf(set, A)).toBe(4);
-  expect(lastOf(set, "cccccccc-cccc-cccc-cccc-cccccccccccc")).toBe(0);
+  expect(formatGtidSet(filterGtidSet(set, (uuid) => uuid === A))).toBe(`${A}:1-4,${A}:t:9`);
+  expect(getLastGtidNumber(set, A)).toBe(4);
+  expect(getLastGtidNumber(set, "cccccccc-cccc-cccc-cccc-cccccccccccc")).toBe(0);
 });

@@ -18,26 +18,26 @@ const TAG = /^[a-z_][a-z0-9_]{0,31}$/;
 const INTERVAL = /^(\d+)(?:-(\d+))?$/;
 
 /** Formats the 16-byte UUID of an event or packet. */
-export const uuidText = (bytes: Buffer): string =>
+export const formatUuid = (bytes: Buffer): string =>
   bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
-export const EMPTY: GtidSet = new Map();
+export const EMPTY_GTID_SET: GtidSet = new Map();
 
 /**
  * Reads a set as MySQL prints it (line breaks and spaces allowed, any case, any order).
  * @throws Error naming the part that is not a GTID set.
  */
 export function parseGtidSet(text: GtidText): GtidSet {
-  const known = parsed.get(text);
+  const known = parseCache.get(text);
   if (known !== undefined) return known;
   const set = parse(text);
-  if (parsed.size >= PARSED_MAX) parsed.clear();
-  parsed.set(text, set);
+  if (parseCache.size >= MAX_CACHED_SETS) parseCache.clear();
+  parseCache.set(text, set);
   return set;
 }
 
 /** Validates a value from a file or a message. */
-export function isGtids(value: unknown): boolean {
+export function isGtidSetText(value: unknown): boolean {
   try {
     return typeof value === "string" && parseGtidSet(value) !== undefined;
   } catch {
@@ -46,8 +46,8 @@ export function isGtids(value: unknown): boolean {
 }
 
 /** Parsed sets are cached, because the same few are compared repeatedly and they are immutable. */
-const PARSED_MAX = 64;
-const parsed = new Map<GtidText, GtidSet>();
+const MAX_CACHED_SETS = 64;
+const parseCache = new Map<GtidText, GtidSet>();
 
 function parse(text: GtidText): GtidSet {
   const sets = new Map<string, Interval[]>();
@@ -107,14 +107,14 @@ export function formatGtidSet(set: GtidSet): GtidText {
     .join(",");
 }
 
-export function unionGtid(a: GtidSet, b: GtidSet): GtidSet {
+export function unionGtidSets(a: GtidSet, b: GtidSet): GtidSet {
   const sets = new Map<string, readonly Interval[]>(a);
   for (const [source, list] of b) sets.set(source, [...(sets.get(source) ?? []), ...list]);
   return normalise(sets);
 }
 
 /** Returns the transactions that are in `a` but not in `b`. */
-export function subtractGtid(a: GtidSet, b: GtidSet): GtidSet {
+export function subtractGtidSet(a: GtidSet, b: GtidSet): GtidSet {
   const out = new Map<string, readonly Interval[]>();
   for (const [source, list] of a) {
     const rest = list.flatMap((interval) => subtractIntervals(interval, b.get(source) ?? []));
@@ -137,8 +137,8 @@ function subtractIntervals([first, last]: Interval, minus: readonly Interval[]):
 }
 
 /** Returns true if `b` is a subset of `a`. */
-export function containsGtid(a: GtidSet, b: GtidSet): boolean {
-  return subtractGtid(b, a).size === 0;
+export function containsGtidSet(a: GtidSet, b: GtidSet): boolean {
+  return subtractGtidSet(b, a).size === 0;
 }
 
 /**
@@ -152,25 +152,25 @@ export function hasGtid(a: GtidSet, gtid: GtidText): boolean {
 }
 
 /** The members of the set whose source (uuid, with any tag) satisfies the predicate. */
-export function filterGtid(set: GtidSet, keep: (uuid: string) => boolean): GtidSet {
+export function filterGtidSet(set: GtidSet, keep: (uuid: string) => boolean): GtidSet {
   return new Map([...set].filter(([source]) => keep(source.slice(0, 36))));
 }
 
-export function countGtid(set: GtidSet): number {
+export function countGtids(set: GtidSet): number {
   return [...set.values()].flat().reduce((sum, [a, b]) => sum + b - a + 1, 0);
 }
 
 /** Returns up to `limit` individual GTIDs from the start of the set. */
-export function firstGtids(set: GtidSet, most: number): GtidText[] {
+export function listFirstGtids(set: GtidSet, limit: number): GtidText[] {
   const names: GtidText[] = [];
   for (const [source, list] of set)
     for (const [first, last] of list)
-      for (let number = first; number <= last && names.length < most; number += 1)
+      for (let number = first; number <= last && names.length < limit; number += 1)
         names.push(`${source}:${number}`);
   return names;
 }
 
 /** Returns the source's highest transaction number, or 0 if the set has none. */
-export function lastOf(set: GtidSet, source: string): number {
+export function getLastGtidNumber(set: GtidSet, source: string): number {
   return set.get(source.toLowerCase())?.at(-1)?.[1] ?? 0;
 }

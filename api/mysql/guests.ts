@@ -3,21 +3,21 @@
  * They may not expose, take over or replace anything that is not theirs, unless the cluster trusts their
  * namespace. Pure.
  */
-import { accessDenial, type Action } from "../kinds/access";
-import type { Admitting } from "../kinds/allowedNamespaces";
+import { findAccessDenial, type CrossNamespaceAction } from "../kinds/access";
+import type { NamespaceRestrictedObject } from "../kinds/allowedNamespaces";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 import type { MySQLDatabase } from "../kinds/mysqldatabase";
 import type { MySQLOperation } from "../kinds/mysqloperation";
 import type { MySQLUser, MySQLUserSpec } from "../kinds/mysqluser";
-import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../kinds/object";
-import { movesIn } from "../kinds/outside";
-import { refuse, type Path, type Problem } from "../kinds/problem";
-import { OF_ACCOUNTS, reaches, SERVER } from "./scopes";
+import { getClusterNamespace, type PorpoiseResource, type ClusterRef } from "../kinds/object";
+import { replicatesFromExternalServer } from "../kinds/outside";
+import { rejectField, type FieldPath, type ValidationProblem } from "../kinds/problem";
+import { ACCOUNT_DATABASES, scopeTouchesDatabase, GLOBAL_SCOPE } from "./scopes";
 
 /** An action that an object asks for, and the field that asks for it. */
-export interface Favour {
-  readonly action: Action;
-  readonly path: Path;
+export interface PrivilegedRequest {
+  readonly action: CrossNamespaceAction;
+  readonly path: FieldPath;
   readonly got: unknown;
   /** The complete request, if `got` shows only part of it. */
   readonly whole?: unknown;
@@ -25,54 +25,58 @@ export interface Favour {
   readonly instead: string;
 }
 
-type AboutCluster = ApiObject<string, ClusterRef>;
+type ClusterDependent = PorpoiseResource<string, ClusterRef>;
 
-interface GuestFacts {
+interface AccessContext {
   /** Null if the cluster does not exist, undefined if it could not be read. */
-  readonly cluster: Admitting | null | undefined;
+  readonly cluster: NamespaceRestrictedObject | null | undefined;
   /** The object's previous requests, which are not checked again. */
-  readonly had?: readonly Favour[];
+  readonly had?: readonly PrivilegedRequest[];
   /** For a new object, the controller repeats the check once the cluster is known. */
   readonly isNew: boolean;
 }
 
 /** Returns an error for each request that the object's namespace may not make. */
-export function tooMuch(object: AboutCluster, asked: readonly Favour[], known: GuestFacts): Problem[] {
-  const { cluster, had = [], isNew } = known;
-  const own = object.metadata.namespace;
-  const namespace = clusterNamespaceOf(object);
-  if (namespace === own || (!cluster && isNew)) return [];
-  const before = new Set(had.map(keyOf));
+export function checkCrossNamespaceRequests(
+  object: ClusterDependent,
+  requests: readonly PrivilegedRequest[],
+  context: AccessContext,
+): ValidationProblem[] {
+  const { cluster, had = [], isNew } = context;
+  const ownNamespace = object.metadata.namespace;
+  const namespace = getClusterNamespace(object);
+  if (namespace === ownNamespace || (!cluster && isNew)) return [];
+  const before = new Set(had.map(buildRequestKey));
   const name = `${namespace}/${object.spec.cluster}`;
-  return asked
-    .filter((one) => !before.has(keyOf(one)))
-    .filter(({ action }) => !cluster || accessDenial(object, action, cluster) !== undefined)
+  return requests
+    .filter((one) => !before.has(buildRequestKey(one)))
+    .filter(({ action }) => !cluster || findAccessDenial(object, action, cluster) !== undefined)
     .map(({ path, got, instead }) =>
-      refuse(path, "requires a namespace that the cluster trusts", {
+      rejectField(path, "requires a namespace that the cluster trusts", {
         got,
-        remedy: `${instead}, or add ${own} to trustedNamespaces of ${name}.`,
+        remedy: `${instead}, or add ${ownNamespace} to trustedNamespaces of ${name}.`,
       }),
     );
 }
 
 /** The key ignores list positions. */
-const keyOf = ({ path, got, whole = got }: Favour): string =>
+const buildRequestKey = ({ path, got, whole = got }: PrivilegedRequest): string =>
   JSON.stringify([path.filter((part) => typeof part === "string"), whole]);
 
 // The following functions list the privileged requests of each kind.
 
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 
-export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
+export const listPrivilegedUserRequests = ({ spec }: MySQLUser): PrivilegedRequest[] => [
   ...(spec.grants ?? []).flatMap((grant, i) =>
-    isOrdinary(grant)
+    isUnprivilegedGrant(grant)
       ? []
       : [
           {
             action: "grantOnServer" as const,
             path: ["spec", "grants", i, "scope"],
             got: grant.scope,
-            whole: [grant.scope, grant.preset, namesOf(grant).sort(), grant.grantOption === true],
+            whole: [grant.scope, grant.preset, normalisePrivileges(grant).sort(), grant.grantOption === true],
             instead: "Limit the scope to application databases",
           },
         ],
@@ -83,13 +87,14 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
     got,
     instead: "List the role's privileges in spec.grants",
   })),
-  ...adoption(spec.adopt),
+  ...listAdoptionRequests(spec.adopt),
 ];
 
-export const favoursOfDatabase = ({ spec }: MySQLDatabase): Favour[] => adoption(spec.adopt);
+export const listPrivilegedDatabaseRequests = ({ spec }: MySQLDatabase): PrivilegedRequest[] =>
+  listAdoptionRequests(spec.adopt);
 
 /** A restore replaces data regardless of who wrote it. */
-export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
+export const listPrivilegedRestoreRequests = ({ spec }: ClusterDependent): PrivilegedRequest[] => [
   {
     action: "restore",
     path: ["spec", "clusterNamespace"],
@@ -99,11 +104,15 @@ export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
 ];
 
 /** Returns the errors for an operation whose namespace is allowed but may not be trusted. */
-export function operationDenials(operation: MySQLOperation, cluster: MySQLCluster): Problem[] {
+export function checkCrossNamespaceOperation(
+  operation: MySQLOperation,
+  cluster: MySQLCluster,
+): ValidationProblem[] {
   const { type, upgrade, failover, rebuild, promote } = operation.spec;
-  const isCheck = type === "promote" && promote?.checkOnly === true && movesIn(cluster.spec);
+  const isCheck =
+    type === "promote" && promote?.checkOnly === true && replicatesFromExternalServer(cluster.spec);
   const instead = "Create it in the cluster's namespace";
-  const fields: Favour[] = [
+  const fields: PrivilegedRequest[] = [
     { action: isCheck ? "checkPromotion" : `operation:${type}`, path: ["spec", "type"], got: type, instead },
     { action: "chooseImage", path: ["spec", "upgrade", "image"], got: upgrade?.image, instead },
     {
@@ -120,20 +129,20 @@ export function operationDenials(operation: MySQLOperation, cluster: MySQLCluste
       instead,
     },
   ];
-  const asked = fields.filter(({ got }) => got !== undefined && got !== false);
-  return tooMuch(operation, asked, { cluster, isNew: true });
+  const requests = fields.filter(({ got }) => got !== undefined && got !== false);
+  return checkCrossNamespaceRequests(operation, requests, { cluster, isNew: true });
 }
 
-const adoption = (adopt = false): Favour[] =>
+const listAdoptionRequests = (adopt = false): PrivilegedRequest[] =>
   adopt ? [{ action: "adopt", path: ["spec", "adopt"], got: true, instead: "Remove it" }] : [];
 
 /** The privileges of an exporter (the monitor preset). */
-const STATE = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;
-const READING = /^(USAGE|SELECT|SHOW VIEW|EXECUTE)$/;
+const MONITORING_PRIVILEGES = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;
+const READ_PRIVILEGES = /^(USAGE|SELECT|SHOW VIEW|EXECUTE)$/;
 /** Anyone who can write to these databases can make administrators run their views and routines. */
-const DIAGNOSIS = ["sys", "performance_schema"];
+const DIAGNOSTIC_DATABASES = ["sys", "performance_schema"];
 
-const namesOf = ({ privileges = [] }: Grant): string[] =>
+const normalisePrivileges = ({ privileges = [] }: Grant): string[] =>
   privileges.map((name) =>
     name
       .trim()
@@ -142,12 +151,16 @@ const namesOf = ({ privileges = [] }: Grant): string[] =>
   );
 
 /** Returns true for a grant on application databases, or one that gives no more than an exporter has. */
-function isOrdinary(grant: Grant): boolean {
+function isUnprivilegedGrant(grant: Grant): boolean {
   const { scope, preset } = grant;
-  const are = (allowed: RegExp): boolean =>
-    preset === undefined && namesOf(grant).every((name) => allowed.test(name));
-  if (scope === SERVER) return preset === "monitor" || are(STATE);
+  const hasOnly = (allowed: RegExp): boolean =>
+    preset === undefined && normalisePrivileges(grant).every((name) => allowed.test(name));
+  if (scope === GLOBAL_SCOPE) return preset === "monitor" || hasOnly(MONITORING_PRIVILEGES);
   // Reading the account tables reveals password hashes.
-  if (OF_ACCOUNTS.some((name) => reaches(scope, name))) return false;
-  return !DIAGNOSIS.some((name) => reaches(scope, name)) || preset === "readOnly" || are(READING);
+  if (ACCOUNT_DATABASES.some((name) => scopeTouchesDatabase(scope, name))) return false;
+  return (
+    !DIAGNOSTIC_DATABASES.some((name) => scopeTouchesDatabase(scope, name)) ||
+    preset === "readOnly" ||
+    hasOnly(READ_PRIVILEGES)
+  );
 }

@@ -1,20 +1,25 @@
 import { describe, expect, test } from "vitest";
-import { imageOf, imageOptions, imageVariables, readImages } from "./images";
+import {
+  resolveComponentImage,
+  readImageOverrides,
+  buildImageEnvironment,
+  readInstallationImages,
+} from "./images";
 
 test.each([
   [{ version: "9.7" }, "registry.example/mysql:9.7"],
   [{ version: "9.7.4" }, "registry.example/mysql:9.7"],
   [{ version: "9.7.4", image: "corp/mysql:9" }, "corp/mysql:9"],
 ])("the MySQL image for %o is %s", (spec, image) =>
-  expect(imageOf("engine", spec, { engine: "registry.example/mysql" })).toBe(image),
+  expect(resolveComponentImage("engine", spec, { engine: "registry.example/mysql" })).toBe(image),
 );
 
 describe("installation images", () => {
   const environment = { PORPOISE_MYSQL_IMAGE: "registry.example/mysql", PORPOISE_OPENSHIFT: "true" };
 
   test("come from the environment and default to public images", () => {
-    expect(readImages(environment).engine).toBe("registry.example/mysql");
-    expect(readImages({})).toEqual({
+    expect(readInstallationImages(environment).engine).toBe("registry.example/mysql");
+    expect(readInstallationImages({})).toEqual({
       porpoise: "",
       node: "docker.io/library/node:24-slim",
       engine: "docker.io/library/mysql",
@@ -26,8 +31,10 @@ describe("installation images", () => {
   });
 
   test("survive a round trip through the chart values", () => {
-    const options = imageOptions(environment);
+    const options = readImageOverrides(environment);
     expect(options).toEqual({ mysqlImage: "registry.example/mysql" });
-    expect(readImages(imageVariables(options))).toEqual(readImages(environment));
+    expect(readInstallationImages(buildImageEnvironment(options))).toEqual(
+      readInstallationImages(environment),
+    );
   });
 });

@@ -3,8 +3,8 @@
  * read this table, so a new component needs only a new row. Pure.
  */
 import { ANNOTATION } from "../kinds/labels";
-import type { ApiObject } from "../kinds/object";
-import { seriesOf } from "./versions";
+import type { PorpoiseResource } from "../kinds/object";
+import { getMysqlSeriesName } from "./versions";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -26,9 +26,9 @@ interface ImageRow {
 }
 
 /** A registry port does not count as a tag. */
-const isWhole = (image: string): boolean => /[:@]/.test(image.split("/").at(-1) ?? "");
+const hasTagOrDigest = (image: string): boolean => /[:@]/.test(image.split("/").at(-1) ?? "");
 
-export const PART_IMAGES = {
+export const COMPONENT_IMAGES = {
   /**
    * An optional image with Porpoise's bundles and Node.js, on which the controller also runs. Without it, the
    * bundles are delivered in ConfigMaps and run on the `node` image (api/wire/packages.ts).
@@ -50,7 +50,8 @@ export const PART_IMAGES = {
     value: "mysqlImage",
     standard: "docker.io/library/mysql",
     // An image with a tag or digest comes from a catalog (catalog.ts).
-    ofCluster: ({ image, version }, set) => image ?? (isWhole(set) ? set : `${set}:${seriesOf(version)}`),
+    ofCluster: ({ image, version }, set) =>
+      image ?? (hasTagOrDigest(set) ? set : `${set}:${getMysqlSeriesName(version)}`),
   },
   /** mysqld_exporter, the version that the tests run. */
   exporter: {
@@ -78,44 +79,47 @@ export const PART_IMAGES = {
   },
 } as const satisfies Readonly<Record<string, ImageRow>>;
 
-export type ImagePart = keyof typeof PART_IMAGES;
-export type Images = Readonly<Record<ImagePart, string>>;
+export type ImageComponent = keyof typeof COMPONENT_IMAGES;
+export type InstallationImages = Readonly<Record<ImageComponent, string>>;
 /** The images that the user has overridden, keyed by chart value. */
-export type ImageOptions = {
-  readonly [Part in ImagePart as (typeof PART_IMAGES)[Part]["value"]]?: string;
+export type ImageChartValues = {
+  readonly [Part in ImageComponent as (typeof COMPONENT_IMAGES)[Part]["value"]]?: string;
 };
 
-const ROWS: readonly (readonly [part: string, row: ImageRow])[] = Object.entries(PART_IMAGES);
+const ROWS: readonly (readonly [part: string, row: ImageRow])[] = Object.entries(COMPONENT_IMAGES);
 
-export function readImages(environment: Environment): Images {
+export function readInstallationImages(environment: Environment): InstallationImages {
   return Object.fromEntries(
     ROWS.map(([part, { variable, standard }]) => [part, environment[variable] ?? standard]),
-  ) as Images;
+  ) as InstallationImages;
 }
 
 /**
  * Returns the MySQL image repository that a cluster keeps using if none is configured
  * (capabilities/run/keptEngine.ts).
  */
-export const keptEngine = ({ metadata }: { readonly metadata: Pick<ApiObject["metadata"], "annotations"> }) =>
-  metadata.annotations?.[ANNOTATION.engine];
+export const readPinnedMysqlRepository = ({
+  metadata,
+}: {
+  readonly metadata: Pick<PorpoiseResource["metadata"], "annotations">;
+}) => metadata.annotations?.[ANNOTATION.engine];
 
-export function imageOptions(environment: Environment): ImageOptions {
-  const said = ROWS.map(([, { variable, value }]) => [value, environment[variable]] as const);
-  return Object.fromEntries(said.filter(([, image]) => image !== undefined));
+export function readImageOverrides(environment: Environment): ImageChartValues {
+  const entries = ROWS.map(([, { variable, value }]) => [value, environment[variable]] as const);
+  return Object.fromEntries(entries.filter(([, image]) => image !== undefined));
 }
 
 /** The inverse of `readImageOverrides`. */
-export function imageVariables(options: ImageOptions): Environment {
+export function buildImageEnvironment(options: ImageChartValues): Environment {
   const all: Environment = options;
   return Object.fromEntries(ROWS.map(([, { variable, value }]) => [variable, all[value]]));
 }
 
-export function imageOf<Part extends ImagePart>(
+export function resolveComponentImage<Part extends ImageComponent>(
   part: Part,
   fields: ImageFields,
   images: Readonly<Record<Part, string>>,
 ): string {
-  const { ofCluster }: ImageRow = PART_IMAGES[part];
+  const { ofCluster }: ImageRow = COMPONENT_IMAGES[part];
   return ofCluster ? ofCluster(fields, images[part]) : images[part];
 }

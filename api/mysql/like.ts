@@ -9,30 +9,32 @@ const ONE = 1;
 type Token = string | typeof ANY | typeof ONE;
 
 /** The comparison is case-sensitive. */
-export const fits = (pattern: string, name: string): boolean => covers(tokensOf(pattern), [...name]);
+export const matchesLikePattern = (pattern: string, name: string): boolean =>
+  covers(tokenise(pattern), [...name]);
 
 /**
  * Returns true if every name that matches `narrow` also matches `wide`. It can give a false negative if _ is
  * next to %.
  */
-export const includes = (wide: string, narrow: string): boolean => covers(tokensOf(wide), tokensOf(narrow));
+export const likePatternIncludes = (wide: string, narrow: string): boolean =>
+  covers(tokenise(wide), tokenise(narrow));
 
 /** Returns the number of characters before the first wildcard, or undefined if there is no wildcard. */
-export function fixedLength(pattern: string): number | undefined {
-  const at = tokensOf(pattern).findIndex((token) => typeof token !== "string");
+export function measureLiteralPrefix(pattern: string): number | undefined {
+  const at = tokenise(pattern).findIndex((token) => typeof token !== "string");
   return at < 0 ? undefined : at;
 }
 
 /** Comparing grants tokenises the same few patterns repeatedly. */
-const known = new Map<string, readonly Token[]>();
-const KNOWN_MAX = 256;
+const tokenCache = new Map<string, readonly Token[]>();
+const MAX_CACHED_PATTERNS = 256;
 
-function tokensOf(pattern: string): readonly Token[] {
-  const found = known.get(pattern);
+function tokenise(pattern: string): readonly Token[] {
+  const found = tokenCache.get(pattern);
   if (found) return found;
-  if (known.size >= KNOWN_MAX) known.clear();
+  if (tokenCache.size >= MAX_CACHED_PATTERNS) tokenCache.clear();
   const tokens = parse(pattern);
-  known.set(pattern, tokens);
+  tokenCache.set(pattern, tokens);
   return tokens;
 }
 

@@ -12,7 +12,7 @@ interface Login {
  * The password is a one-way function of the members' replication password. A key of its own in the Secret would
  * change the pod template, and so restart mysqld. Agents trim the password that they read.
  */
-export const linkLogin = (replicationPassword: string): Login => ({
+export const deriveLinkLogin = (replicationPassword: string): Login => ({
   username: LINK_USERNAME,
   password: createHmac("sha256", replicationPassword.trim())
     .update(LINK_USERNAME)
@@ -21,7 +21,7 @@ export const linkLogin = (replicationPassword: string): Login => ({
 });
 
 /** Agents up to 0.3.0 do not create the account, so a cluster that they lead is read with the members' login. */
-export function loginForReaders({ status }: Pick<MySQLCluster, "status">, replication: Login): Login {
+export function selectSourceLogin({ status }: Pick<MySQLCluster, "status">, replication: Login): Login {
   const hasEarlierAgents = (status?.term ?? 0) > 0 && status?.linkAccount === undefined;
-  return hasEarlierAgents ? replication : linkLogin(replication.password);
+  return hasEarlierAgents ? replication : deriveLinkLogin(replication.password);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readImages } from "./images";
+import { readInstallationImages } from "./images";
 import { findNodeVersionProblem } from "./nodeVersion";
 
 test.each([
@@ -16,5 +16,5 @@ test.each([
     undefined,
   ],
 ])("%s", (_, environment, version, isFatal) => {
-  expect(findNodeVersionProblem(readImages(environment), version)?.isFatal).toBe(isFatal);
+  expect(findNodeVersionProblem(readInstallationImages(environment), version)?.isFatal).toBe(isFatal);
 });

@@ -1,6 +1,6 @@
 /** Tests realistic my.cnf files: from Debian, from Windows, and pasted fragments. */
 import { describe, expect, test } from "vitest";
-import { textOf } from "./fileText";
+import { decodeTextFile } from "./fileText";
 import { parseOptionFile } from "./optionFile";
 
 const read = (...lines: readonly string[]) => parseOptionFile(lines.join("\n"), "9.7");
@@ -73,7 +73,7 @@ test("reads option files in every common encoding and line ending", () => {
     ...[utf16, marked([0xff, 0xfe], utf16), Buffer.from(utf16).swap16()],
     marked([0xfe, 0xff], Buffer.from(utf16).swap16()),
   ];
-  expect(new Set(files.map((file) => textOf(file)))).toEqual(new Set([text]));
+  expect(new Set(files.map((file) => decodeTextFile(file)))).toEqual(new Set([text]));
   expect(parseOptionFile(text, "9.7").options).toEqual([{ line: 2, name: "max_connections", value: "500" }]);
   expect(parseOptionFile(text.replaceAll("\r\n", "\r"), "9.7").options).toHaveLength(1);
 });

@@ -2,9 +2,9 @@
  * Parses option files (my.cnf) by the rules of MySQL's own reader (my_default.cc), and reports the lines that
  * have no effect. Pure.
  */
-import { canonicalOption, optionInfo } from "./options";
+import { canonicaliseOptionName, findMysqlOptionInfo } from "./options";
 
-export interface FileOption {
+export interface OptionFileEntry {
   /** Line numbers start at 1. */
   readonly line: number;
   /** The canonical option name. */
@@ -13,59 +13,60 @@ export interface FileOption {
   readonly value: string | boolean;
 }
 
-export interface LeftLine {
+export interface IgnoredOptionLine {
   readonly line: number;
   /** The option name as written. */
   readonly name: string;
   readonly why: string;
 }
 
-export interface OptionFile {
+export interface ParsedOptionFile {
   /** The options in file order. If an option is repeated, the last one wins. */
-  readonly options: readonly FileOption[];
-  readonly left: readonly LeftLine[];
+  readonly options: readonly OptionFileEntry[];
+  readonly left: readonly IgnoredOptionLine[];
   /** Groups with options for other programs or versions, such as "client" or "mysqld-8.0". */
   readonly others: readonly string[];
 }
 
 /** @param series the server's series, such as 9.7 */
-export function parseOptionFile(text: string, series: string): OptionFile {
+export function parseOptionFile(text: string, series: string): ParsedOptionFile {
   const lines = text.split(/\r\n|\n|\r/).map((line) => line.trim());
   // A file without any group header can only be meant for the server.
   let group = lines.some((line) => line.startsWith("[")) ? undefined : "mysqld";
-  const ours = ["mysqld", "server", `mysqld-${series}`];
-  const options: FileOption[] = [];
-  const left: LeftLine[] = [];
+  const serverGroups = ["mysqld", "server", `mysqld-${series}`];
+  const options: OptionFileEntry[] = [];
+  const ignored: IgnoredOptionLine[] = [];
   const others = new Set<string>();
-  for (const [i, said] of lines.entries()) {
+  for (const [i, content] of lines.entries()) {
     const line = i + 1;
-    if (said === "" || /^[#;]/.test(said)) continue;
-    const next = /^\[([^\]]*)\]/.exec(said)?.[1];
+    if (content === "" || /^[#;]/.test(content)) continue;
+    const next = /^\[([^\]]*)\]/.exec(content)?.[1];
     if (next !== undefined) group = next.trim().toLowerCase();
-    else if (group !== undefined && !ours.includes(group) && !/^[[!]/.test(said)) others.add(group);
+    else if (group !== undefined && !serverGroups.includes(group) && !/^[[!]/.test(content))
+      others.add(group);
     else {
-      const option = readLine(said, group);
-      if (typeof option === "string") left.push({ line, name: nameIn(said), why: option });
+      const option = readLine(content, group);
+      if (typeof option === "string") ignored.push({ line, name: extractName(content), why: option });
       else options.push({ line, ...option });
     }
   }
-  return { options, left, others: [...others] };
+  return { options, left: ignored, others: [...others] };
 }
 
 /** Returns the option, or the reason why the line is ignored. */
-function readLine(said: string, group: string | undefined): Option | string {
-  if (said.startsWith("[")) return 'is missing the closing "]"';
-  if (said.startsWith("!")) return "included files are not read: list them in configFrom";
+function readLine(content: string, group: string | undefined): Option | string {
+  if (content.startsWith("[")) return 'is missing the closing "]"';
+  if (content.startsWith("!")) return "included files are not read: list them in configFrom";
   if (group === undefined) return "appears before any group: add [mysqld] above it";
-  return optionIn(withoutComment(said));
+  return parseOption(stripComment(content));
 }
 
-type Option = Omit<FileOption, "line">;
+type Option = Omit<OptionFileEntry, "line">;
 
-const nameIn = (text: string): string => (text.split("=")[0] ?? "").trim();
+const extractName = (text: string): string => (text.split("=")[0] ?? "").trim();
 
 /** A comment starts at the first "#" outside quotes. */
-function withoutComment(text: string): string {
+function stripComment(text: string): string {
   let quote = "";
   for (let i = 0; i < text.length; i += 1) {
     const char = text.charAt(i);
@@ -77,28 +78,28 @@ function withoutComment(text: string): string {
   return text.trim();
 }
 
-function optionIn(text: string): Option | string {
+function parseOption(text: string): Option | string {
   const at = text.indexOf("=");
-  const name = canonicalOption(at < 0 ? text : text.slice(0, at));
+  const name = canonicaliseOptionName(at < 0 ? text : text.slice(0, at));
   if (/\s/.test(name)) return 'has no "=" after its name';
-  return at < 0 ? alone(name) : { name, value: unquoted(text.slice(at + 1).trim()) };
+  return at < 0 ? parseValuelessOption(name) : { name, value: unquote(text.slice(at + 1).trim()) };
 }
 
 /**
  * A bare name enables a boolean option. Prefixes such as `skip_` select the value (Program Option Modifiers).
  */
-function alone(name: string): Option | string {
-  const info = optionInfo(name);
+function parseValuelessOption(name: string): Option | string {
+  const info = findMysqlOptionInfo(name);
   // Unknown options are reported later, by validation.
   if (info?.type === "bool") return { name, value: true };
   const [, modifier, rest = ""] = /^(skip|disable|enable)_(.+)$/.exec(name) ?? [];
-  if (optionInfo(rest)?.type === "bool") return { name: rest, value: modifier === "enable" };
+  if (findMysqlOptionInfo(rest)?.type === "bool") return { name: rest, value: modifier === "enable" };
   return info === undefined ? { name, value: true } : "has no value";
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", r: "\r", b: "\b", s: " ", "\\": "\\" };
 
-function unquoted(value: string): string {
+function unquote(value: string): string {
   const [, , inner = value] = /^(["'])(.*)\1$/s.exec(value) ?? [];
   return inner.replace(/\\([ntrbs\\"'])/g, (_, char: string) => ESCAPES[char] ?? char);
 }

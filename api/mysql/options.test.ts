@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { bareOption, canonicalOption, optionInfo } from "./options";
-import { SERIES } from "./series";
+import { toBareOptionName, canonicaliseOptionName, findMysqlOptionInfo } from "./options";
+import { MYSQL_SERIES } from "./series";
 
 test.each([
   ["max_connections", { online: true, type: "int" }],
@@ -13,8 +13,8 @@ test.each([
   ["innodb_log_file_size", undefined],
   ["max_connection", undefined],
 ])("describes option %s as %j", (key, info) => {
-  if (info === undefined) expect(optionInfo(key, "9.7")).toBeUndefined();
-  else expect(optionInfo(key, "9.7")).toMatchObject(info);
+  if (info === undefined) expect(findMysqlOptionInfo(key, "9.7")).toBeUndefined();
+  else expect(findMysqlOptionInfo(key, "9.7")).toMatchObject(info);
 });
 
 /** Each series uses its own list, whether the version comes from a spec or from a server. */
@@ -26,24 +26,26 @@ test.each<[string, readonly string[]]>([
   ["container_aware", ["9.7"]],
   ["max_connections", ["8.0", "8.4", "9.7"]],
 ])("option %s exists in series %j", (key, series) => {
-  expect(SERIES.map(({ name }) => name).filter((name) => optionInfo(key, name))).toEqual(series);
-  expect(optionInfo(key, "8.0.46-log") !== undefined).toBe(series.includes("8.0"));
-  expect(optionInfo(key)).toBeDefined();
+  expect(MYSQL_SERIES.map(({ name }) => name).filter((name) => findMysqlOptionInfo(key, name))).toEqual(
+    series,
+  );
+  expect(findMysqlOptionInfo(key, "8.0.46-log") !== undefined).toBe(series.includes("8.0"));
+  expect(findMysqlOptionInfo(key)).toBeDefined();
 });
 
 test("an option's allowed values can differ between series", () => {
-  const words = (version: string) => optionInfo("terminology_use_previous", version)?.words;
+  const words = (version: string) => findMysqlOptionInfo("terminology_use_previous", version)?.words;
   expect(words("8.0")).toEqual(["NONE", "BEFORE_8_0_26"]);
   expect(words("9.7")).toEqual(["NONE", "BEFORE_8_0_26", "BEFORE_8_2_0"]);
 });
 
 test("reports an option's range or allowed values", () => {
-  expect(optionInfo("max_connections")?.range).toEqual({ least: "1", most: "100000" });
-  expect(optionInfo("binlog_row_image")?.words).toEqual(["MINIMAL", "NOBLOB", "FULL"]);
+  expect(findMysqlOptionInfo("max_connections")?.range).toEqual({ least: "1", most: "100000" });
+  expect(findMysqlOptionInfo("binlog_row_image")?.words).toEqual(["MINIMAL", "NOBLOB", "FULL"]);
 });
 
 test("canonicalises option names with and without the loose_ prefix", () => {
-  expect([canonicalOption("Loose-Offline-Mode"), bareOption("Loose-Offline-Mode")]).toEqual([
+  expect([canonicaliseOptionName("Loose-Offline-Mode"), toBareOptionName("Loose-Offline-Mode")]).toEqual([
     "loose_offline_mode",
     "offline_mode",
   ]);

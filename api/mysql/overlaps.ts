@@ -3,11 +3,11 @@
  * one with the longest literal prefix. Each pattern is therefore also granted the privileges that the others
  * would add. Pure.
  */
-import { fits, fixedLength, includes } from "./like";
-import { exactScope, patternIn } from "./scopes";
+import { matchesLikePattern, measureLiteralPrefix, likePatternIncludes } from "./like";
+import { formatExactDatabaseScope, extractDatabasePattern } from "./scopes";
 
 /** The keys are scopes as written in GRANT and REVOKE. */
-export type Privileges = ReadonlyMap<string, ReadonlySet<string>>;
+export type PrivilegesByScope = ReadonlyMap<string, ReadonlySet<string>>;
 
 interface Pattern {
   readonly place: string;
@@ -17,39 +17,53 @@ interface Pattern {
   readonly fixed: number;
 }
 
-const patternsIn = (privileges: Privileges): Pattern[] =>
+const listPatterns = (privileges: PrivilegesByScope): Pattern[] =>
   [...privileges].flatMap(([place, names]) => {
-    const pattern = patternIn(place);
-    return pattern === undefined ? [] : [{ place, pattern, names, fixed: fixedLength(pattern) ?? Infinity }];
+    const pattern = extractDatabasePattern(place);
+    return pattern === undefined
+      ? []
+      : [{ place, pattern, names, fixed: measureLiteralPrefix(pattern) ?? Infinity }];
   });
 
-const together = (all: readonly Pattern[]): ReadonlySet<string> =>
+const unionPrivileges = (all: readonly Pattern[]): ReadonlySet<string> =>
   new Set(all.flatMap(({ names }) => [...names]));
 
-const DIAGNOSIS = exactScope("performance_schema");
-const IN_DIAGNOSIS = /^(SELECT|INSERT|UPDATE|DELETE|DROP|LOCK TABLES|GRANT OPTION)$/;
+const PERFORMANCE_SCHEMA = formatExactDatabaseScope("performance_schema");
+const PERFORMANCE_SCHEMA_PRIVILEGES = /^(SELECT|INSERT|UPDATE|DELETE|DROP|LOCK TABLES|GRANT OPTION)$/;
 
 /** MySQL rejects other privileges in a grant that names performance_schema exactly. */
-const possible = (place: string, names: ReadonlySet<string>): ReadonlySet<string> =>
-  place === DIAGNOSIS ? new Set([...names].filter((name) => IN_DIAGNOSIS.test(name))) : names;
+const filterGrantable = (place: string, names: ReadonlySet<string>): ReadonlySet<string> =>
+  place === PERFORMANCE_SCHEMA
+    ? new Set([...names].filter((name) => PERFORMANCE_SCHEMA_PRIVILEGES.test(name)))
+    : names;
 
 /**
  * Returns equivalent grants that MySQL will apply in full. `databases` must list the existing databases if
  * `hasAmbiguousGrantPatterns` is true: each one for which MySQL might choose the wrong pattern gets an exact
  * grant.
  */
-export function addedUp(written: Privileges, databases: readonly string[]): Privileges {
-  const patterns = patternsIn(written);
-  if (patterns.length < 2) return written;
-  const all = new Map(written);
+export function mergeOverlappingGrants(
+  declared: PrivilegesByScope,
+  databases: readonly string[],
+): PrivilegesByScope {
+  const patterns = listPatterns(declared);
+  if (patterns.length < 2) return declared;
+  const all = new Map(declared);
   for (const { place, pattern } of patterns)
-    all.set(place, possible(place, together(patterns.filter((one) => includes(one.pattern, pattern)))));
+    all.set(
+      place,
+      filterGrantable(
+        place,
+        unionPrivileges(patterns.filter((one) => likePatternIncludes(one.pattern, pattern))),
+      ),
+    );
   for (const database of databases) {
-    const fitting = patterns.filter(({ pattern }) => fits(pattern, database));
-    const whole = possible(exactScope(database), together(fitting));
-    const fixed = Math.max(...fitting.map((one) => one.fixed));
-    const taken = fitting.filter((one) => one.fixed === fixed);
-    if (taken.some(({ place }) => all.get(place)?.size !== whole.size)) all.set(exactScope(database), whole);
+    const matching = patterns.filter(({ pattern }) => matchesLikePattern(pattern, database));
+    const combined = filterGrantable(formatExactDatabaseScope(database), unionPrivileges(matching));
+    const fixed = Math.max(...matching.map((one) => one.fixed));
+    const preferred = matching.filter((one) => one.fixed === fixed);
+    if (preferred.some(({ place }) => all.get(place)?.size !== combined.size))
+      all.set(formatExactDatabaseScope(database), combined);
   }
   return all;
 }
@@ -58,17 +72,17 @@ export function addedUp(written: Privileges, databases: readonly string[]): Priv
  * Returns true if two patterns can match the same name, and the one that MySQL prefers is not a subset of the
  * other. The grants then depend on which databases exist.
  */
-export function needsNames(written: Privileges): boolean {
-  const patterns = patternsIn(written).filter(({ fixed }) => fixed < Infinity);
-  return patterns.some((one, at) => patterns.slice(at + 1).some((other) => !areClear(one, other)));
+export function hasAmbiguousGrantPatterns(declared: PrivilegesByScope): boolean {
+  const patterns = listPatterns(declared).filter(({ fixed }) => fixed < Infinity);
+  return patterns.some((one, at) => patterns.slice(at + 1).some((other) => !areUnambiguous(one, other)));
 }
 
-function areClear(one: Pattern, other: Pattern): boolean {
+function areUnambiguous(one: Pattern, other: Pattern): boolean {
   const [wide, narrow] = one.fixed <= other.fixed ? [one, other] : [other, one];
-  const beginning = beginningOf(narrow).slice(0, wide.fixed);
-  if (beginning.join("") !== beginningOf(wide).join("")) return true; // No name matches both.
-  return wide.fixed < narrow.fixed && includes(wide.pattern, narrow.pattern);
+  const beginning = getLiteralPrefix(narrow).slice(0, wide.fixed);
+  if (beginning.join("") !== getLiteralPrefix(wide).join("")) return true; // No name matches both.
+  return wide.fixed < narrow.fixed && likePatternIncludes(wide.pattern, narrow.pattern);
 }
 
-const beginningOf = ({ pattern, fixed }: Pattern): readonly string[] =>
+const getLiteralPrefix = ({ pattern, fixed }: Pattern): readonly string[] =>
   [...pattern.replace(/\\([^])/gu, "$1")].slice(0, fixed);

@@ -4,7 +4,7 @@
  */
 
 /** The tables in which the agents record terms and accounts, and write rows that advance the binary log. */
-export const OWN_TABLES: readonly string[] = [
+export const CREATE_INTERNAL_TABLES: readonly string[] = [
   "CREATE DATABASE porpoise",
   "CREATE TABLE porpoise.term (id TINYINT UNSIGNED NOT NULL PRIMARY KEY, term BIGINT UNSIGNED NOT NULL, member VARCHAR(80) NOT NULL, at TIMESTAMP(3) NOT NULL) ENGINE=InnoDB",
   "CREATE TABLE porpoise.nudge (slot TINYINT UNSIGNED NOT NULL PRIMARY KEY, n BIGINT UNSIGNED NOT NULL) ENGINE=InnoDB",
@@ -15,7 +15,7 @@ export const OWN_TABLES: readonly string[] = [
  * This table is created when the first event is recorded. The first boot cannot create it, because the tables
  * created then must be identical on all members.
  */
-export const EVENT_TABLE =
+export const CREATE_EVENT_TABLE =
   "CREATE TABLE IF NOT EXISTS porpoise.event (`schema` VARCHAR(64) NOT NULL, name VARCHAR(64) NOT NULL, enabled TINYINT UNSIGNED NOT NULL, altered BIGINT UNSIGNED NOT NULL, PRIMARY KEY (`schema`, name)) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
 
 /**
@@ -23,7 +23,7 @@ export const EVENT_TABLE =
  * has it from its first start, because replication stops at a view that calls a missing function. mysqld
  * loads the components in this table, and still starts if the image does not contain the library.
  */
-export const HASHING =
+export const REGISTER_HASHING_COMPONENT =
   "INSERT INTO mysql.component (component_group_id, component_urn) VALUES (1, 'file://component_classic_hashing')";
 
 /**
@@ -33,18 +33,18 @@ export const HASHING =
  */
 export const ROOT_PRIVILEGES =
   "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, RELOAD, PROCESS, REFERENCES, INDEX, ALTER, SHOW DATABASES, CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, REPLICATION SLAVE, REPLICATION CLIENT, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, CREATE USER, EVENT, TRIGGER, CREATE TABLESPACE, CREATE ROLE, DROP ROLE";
-export const ROOT_DYNAMIC =
+export const ROOT_DYNAMIC_PRIVILEGES =
   "APPLICATION_PASSWORD_ADMIN, BACKUP_ADMIN, FLUSH_OPTIMIZER_COSTS, FLUSH_STATUS, FLUSH_TABLES, FLUSH_USER_RESOURCES, PASSWORDLESS_USER_ADMIN, RESOURCE_GROUP_ADMIN, RESOURCE_GROUP_USER, ROLE_ADMIN, SERVICE_CONNECTION_ADMIN, SHOW_ROUTINE, TABLE_ENCRYPTION_ADMIN, XA_RECOVER_ADMIN";
 
 /** The value of the `porpoise` attribute on the root account for network access (`spec.rootAccess`). */
-export const REMOTE_ROOT = "rootAccess";
+export const REMOTE_ROOT_ATTRIBUTE = "rootAccess";
 /** An SQL condition that selects that account in mysql.user. */
-export const IS_REMOTE_ROOT = `User_attributes->>'$.metadata.porpoise' <=> '${REMOTE_ROOT}'`;
+export const IS_REMOTE_ROOT_SQL = `User_attributes->>'$.metadata.porpoise' <=> '${REMOTE_ROOT_ATTRIBUTE}'`;
 
 /**
  * MySQL's default without NO_ENGINE_SUBSTITUTION: a table that names a disabled engine becomes an InnoDB
  * table, with a warning.
  */
-export const SQL_MODE =
+export const DEFAULT_SQL_MODE =
   "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO";
-export const DISABLED_ENGINES = "MyISAM,MRG_MYISAM,ARCHIVE,CSV,BLACKHOLE,FEDERATED,MEMORY";
+export const DISABLED_STORAGE_ENGINES = "MyISAM,MRG_MYISAM,ARCHIVE,CSV,BLACKHOLE,FEDERATED,MEMORY";

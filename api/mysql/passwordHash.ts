@@ -17,18 +17,18 @@ const SALT_LENGTH = 20;
 const ALPHABET = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 /** `$A$005$`, salt and digest: what follows `AS` in CREATE USER. */
-export function passwordHash(password: string): string {
+export function hashMysqlPassword(password: string): string {
   const salt = Array.from({ length: SALT_LENGTH }, () => ALPHABET[randomInt(2, ALPHABET.length)]).join("");
-  return `${PREFIX}${salt}${shaCrypt(password, salt)}`;
+  return `${PREFIX}${salt}${computeShaCryptDigest(password, salt)}`;
 }
 
-export function isHashOf(hash: string, password: string): boolean {
+export function matchesPasswordHash(hash: string, password: string): boolean {
   const salt = hash.slice(PREFIX.length, PREFIX.length + SALT_LENGTH);
-  return hash === `${PREFIX}${salt}${shaCrypt(password, salt)}`;
+  return hash === `${PREFIX}${salt}${computeShaCryptDigest(password, salt)}`;
 }
 
 /** Returns the 43-character digest without the prefix and salt. */
-export function shaCrypt(password: string, salt: string): string {
+export function computeShaCryptDigest(password: string, salt: string): string {
   const [p, s] = [Buffer.from(password), Buffer.from(salt)];
   const both = sha256(p, s, p);
   const byLength: Buffer[] = [];
@@ -36,7 +36,7 @@ export function shaCrypt(password: string, salt: string): string {
   const first = sha256(p, s, stretch(both, p.length), ...byLength);
   const pBytes = stretch(sha256(...repeat(p, p.length)), p.length);
   const sBytes = stretch(sha256(...repeat(s, 16 + (first[0] ?? 0))), s.length);
-  const rounds = Array.from({ length: 42 }, (_, round) => roundOf(round, pBytes, sBytes));
+  const rounds = Array.from({ length: 42 }, (_, round) => buildRoundInput(round, pBytes, sBytes));
   let digest = first;
   for (let round = 0; round < ROUNDS; round += 1) {
     const { parts, at } = rounds[round % 42] as Round;
@@ -52,11 +52,11 @@ interface Round {
 }
 
 /** Builds a round's input with a slot for the previous digest. The inputs repeat every 42 rounds. */
-function roundOf(round: number, p: Buffer, s: Buffer): Round {
-  const room = Buffer.alloc(32);
+function buildRoundInput(round: number, p: Buffer, s: Buffer): Round {
+  const digestSlot = Buffer.alloc(32);
   const middle = [...(round % 3 === 0 ? [] : [s]), ...(round % 7 === 0 ? [] : [p])];
-  const parts = Buffer.concat(round % 2 === 1 ? [p, ...middle, room] : [room, ...middle, p]);
-  return { parts, at: round % 2 === 1 ? parts.length - room.length : 0 };
+  const parts = Buffer.concat(round % 2 === 1 ? [p, ...middle, digestSlot] : [digestSlot, ...middle, p]);
+  return { parts, at: round % 2 === 1 ? parts.length - digestSlot.length : 0 };
 }
 
 function sha256(...parts: readonly Buffer[]): Buffer {

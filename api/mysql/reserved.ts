@@ -2,10 +2,10 @@
  * The MySQL options that Porpoise manages. Changing one could lose an acknowledged commit, bypass fencing or
  * make the server unreachable (I1, I5).
  */
-import { canonicalOption } from "./options";
+import { canonicaliseOptionName } from "./options";
 
 /** Options on which the replication protocol depends. */
-const API = [
+const PROTOCOL_OPTIONS = [
   /^server_id$/,
   /^report_/,
   /^datadir$/,
@@ -32,7 +32,7 @@ const API = [
  * Options that omit transactions from the log, make a replica skip them, or change how the agent starts
  * mysqld.
  */
-const KIN = [
+const RELATED_OPTIONS = [
   /^server_id_bits$/,
   /^show_replica_auth_info$/,
   /^binlog_(do|ignore)_db$/,
@@ -53,7 +53,7 @@ const KIN = [
   /^grant_tables$/,
 ];
 
-interface Reserved {
+interface ReservedOption {
   readonly name: RegExp;
   /** The reason shown to the user, if the option's name does not make it obvious. */
   readonly why?: string;
@@ -72,7 +72,7 @@ interface Reserved {
  * The other options in the agent's part of my.cnf (agent/mysqld/config.ts). test/reserved.test.ts compares
  * the two lists.
  */
-const EXPLAINED: readonly Reserved[] = [
+const EXPLAINED: readonly ReservedOption[] = [
   // A primary accepts writes only with both set to 1. The agents relax them on replicas, which acknowledge a
   // transaction on receipt.
   { name: /^(sync_binlog|innodb_flush_log_at_trx_commit)$/, why: "acknowledged commits depend on it" },
@@ -101,7 +101,10 @@ const EXPLAINED: readonly Reserved[] = [
   },
 ];
 
-const RESERVED: readonly Reserved[] = [...EXPLAINED, ...[...API, ...KIN].map((name) => ({ name }))];
+const RESERVED: readonly ReservedOption[] = [
+  ...EXPLAINED,
+  ...[...PROTOCOL_OPTIONS, ...RELATED_OPTIONS].map((name) => ({ name })),
+];
 
 /**
  * Prefixes mysqld takes before an option (MySQL Reference Manual, "Program Option Modifiers"); they can be
@@ -110,20 +113,20 @@ const RESERVED: readonly Reserved[] = [...EXPLAINED, ...[...API, ...KIN].map((na
 const MODIFIER = /^(loose|skip|enable|disable|maximum)_/;
 
 /** Recognises the option in any spelling and with any prefix. */
-export const isReserved = (key: string): boolean => reservation(key) !== undefined;
+export const isReservedOption = (key: string): boolean => describeReservedOption(key) !== undefined;
 
 /** Returns the validation message for a reserved option, or undefined if the option is not reserved. */
-export function reservation(key: string): string | undefined {
+export function describeReservedOption(key: string): string | undefined {
   const found = find(key);
   if (found?.why === undefined) return found && "is managed by Porpoise";
   return `is managed by Porpoise${found.forNow ? " in this release" : ""}: ${found.why}`;
 }
 
 /** Returns true for an option that a spec may have kept from 0.1.0, but that is not passed to mysqld. */
-export const isLeftOut = (key: string): boolean => find(key)?.wasTaken === true;
+export const isIgnoredLegacyOption = (key: string): boolean => find(key)?.wasTaken === true;
 
-function find(key: string): Reserved | undefined {
-  let name = currentWords(canonicalOption(key));
+function find(key: string): ReservedOption | undefined {
+  let name = moderniseName(canonicaliseOptionName(key));
   for (;;) {
     const found = RESERVED.find((one) => one.name.test(name));
     if (found !== undefined || !MODIFIER.test(name)) return found;
@@ -132,5 +135,5 @@ function find(key: string): Reserved | undefined {
 }
 
 /** MySQL also accepts the former names of many options, such as slave_net_timeout. */
-const currentWords = (name: string): string =>
+const moderniseName = (name: string): string =>
   name.replaceAll("slave", "replica").replaceAll("master", "source");

@@ -1,14 +1,23 @@
 import { expect, test } from "vitest";
-import { SERIES, seriesBetween, successorOf, supportOf, type Series } from "./series";
+import {
+  MYSQL_SERIES,
+  listIntermediateSeries,
+  findNextSeries,
+  getSeriesSupportStatus,
+  type MysqlSeries,
+} from "./series";
 import { compareSeries } from "./versions";
 
 test("the MySQL series are listed oldest first", () => {
-  const names = SERIES.map(({ name }) => name);
+  const names = MYSQL_SERIES.map(({ name }) => name);
   expect([...names].sort(compareSeries)).toEqual(names);
 });
 
 /** Includes a hypothetical series that is numbered by year. */
-const LATER: readonly Series[] = [...SERIES, { name: "28.4", supported: true, ends: "2036-04-30" }];
+const LATER: readonly MysqlSeries[] = [
+  ...MYSQL_SERIES,
+  { name: "28.4", supported: true, ends: "2036-04-30" },
+];
 
 test.each<[string, string, string, readonly string[]]>([
   ["a direct upgrade", "8.0", "8.4", []],
@@ -20,11 +29,11 @@ test.each<[string, string, string, readonly string[]]>([
   ["an upgrade from an unknown series", "5.7", "9.7", []],
   ["an upgrade to an unknown series", "8.0", "9.6", []],
 ])("lists the intermediate series for %s", (_, before, after, between) =>
-  expect(seriesBetween(before, after, LATER)).toEqual(between),
+  expect(listIntermediateSeries(before, after, LATER)).toEqual(between),
 );
 
 test("finds the next series, except after the newest or an unknown one", () => {
-  expect(["8.0", "8.4", "9.7", "28.4", "5.7"].map((name) => successorOf(name, LATER))).toEqual([
+  expect(["8.0", "8.4", "9.7", "28.4", "5.7"].map((name) => findNextSeries(name, LATER))).toEqual([
     ...["8.4", "9.7", "28.4"],
     ...[undefined, undefined],
   ]);
@@ -37,5 +46,5 @@ test.each([
   ["8.0", "2026-05-01", "ended"],
   ["5.7", "2030-01-01", "lasting"],
 ])("the support status of %s on %s is %s", (name, day, state) =>
-  expect(supportOf(name, new Date(day))).toBe(state),
+  expect(getSeriesSupportStatus(name, new Date(day))).toBe(state),
 );

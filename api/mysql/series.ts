@@ -3,7 +3,7 @@
  * row, whatever its number (series after 9.7 are numbered by year). Code that builds a statement or a my.cnf
  * reads the row instead of comparing versions. Pure.
  */
-export interface Series {
+export interface MysqlSeries {
   /** "9.7" */
   readonly name: string;
   /** Whether admission accepts the series. Unsupported series are listed only to define upgrade paths. */
@@ -47,7 +47,7 @@ export const DEFINER_PRIVILEGES = {
 const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31 };
 const SINCE_8_4 = { anyDefiner: DEFINER_PRIVILEGES.now, resetLogs: "RESET BINARY LOGS AND GTIDS" };
 
-export const SERIES: readonly Series[] = [
+export const MYSQL_SERIES: readonly MysqlSeries[] = [
   {
     name: "8.0",
     supported: true,
@@ -71,20 +71,20 @@ export const SERIES: readonly Series[] = [
   { name: "9.7", supported: true, shipped: "9.7.4", ends: "2034-04-21", ...SINCE_8_4 },
 ];
 
-export const seriesNamed = (name: string, table = SERIES): Series | undefined =>
+export const findMysqlSeries = (name: string, table = MYSQL_SERIES): MysqlSeries | undefined =>
   table.find((series) => series.name === name);
 
 /** Accepts a version from a spec or as a server reports it. An unknown series is treated as the newest. */
-export const abilitiesOf = (version: string | number): Series => {
+export const getSeriesFeatures = (version: string | number): MysqlSeries => {
   const [name = ""] = /^\d+\.\d+/.exec(String(version)) ?? [];
-  return seriesNamed(name) ?? (SERIES.at(-1) as Series);
+  return findMysqlSeries(name) ?? (MYSQL_SERIES.at(-1) as MysqlSeries);
 };
 
 /**
  * Returns the only series to which this one can be upgraded, or undefined for the newest or an unknown
  * series.
  */
-export function successorOf(name: string, table = SERIES): string | undefined {
+export function findNextSeries(name: string, table = MYSQL_SERIES): string | undefined {
   const at = table.findIndex((series) => series.name === name);
   return at < 0 ? undefined : table[at + 1]?.name;
 }
@@ -93,19 +93,27 @@ export function successorOf(name: string, table = SERIES): string | undefined {
  * Returns the series through which an upgrade must pass, in order, because MySQL cannot skip a long-term
  * series. The list is empty for a direct upgrade, a downgrade or an unknown series.
  */
-export function seriesBetween(before: string, after: string, table = SERIES): readonly string[] {
+export function listIntermediateSeries(
+  before: string,
+  after: string,
+  table = MYSQL_SERIES,
+): readonly string[] {
   const [from, to] = [before, after].map((name) => table.findIndex((series) => series.name === name));
   if (from === undefined || to === undefined || from < 0 || to < 0) return [];
   return table.slice(from + 1, Math.max(to, from + 1)).map(({ name }) => name);
 }
 
-const ENDING_DAYS = 180;
+const END_OF_LIFE_WARNING_DAYS = 180;
 
 /** Returns whether the series is supported, close to its end of life, or past it. */
-export function supportOf(name: string, now: Date, table = SERIES): "lasting" | "ending" | "ended" {
-  const ends = seriesNamed(name, table)?.ends;
+export function getSeriesSupportStatus(
+  name: string,
+  now: Date,
+  table = MYSQL_SERIES,
+): "lasting" | "ending" | "ended" {
+  const ends = findMysqlSeries(name, table)?.ends;
   if (ends === undefined) return "lasting";
   const days = (Date.parse(ends) - now.getTime()) / 86_400_000 + 1;
   if (days <= 0) return "ended";
-  return days <= ENDING_DAYS ? "ending" : "lasting";
+  return days <= END_OF_LIFE_WARNING_DAYS ? "ending" : "lasting";
 }

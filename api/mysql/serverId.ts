@@ -1,5 +1,5 @@
-import { fnv1a } from "../kinds/fnv1a";
-import { VOTERS, type SpecMember } from "../kinds/members";
+import { hashFnv1a } from "../kinds/fnv1a";
+import { INSTANCES_GROUP, type DeclaredMember } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 
 /**
@@ -8,19 +8,19 @@ import type { MySQLCluster } from "../kinds/mysqlcluster";
  * 1000 ordinals. A read replica's ID is derived from its full name and lies above that range, so that adding
  * or removing a pool changes no other ID.
  */
-export function serverId(
+export function computeServerId(
   { metadata, spec }: Pick<MySQLCluster, "metadata"> & Partial<Pick<MySQLCluster, "spec">>,
-  { name, group, ordinal }: SpecMember,
+  { name, group, ordinal }: DeclaredMember,
 ): number {
-  const own = metadata.uid ?? metadata.name;
+  const seed = metadata.uid ?? metadata.name;
   const base = spec?.serverIdBase;
-  if (group === VOTERS) return (base ?? 1 + (fnv1a(Buffer.from(own)) % BASES) * 1000) + ordinal;
-  const id = 1 + BASES * 1000 + (fnv1a(Buffer.from(`${own}/${name}`)) % (2 ** 32 - 2 - BASES * 1000));
+  if (group === INSTANCES_GROUP) return (base ?? 1 + (hashFnv1a(Buffer.from(seed)) % BASES) * 1000) + ordinal;
+  const id = 1 + BASES * 1000 + (hashFnv1a(Buffer.from(`${seed}/${name}`)) % (2 ** 32 - 2 - BASES * 1000));
   // A user-defined base may lie in the range of the read replicas.
-  return base !== undefined && id >= base && id < base + ORDINALS ? BASES * 1000 - (id - base) : id;
+  return base !== undefined && id >= base && id < base + MAX_ORDINALS ? BASES * 1000 - (id - base) : id;
 }
 
 /** The schema's limit on instance ordinals. */
-const ORDINALS = 64;
+const MAX_ORDINALS = 64;
 
 const BASES = 4_000_000;

@@ -1,33 +1,33 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { OPTION_NAMES } from "./options";
-import { editDistance, suggestion } from "./suggestion";
+import { MYSQL_OPTION_NAMES } from "./options";
+import { computeEditDistance, suggestOptionRemedy } from "./suggestion";
 
 test.each([
   ["expire_logs_days", "Use binlog_expire_logs_seconds."],
   ["innodb_bufer_pool_size", "Use innodb_buffer_pool_size."],
   ["disable_storage_engines", "Use disabled_storage_engines."],
   ["query_cache_size", "Remove it."],
-])("the suggestion for %s is: %s", (name, remedy) => expect(suggestion(name)).toBe(remedy));
+])("the suggestion for %s is: %s", (name, remedy) => expect(suggestOptionRemedy(name)).toBe(remedy));
 
 test("the suggestion for a typo is an existing option", () => {
   fc.assert(
-    fc.property(fc.constantFrom(...OPTION_NAMES), fc.nat(40), (name, at) => {
+    fc.property(fc.constantFrom(...MYSQL_OPTION_NAMES), fc.nat(40), (name, at) => {
       const typo = name.slice(0, at) + name.slice(at + 1);
-      const suggested = suggestion(typo).replace(/^Use (.*)\.$/, "$1");
-      expect(OPTION_NAMES).toContain(suggested);
-      expect(editDistance(typo, suggested)).toBeLessThanOrEqual(1);
+      const suggested = suggestOptionRemedy(typo).replace(/^Use (.*)\.$/, "$1");
+      expect(MYSQL_OPTION_NAMES).toContain(suggested);
+      expect(computeEditDistance(typo, suggested)).toBeLessThanOrEqual(1);
     }),
     { numRuns: 30 },
   );
 });
 
 test("the edit distance is symmetric and zero only for equal words", () => {
-  expect(editDistance("kitten", "sitting")).toBe(3);
+  expect(computeEditDistance("kitten", "sitting")).toBe(3);
   fc.assert(
     fc.property(fc.string({ maxLength: 8 }), fc.string({ maxLength: 8 }), (a, b) => {
-      expect(editDistance(a, b)).toBe(editDistance(b, a));
-      expect(editDistance(a, b) === 0).toBe(a === b);
+      expect(computeEditDistance(a, b)).toBe(computeEditDistance(b, a));
+      expect(computeEditDistance(a, b) === 0).toBe(a === b);
     }),
   );
 });

@@ -1,5 +1,5 @@
 /** Suggests a remedy for an unknown MySQL option. */
-import { OPTION_NAMES } from "./options";
+import { MYSQL_OPTION_NAMES } from "./options";
 
 /**
  * Removed options and their replacements (MySQL 8.0 to 9.7 release notes; mysql.md, Removed from MySQL 9.7).
@@ -17,29 +17,32 @@ const REPLACED: Readonly<Record<string, string>> = {
 };
 
 /** A larger distance is not treated as a typo. */
-const DISTANCE_MAX = 3;
+const MAX_EDIT_DISTANCE = 3;
 
 /** Returns "Use x." for a replacement or a close spelling, and otherwise "Remove it." */
-export function suggestion(name: string): string {
-  const meant = name.replace(/^(skip|enable|disable|maximum)_/, "");
+export function suggestOptionRemedy(name: string): string {
+  const unprefixed = name.replace(/^(skip|enable|disable|maximum)_/, "");
   // The prefix may be part of the name: disable_storage_engines is a typo for disabled_storage_engines.
-  const replacement = REPLACED[name] ?? nearestOf(meant, OPTION_NAMES) ?? nearestOf(name, OPTION_NAMES);
+  const replacement =
+    REPLACED[name] ??
+    findClosestSpelling(unprefixed, MYSQL_OPTION_NAMES) ??
+    findClosestSpelling(name, MYSQL_OPTION_NAMES);
   return replacement === undefined ? "Remove it." : `Use ${replacement}.`;
 }
 
 /** Returns the closest word within MAX_EDIT_DISTANCE. */
-export function nearestOf(name: string, words: readonly string[]): string | undefined {
-  let [best, least] = [undefined as string | undefined, DISTANCE_MAX + 1];
+export function findClosestSpelling(name: string, words: readonly string[]): string | undefined {
+  let [best, least] = [undefined as string | undefined, MAX_EDIT_DISTANCE + 1];
   for (const candidate of words) {
     if (Math.abs(candidate.length - name.length) >= least) continue;
-    const distance = editDistance(name, candidate);
+    const distance = computeEditDistance(name, candidate);
     if (distance < least) [best, least] = [candidate, distance];
   }
   return best;
 }
 
 /** Levenshtein's distance, row by row. */
-export function editDistance(a: string, b: string): number {
+export function computeEditDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i += 1) {
     const next = [i];

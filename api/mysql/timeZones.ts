@@ -12,21 +12,23 @@ import data from "../generated/time-zones.json";
 const quoted = (name: string): string => `'${name}'`;
 
 /** mysqld reads statements of at most 44 kB from a file, and some users set lower limits. */
-const ROWS_MAX = 1_000;
+const MAX_ROWS_PER_INSERT = 1_000;
 
-export const ANY_TIME_ZONE = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
+export const SELECT_ANY_TIME_ZONE = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
 
 /**
  * Replaces the tables' contents. Names are inserted last, so their presence shows that the other tables are
  * complete.
  */
-export function timeZoneStatements(): string[] {
+export function buildTimeZoneStatements(): string[] {
   const zones = data.zones.map(unpack);
-  const idOf = new Map(zones.map(({ name }, at) => [name, at + 1]));
-  const zoneOf = new Map(data.links.map((link) => link.split("|").reverse() as [name: string, zone: string]));
+  const idByName = new Map(zones.map(({ name }, at) => [name, at + 1]));
+  const zoneByLink = new Map(
+    data.links.map((link) => link.split("|").reverse() as [name: string, zone: string]),
+  );
   // A link may lead to another one.
-  const idBy = (name: string): number => idOf.get(name) ?? idBy(zoneOf.get(name) ?? "");
-  const ids = [...idOf.values()];
+  const resolveId = (name: string): number => idByName.get(name) ?? resolveId(zoneByLink.get(name) ?? "");
+  const ids = [...idByName.values()];
   return [
     ...["name", "transition_type", "transition"].map((part) => `TRUNCATE TABLE mysql.time_zone_${part}`),
     "TRUNCATE TABLE mysql.time_zone",
@@ -48,21 +50,21 @@ export function timeZoneStatements(): string[] {
     ),
     ...insert(
       "time_zone_name (name, time_zone_id)",
-      [...idOf.keys(), ...zoneOf.keys()].map((name) => `${quoted(name)},${idBy(name)}`),
+      [...idByName.keys(), ...zoneByLink.keys()].map((name) => `${quoted(name)},${resolveId(name)}`),
     ),
   ];
 }
 
 function insert(into: string, rows: readonly string[]): string[] {
   const statements: string[] = [];
-  for (let at = 0; at < rows.length; at += ROWS_MAX) {
-    const values = rows.slice(at, at + ROWS_MAX).map((row) => `(${row})`);
+  for (let at = 0; at < rows.length; at += MAX_ROWS_PER_INSERT) {
+    const values = rows.slice(at, at + MAX_ROWS_PER_INSERT).map((row) => `(${row})`);
     statements.push(`INSERT INTO mysql.${into} VALUES ${values.join(",")}`);
   }
   return statements;
 }
 
-interface Type {
+interface TransitionType {
   /** Seconds east of UTC. */
   readonly offset: number;
   readonly abbreviation: string;
@@ -71,7 +73,7 @@ interface Type {
 interface Zone {
   readonly name: string;
   /** The first type is the one in effect in 1970. */
-  readonly types: readonly Type[];
+  readonly types: readonly TransitionType[];
   /** The Unix time at which each type takes effect. */
   readonly transitions: readonly (readonly [seconds: number, type: number])[];
 }
@@ -79,11 +81,14 @@ interface Zone {
 /** `name|abbreviations|offsets|types|untils|…`: the type of each period, and when it ended. */
 function unpack(packed: string): Zone {
   const [name = "", abbreviations = "", offsets = "", types = "", untils = ""] = packed.split("|");
-  const all = offsets.split(" ").map((offset, at): Type => {
-    return { offset: Math.round(-60 * base60(offset)), abbreviation: abbreviations.split(" ")[at] ?? "" };
+  const all = offsets.split(" ").map((offset, at): TransitionType => {
+    return {
+      offset: Math.round(-60 * parseBase60(offset)),
+      abbreviation: abbreviations.split(" ")[at] ?? "",
+    };
   });
   let minutes = 0;
-  const ends = untils.split(" ").map((until) => Math.round(60 * (minutes += base60(until))));
+  const ends = untils.split(" ").map((until) => Math.round(60 * (minutes += parseBase60(until))));
   const periods = [...types].map((digit, at) => ({
     type: DIGITS.indexOf(digit),
     from: ends[at - 1] ?? -Infinity,
@@ -101,7 +106,7 @@ function unpack(packed: string): Zone {
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWX";
 
 /** Minutes; the digits after the point are seconds. */
-function base60(text: string): number {
+function parseBase60(text: string): number {
   const [whole = "", part = ""] = text.replace("-", "").split(".");
   const value = [...whole].reduce((sum, digit) => 60 * sum + DIGITS.indexOf(digit), 0);
   const rest = [...part].reduce((sum, digit, at) => sum + DIGITS.indexOf(digit) / 60 ** (at + 1), 0);

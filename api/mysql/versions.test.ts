@@ -1,18 +1,24 @@
 import { expect, test } from "vitest";
 import known from "../generated/variables-9.7.json";
-import { KNOWN_SERIES, parseVersion, patchOf, seriesOf, shippedPatch } from "./versions";
+import {
+  SUPPORTED_MYSQL_SERIES,
+  parseMysqlVersion,
+  extractPatchVersion,
+  getMysqlSeriesName,
+  getShippedPatchVersion,
+} from "./versions";
 
 test("a shipped patch version belongs to its series", () => {
-  const shipped = KNOWN_SERIES.flatMap((series) => {
-    const patch = shippedPatch(series);
-    return patch === undefined ? [] : [[series, parseVersion(patch)?.series]];
+  const shipped = SUPPORTED_MYSQL_SERIES.flatMap((series) => {
+    const patch = getShippedPatchVersion(series);
+    return patch === undefined ? [] : [[series, parseMysqlVersion(patch)?.series]];
   });
   expect(shipped).toEqual([["9.7", "9.7"]]);
-  expect(shippedPatch("9.8")).toBeUndefined();
+  expect(getShippedPatchVersion("9.8")).toBeUndefined();
 });
 
 test("the option list was generated from the shipped patch version", () => {
-  expect(shippedPatch("9.7")).toBe(known.version);
+  expect(getShippedPatchVersion("9.7")).toBe(known.version);
 });
 
 test.each([
@@ -21,10 +27,10 @@ test.each([
   ["9.7.4", "9.7.4"],
   ["9.7", undefined],
   [undefined, undefined],
-])("server version %s has patch version %s", (said, patch) => expect(patchOf(said)).toBe(patch));
+])("server version %s has patch version %s", (said, patch) => expect(extractPatchVersion(said)).toBe(patch));
 
 test.each([
   ["9.7", "9.7"],
   ["9.7.4", "9.7"],
   ["latest", "latest"],
-])("version %s belongs to series %s", (version, series) => expect(seriesOf(version)).toBe(series));
+])("version %s belongs to series %s", (version, series) => expect(getMysqlSeriesName(version)).toBe(series));

@@ -1,22 +1,23 @@
 /** Helpers for the reconfigure operation, which writes options into `spec.config` and can revert them. */
-import type { OptionValue } from "../kinds/mysqlcluster";
-import { bareOption } from "../mysql/options";
+import type { MysqlOptionValue } from "../kinds/mysqlcluster";
+import { toBareOptionName } from "../mysql/options";
 
-export type Config = Readonly<Record<string, OptionValue>>;
+export type SpecConfig = Readonly<Record<string, MysqlOptionValue>>;
 
 /**
  * Returns `changes` with each option spelled as it already is in `config`. For example, max-connections and
  * max_connections are the same option, which the spec may contain only once.
  */
-export function spelledIn(config: Config, changes: Config): Config {
-  const known = new Map(Object.keys(config).map((key) => [bareOption(key), key]));
+export function matchOptionSpelling(config: SpecConfig, changes: SpecConfig): SpecConfig {
+  const known = new Map(Object.keys(config).map((key) => [toBareOptionName(key), key]));
   return Object.fromEntries(
-    Object.entries(changes).map(([key, value]) => [known.get(bareOption(key)) ?? key, value]),
+    Object.entries(changes).map(([key, value]) => [known.get(toBareOptionName(key)) ?? key, value]),
   );
 }
 
 /** Serialises a value for the operation's status, which stores only strings. An unset option is "null". */
-export const formatValue = (value: OptionValue | undefined): string => JSON.stringify(value ?? null);
+export const serializeOptionValue = (value: MysqlOptionValue | undefined): string =>
+  JSON.stringify(value ?? null);
 
 /** Length of the longest previous value that the operation's status can store. */
-export const FORMER_VALUE_MAX = 4_000;
+export const MAX_PREVIOUS_VALUE_LENGTH = 4_000;

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { changedFields, hasChanged } from "./diff";
-import { withDefaults, type MySQLClusterSpec } from "../kinds/mysqlcluster";
-import { templateText } from "./rollout";
+import { listChangedFields, hasSpecValueChanged } from "./diff";
+import { applyClusterDefaults, type MySQLClusterSpec } from "../kinds/mysqlcluster";
+import { serializePodTemplateFields } from "./rollout";
 
-const WORDS: readonly (readonly [MySQLClusterSpec, MySQLClusterSpec])[] = [
+const EQUIVALENT_SPECS: readonly (readonly [MySQLClusterSpec, MySQLClusterSpec])[] = [
   [{ resources: { requests: { cpu: "500m" } } }, { resources: { requests: { cpu: "0.5" } } }],
   [{ resources: { limits: { cpu: 4 } } }, { resources: { limits: { cpu: "4000m" } } }],
   [{ resources: { requests: { memory: "1Gi" } } }, { resources: { requests: { memory: "1024Mi" } } }],
@@ -19,36 +19,39 @@ const WORDS: readonly (readonly [MySQLClusterSpec, MySQLClusterSpec])[] = [
 ];
 
 describe("treats an equivalent quantity as unchanged", () => {
-  test.each(WORDS.map(([a, b]) => ({ title: JSON.stringify(b), a: withDefaults(a), b: withDefaults(b) })))(
-    "$title",
-    ({ a, b }) => {
-      expect(changedFields(a, b)).toEqual([]);
-      expect(hasChanged(a, b)).toBe(false);
-      expect(templateText(a, "image")).toBe(templateText(b, "image"));
-    },
-  );
+  test.each(
+    EQUIVALENT_SPECS.map(([a, b]) => ({
+      title: JSON.stringify(b),
+      a: applyClusterDefaults(a),
+      b: applyClusterDefaults(b),
+    })),
+  )("$title", ({ a, b }) => {
+    expect(listChangedFields(a, b)).toEqual([]);
+    expect(hasSpecValueChanged(a, b)).toBe(false);
+    expect(serializePodTemplateFields(a, "image")).toBe(serializePodTemplateFields(b, "image"));
+  });
 });
 
 test("reports a changed quantity as written, and compares other fields literally", () => {
   const [a, b] = [{ resources: { requests: { cpu: "0.5" } } }, { resources: { requests: { cpu: "501m" } } }];
-  expect(changedFields(a, b)).toMatchObject([
+  expect(listChangedFields(a, b)).toMatchObject([
     { field: "resources.requests.cpu", before: "0.5", after: "501m" },
   ]);
   const labelled = (value: string) => ({ pod: { labels: { size: value, "storage.size": value } } });
-  expect(changedFields(labelled("1Gi"), labelled("1024Mi"))).toHaveLength(2);
-  expect(hasChanged(labelled("1Gi"), labelled("1024Mi"))).toBe(true);
+  expect(listChangedFields(labelled("1Gi"), labelled("1024Mi"))).toHaveLength(2);
+  expect(hasSpecValueChanged(labelled("1Gi"), labelled("1024Mi"))).toBe(true);
 });
 
 test("compares invalid quantities literally", () => {
   const size = (text: string) => ({ storage: { size: text } });
-  expect(changedFields(size("1GB"), size("1 GB"))).toHaveLength(1);
+  expect(listChangedFields(size("1GB"), size("1 GB"))).toHaveLength(1);
 });
 
 test("ignores the order of keys", () => {
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
-      const turned = Object.fromEntries(Object.entries(value).reverse());
-      expect(hasChanged(value, turned)).toBe(false);
+      const reversed = Object.fromEntries(Object.entries(value).reverse());
+      expect(hasSpecValueChanged(value, reversed)).toBe(false);
     }),
   );
 });

@@ -1,7 +1,7 @@
 /** Compares two specs field by field. Equivalent quantities, such as 1024Mi and 1Gi, are equal. */
-import { canonicalQuantity } from "../kinds/quantity";
-import { sortedJson } from "../kinds/sortedJson";
-import { isMap } from "../kinds/isMap";
+import { canonicaliseQuantity } from "../kinds/quantity";
+import { toCanonicalJson } from "../kinds/sortedJson";
+import { isJsonObject } from "../kinds/isMap";
 
 export interface FieldChange {
   /** Dotted path relative to the spec, for example "config.max_connections". */
@@ -16,23 +16,27 @@ export interface FieldChange {
  * Returns every leaf that differs, in schema order. A list counts as one leaf because its items have no
  * names. An empty map has no leaves, so only `hasSpecValueChanged` detects that one was added or removed.
  */
-export function changedFields(before: object, after: object, path: readonly string[] = []): FieldChange[] {
+export function listChangedFields(
+  before: object,
+  after: object,
+  path: readonly string[] = [],
+): FieldChange[] {
   const [a, b] = [before as Record<string, unknown>, after as Record<string, unknown>];
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].flatMap((key): FieldChange[] => {
     const here = [...path, key];
-    if (isMap(a[key]) || isMap(b[key]))
-      return changedFields(isMap(a[key]) ? a[key] : {}, isMap(b[key]) ? b[key] : {}, here);
-    if (canonicalText(a[key], here) === canonicalText(b[key], here)) return [];
+    if (isJsonObject(a[key]) || isJsonObject(b[key]))
+      return listChangedFields(isJsonObject(a[key]) ? a[key] : {}, isJsonObject(b[key]) ? b[key] : {}, here);
+    if (toCanonicalSpecJson(a[key], here) === toCanonicalSpecJson(b[key], here)) return [];
     return [{ field: here.join("."), path: here, before: a[key], after: b[key] }];
   });
 }
 
 /** Detects any difference, including an added or removed empty map, which `listChangedFields` misses. */
-export const hasChanged = (before: unknown, after: unknown): boolean =>
-  canonicalText(before) !== canonicalText(after);
+export const hasSpecValueChanged = (before: unknown, after: unknown): boolean =>
+  toCanonicalSpecJson(before) !== toCanonicalSpecJson(after);
 
 /** Path suffixes of the fields that hold quantities. "*" matches any name. */
-const QUANTITIES: readonly (readonly string[])[] = [
+const QUANTITY_PATH_SUFFIXES: readonly (readonly string[])[] = [
   ["resources", "requests", "*"],
   ["resources", "limits", "*"],
   ["storage", "size"],
@@ -42,7 +46,7 @@ const QUANTITIES: readonly (readonly string[])[] = [
 ];
 
 const isQuantity = (path: readonly string[]): boolean =>
-  QUANTITIES.some((end) =>
+  QUANTITY_PATH_SUFFIXES.some((end) =>
     end.every((part, at) => part === "*" || part === path[path.length - end.length + at]),
   );
 
@@ -50,10 +54,10 @@ const isQuantity = (path: readonly string[]): boolean =>
  * Serialises a value so that key order and the notation of quantities make no difference. Returns undefined
  * for undefined. `path` is the value's location in the spec.
  */
-export const canonicalText = (value: unknown, path: readonly string[] = []): string | undefined =>
-  sortedJson(value, inOneWord, path);
+export const toCanonicalSpecJson = (value: unknown, path: readonly string[] = []): string | undefined =>
+  toCanonicalJson(value, normalizeIfQuantity, path);
 
-function inOneWord(value: unknown, path: readonly string[]): unknown {
+function normalizeIfQuantity(value: unknown, path: readonly string[]): unknown {
   const isText = typeof value === "string" || typeof value === "number";
-  return isText && isQuantity(path) ? canonicalQuantity(value) : value;
+  return isText && isQuantity(path) ? canonicaliseQuantity(value) : value;
 }

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { effective, onlineOptions } from "./effectiveOptions";
-import { enforcedValue } from "../mysql/enforcedOptions";
+import { computeEffectiveOptions, selectDynamicOptions } from "./effectiveOptions";
+import { findEnforcedOption } from "../mysql/enforcedOptions";
 
 test("converts a size with a unit to an exact number for SET GLOBAL", () => {
   const config = { sort_buffer_size: "2M", tmp_table_size: "9p", max_heap_table_size: "2E", sql_mode: "2X" };
-  expect(onlineOptions(effective(config, 2 ** 30))).toMatchObject({
+  expect(selectDynamicOptions(computeEffectiveOptions(config, 2 ** 30))).toMatchObject({
     sort_buffer_size: "2097152",
     tmp_table_size: "10133099161583616",
     max_heap_table_size: "2305843009213693952",
@@ -13,38 +13,38 @@ test("converts a size with a unit to an exact number for SET GLOBAL", () => {
 });
 
 test("adds the character set of a collation, without which mysqld would not start", () => {
-  const options = effective({ collation_server: "latin1_swedish_ci" }, 2 ** 30);
+  const options = computeEffectiveOptions({ collation_server: "latin1_swedish_ci" }, 2 ** 30);
   expect(options).toMatchObject({ character_set_server: "latin1" });
   // The order matters, because setting the character set resets the collation.
-  expect(Object.keys(onlineOptions(options)).filter((name) => /^c.*_server$/.test(name))).toEqual([
+  expect(Object.keys(selectDynamicOptions(options)).filter((name) => /^c.*_server$/.test(name))).toEqual([
     "character_set_server",
     "collation_server",
   ]);
-  expect(effective({}, 2 ** 30)).not.toHaveProperty("character_set_server");
+  expect(computeEffectiveOptions({}, 2 ** 30)).not.toHaveProperty("character_set_server");
 });
 
 test("enforces the option values that agents and replicas depend on", () => {
   const config = { "performance-schema-show-processlist": true, replica_max_allowed_packet: "64M" };
-  expect(effective(config, 2 ** 30)).toMatchObject({
+  expect(computeEffectiveOptions(config, 2 ** 30)).toMatchObject({
     performance_schema_show_processlist: "OFF",
     replica_max_allowed_packet: "1073741824",
   });
-  expect(effective({ replica_max_allowed_packet: "1G" }, 2 ** 30)).toMatchObject({
+  expect(computeEffectiveOptions({ replica_max_allowed_packet: "1G" }, 2 ** 30)).toMatchObject({
     replica_max_allowed_packet: "1G",
   });
   // With ON in my.cnf, mysqld could not read a log written without checksums, so the agents enable them
   // online.
   const checksums = (innodb_log_checksums: boolean | string) =>
-    effective({ innodb_log_checksums }, 2 ** 30)["innodb_log_checksums"];
+    computeEffectiveOptions({ innodb_log_checksums }, 2 ** 30)["innodb_log_checksums"];
   expect([checksums(false), checksums("OFF"), checksums(true)]).toEqual(["OFF", "OFF", "ON"]);
-  expect(enforcedValue("innodb_log_checksums", "OFF")).toMatchObject({ value: "ON" });
+  expect(findEnforcedOption("innodb_log_checksums", "OFF")).toMatchObject({ value: "ON" });
   const workers = (replica_parallel_workers: number) =>
-    effective({ replica_parallel_workers }, 2 ** 30)["replica_parallel_workers"];
+    computeEffectiveOptions({ replica_parallel_workers }, 2 ** 30)["replica_parallel_workers"];
   expect([workers(1), workers(64), workers(1024)]).toEqual(["1", "64", "64"]);
   const packet = (max_allowed_packet: string) =>
-    effective({ max_allowed_packet }, 2 ** 30)["max_allowed_packet"];
+    computeEffectiveOptions({ max_allowed_packet }, 2 ** 30)["max_allowed_packet"];
   expect([packet("1M"), packet("2M"), packet("64M")]).toEqual(["2097152", "2M", "64M"]);
   const kept = (binlog_expire_logs_seconds: number) =>
-    effective({ binlog_expire_logs_seconds }, 2 ** 30)["binlog_expire_logs_seconds"];
+    computeEffectiveOptions({ binlog_expire_logs_seconds }, 2 ** 30)["binlog_expire_logs_seconds"];
   expect([kept(0), kept(1), kept(600), kept(86_400)]).toEqual(["0", "600", "600", "86400"]);
 });

@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
-import { firstData, type KnownBackup, type RestoreSource } from "./firstData";
+import { describeRestoreSource, type BackupResourceView, type BootstrapRestoreSpec } from "./firstData";
 
-const backup = (name: string, endTime: string, { cluster = "shop", id = "5e0c" } = {}): KnownBackup => ({
+const backup = (
+  name: string,
+  endTime: string,
+  { cluster = "shop", id = "5e0c" } = {},
+): BackupResourceView => ({
   metadata: { name, namespace: "retail" },
   spec: { cluster },
   status: { phase: "Succeeded", endTime, path: `${id}/base/${name}` },
@@ -11,57 +15,58 @@ const NEXT = backup("next", "2026-01-02T02:35:00Z");
 /** A backup of an earlier cluster with the same name as the new one. */
 const OWN = backup("own", "2026-06-01T02:35:00Z", { cluster: "again", id: "77aa" });
 const LATER = backup("later", "2026-12-01T02:35:00Z");
-const of = ({ metadata, status }: KnownBackup): string => `${metadata.name} from ${status?.endTime ?? ""}`;
+const formatNameAndTime = ({ metadata, status }: BackupResourceView): string =>
+  `${metadata.name} from ${status?.endTime ?? ""}`;
 
 const CASES: readonly (readonly [
   name: string,
-  restore: RestoreSource,
-  backups: readonly KnownBackup[],
+  restore: BootstrapRestoreSpec,
+  backups: readonly BackupResourceView[],
   what: string,
   newer?: string,
 ])[] = [
-  ["describes the only backup", { backup: "copy" }, [COPY], `backup ${of(COPY)}`],
+  ["describes the only backup", { backup: "copy" }, [COPY], `backup ${formatNameAndTime(COPY)}`],
   [
     "reports the newest backup when an older one is restored",
     { backup: "copy" },
     [COPY, NEXT, LATER],
-    `backup ${of(COPY)}`,
-    of(LATER),
+    `backup ${formatNameAndTime(COPY)}`,
+    formatNameAndTime(LATER),
   ],
   [
     "reports a newer backup of an earlier cluster with the same name",
     { backup: "copy" },
     [COPY, OWN],
-    `backup ${of(COPY)}`,
-    of(OWN),
+    `backup ${formatNameAndTime(COPY)}`,
+    formatNameAndTime(OWN),
   ],
   ["names a backup that does not exist", { backup: "none" }, [], "backup none"],
   [
     "ignores newer backups of the source in a point-in-time recovery",
     { backup: "copy", to: { time: "2026-01-01T12:00:00Z" } },
     [COPY, NEXT],
-    `backup ${of(COPY)} plus transactions up to 2026-01-01T12:00:00Z`,
+    `backup ${formatNameAndTime(COPY)} plus transactions up to 2026-01-01T12:00:00Z`,
   ],
   [
     "reports a newer backup of a same-named cluster in a point-in-time recovery",
     { backup: "copy", to: { latest: true } },
     [COPY, NEXT, OWN],
-    `backup ${of(COPY)} plus all archived transactions`,
-    of(OWN),
+    `backup ${formatNameAndTime(COPY)} plus all archived transactions`,
+    formatNameAndTime(OWN),
   ],
   [
     "finds a backup by its path",
     { store: "main", path: "5e0c/base/copy" },
     [COPY, OWN],
     "a backup from 2026-01-01T02:35:00Z",
-    of(OWN),
+    formatNameAndTime(OWN),
   ],
   [
     "reads the time from a path that no MySQLBackup has",
     { store: "main", path: "5e0c/base/20251121T023000Z-4b0c1a5e" },
     [OWN],
     "a backup from 2025-11-21T02:30:00Z",
-    of(OWN),
+    formatNameAndTime(OWN),
   ],
   [
     "describes a path that names only a cluster",
@@ -72,7 +77,7 @@ const CASES: readonly (readonly [
 ];
 
 test.each(CASES)("%s", (...[, restore, backups, what, newer]) => {
-  expect(firstData({ name: "again", restore, backups })).toEqual({
+  expect(describeRestoreSource({ name: "again", restore, backups })).toEqual({
     what,
     ...(newer !== undefined && { newer }),
   });
@@ -87,6 +92,6 @@ test.each([
   ],
 ])("does not suggest %s as a newer alternative", (_, other) => {
   expect(
-    firstData({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newer,
+    describeRestoreSource({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newer,
   ).toBeUndefined();
 });

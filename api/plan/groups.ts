@@ -1,8 +1,14 @@
 /** Resolves the spec for a group of members. Read pools and the witness override parts of it. */
-import { VOTERS, WITNESS, type GroupName, type ReadReplicas, type SpecMember } from "../kinds/members";
+import {
+  INSTANCES_GROUP,
+  WITNESS_GROUP,
+  type MemberGroupName,
+  type ReadReplicaPoolSpec,
+  type DeclaredMember,
+} from "../kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { parseQuantity } from "../kinds/quantity";
-import { podParts } from "./rollout";
+import { selectPodTemplateFields } from "./rollout";
 
 /**
  * A witness runs only the agent and the supervisor. They use 105 and 51 MiB when idle, mostly for Node.js.
@@ -12,43 +18,45 @@ const WITNESS_RESOURCES = {
   limits: { memory: "384Mi" },
 } as const;
 /** The `agent/` folder needs a few kilobytes. This is the smallest size that every StorageClass accepts. */
-const WITNESS_VOLUME = "1Gi";
+const WITNESS_VOLUME_SIZE = "1Gi";
 
 /**
  * Returns the spec that applies to the members of `group`, or to one instance if `ordinal` is given. An
  * unknown pool gets the settings of the instances.
  */
-export function groupSpec(
+export function resolveGroupSpec(
   spec: DefaultedMySQLClusterSpec,
-  group: GroupName,
+  group: MemberGroupName,
   ordinal?: number,
 ): DefaultedMySQLClusterSpec {
-  return withInherited(group === VOTERS ? overridden(spec, ordinal) : ownSpec(spec, group));
+  return withInheritedMetadata(
+    group === INSTANCES_GROUP ? applyInstanceOverride(spec, ordinal) : resolvePoolOrWitnessSpec(spec, group),
+  );
 }
 
 type Override = NonNullable<MySQLClusterSpec["overrides"]>[number];
 
 /** Finds an instance's entry in `spec.overrides`. Admission allows at most one. */
-const overrideOf = (
+const findOverride = (
   { overrides = [] }: Pick<MySQLClusterSpec, "overrides">,
   ordinal: number | undefined,
 ): Override | undefined =>
   ordinal === undefined ? undefined : overrides.find(({ ordinals }) => ordinals.includes(ordinal));
 
-const WEIGHT = 50;
+const DEFAULT_WEIGHT = 50;
 
 /** The instance with the highest weight is the preferred primary. */
-export const weightOf = (spec: Pick<MySQLClusterSpec, "overrides">, ordinal: number): number =>
-  overrideOf(spec, ordinal)?.weight ?? WEIGHT;
+export const getInstanceWeight = (spec: Pick<MySQLClusterSpec, "overrides">, ordinal: number): number =>
+  findOverride(spec, ordinal)?.weight ?? DEFAULT_WEIGHT;
 
-function overridden(spec: DefaultedMySQLClusterSpec, ordinal?: number): DefaultedMySQLClusterSpec {
-  const own = overrideOf(spec, ordinal);
-  if (own === undefined) return spec;
+function applyInstanceOverride(spec: DefaultedMySQLClusterSpec, ordinal?: number): DefaultedMySQLClusterSpec {
+  const override = findOverride(spec, ordinal);
+  if (override === undefined) return spec;
   return {
     ...spec,
-    resources: resourcesOf(spec, own),
-    storage: { ...spec.storage, ...own.storage },
-    pod: { ...spec.pod, ...own.pod },
+    resources: resolveResources(spec, override),
+    storage: { ...spec.storage, ...override.storage },
+    pod: { ...spec.pod, ...override.pod },
   };
 }
 
@@ -57,16 +65,16 @@ function overridden(spec: DefaultedMySQLClusterSpec, ordinal?: number): Defaulte
  * instances, the name of a pool, or the ordinal of an instance with its own resources. Pool names are never
  * numbers, so the names cannot collide.
  */
-export function sizeOf(
+export function getOptionSetName(
   spec: Pick<MySQLClusterSpec, "overrides">,
-  { group, ordinal }: Pick<SpecMember, "group" | "ordinal">,
+  { group, ordinal }: Pick<DeclaredMember, "group" | "ordinal">,
 ): string {
-  if (group !== VOTERS) return group;
-  return overrideOf(spec, ordinal)?.resources === undefined ? "" : String(ordinal);
+  if (group !== INSTANCES_GROUP) return group;
+  return findOverride(spec, ordinal)?.resources === undefined ? "" : String(ordinal);
 }
 
 /** Adds the cluster-wide labels and annotations to the pods' own, which take precedence. */
-function withInherited(spec: DefaultedMySQLClusterSpec): DefaultedMySQLClusterSpec {
+function withInheritedMetadata(spec: DefaultedMySQLClusterSpec): DefaultedMySQLClusterSpec {
   const { pod, inheritedMetadata } = spec;
   if (inheritedMetadata === undefined) return spec;
   const labels = { ...inheritedMetadata.labels, ...pod.labels };
@@ -74,36 +82,46 @@ function withInherited(spec: DefaultedMySQLClusterSpec): DefaultedMySQLClusterSp
   return { ...spec, pod: { ...pod, labels, annotations } };
 }
 
-function ownSpec(spec: DefaultedMySQLClusterSpec, group: GroupName): DefaultedMySQLClusterSpec {
-  if (group === WITNESS) {
-    const storage = { ...spec.storage, size: WITNESS_VOLUME, extra: [] };
+function resolvePoolOrWitnessSpec(
+  spec: DefaultedMySQLClusterSpec,
+  group: MemberGroupName,
+): DefaultedMySQLClusterSpec {
+  if (group === WITNESS_GROUP) {
+    const storage = { ...spec.storage, size: WITNESS_VOLUME_SIZE, extra: [] };
     return { ...spec, resources: WITNESS_RESOURCES, storage, pod: { ...spec.pod, ...spec.witness?.pod } };
   }
-  const pool = poolOf(spec, group);
+  const pool = findReadPool(spec, group);
   return {
     ...spec,
-    resources: resourcesOf(spec, pool),
+    resources: resolveResources(spec, pool),
     storage: { ...spec.storage, ...pool?.storage },
     pod: { ...spec.pod, ...pool?.pod },
   };
 }
 
-export function poolOf(spec: DefaultedMySQLClusterSpec, name: GroupName): ReadReplicas | undefined {
+export function findReadPool(
+  spec: DefaultedMySQLClusterSpec,
+  name: MemberGroupName,
+): ReadReplicaPoolSpec | undefined {
   return spec.readReplicas?.find((pool) => pool.name === name);
 }
 
 /** Returns the fields of the spec that restart the group's members when they change. */
-export function restartParts(
+export function selectGroupRestartFields(
   spec: DefaultedMySQLClusterSpec,
-  group: GroupName,
+  group: MemberGroupName,
   ordinal?: number,
 ): Readonly<Record<string, unknown>> {
-  return podParts(groupSpec(spec, group, ordinal));
+  return selectPodTemplateFields(resolveGroupSpec(spec, group, ordinal));
 }
 
 /** Returns the memory that my.cnf is sized for: the MySQL container's limit, or else its request. */
-export function groupMemory(spec: DefaultedMySQLClusterSpec, group: GroupName, ordinal?: number): number {
-  const { limits, requests } = groupSpec(spec, group, ordinal).resources;
+export function getGroupMemoryBytes(
+  spec: DefaultedMySQLClusterSpec,
+  group: MemberGroupName,
+  ordinal?: number,
+): number {
+  const { limits, requests } = resolveGroupSpec(spec, group, ordinal).resources;
   return parseQuantity(String(limits?.memory ?? requests.memory));
 }
 
@@ -111,9 +129,9 @@ export function groupMemory(spec: DefaultedMySQLClusterSpec, group: GroupName, o
  * A pool's requests are merged over those of the instances. Limits are not inherited, because an inherited
  * limit could be below the pool's request.
  */
-function resourcesOf(
+function resolveResources(
   spec: DefaultedMySQLClusterSpec,
-  pool: Pick<ReadReplicas, "resources"> | undefined,
+  pool: Pick<ReadReplicaPoolSpec, "resources"> | undefined,
 ): DefaultedMySQLClusterSpec["resources"] {
   if (pool?.resources === undefined) return spec.resources;
   const { requests, limits } = pool.resources;

@@ -1,93 +1,97 @@
 /** Determines which volumes must be expanded or replaced. */
-import { membersOf, type GroupName } from "../kinds/members";
+import { listDeclaredMembers, type MemberGroupName } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
-import { names } from "../kinds/names";
+import { resourceNames } from "../kinds/names";
 import { parseQuantity } from "../kinds/quantity";
-import type { ClusterState, MemberState } from "./state";
+import type { PlanClusterState, PlanMemberState } from "./state";
 
 /** Expands the volumes of one group that currently have the same size. */
-export interface GrowStep {
+export interface VolumeExpansionStep {
   readonly do: "grow";
   readonly members: readonly string[];
-  readonly group: GroupName;
+  readonly group: MemberGroupName;
   /** Name in `spec.storage.extra`. Absent for data volumes. */
   readonly volume?: string;
   readonly fromBytes: number;
   readonly toBytes: number;
 }
 
-interface Staying {
-  readonly was: MemberState;
-  readonly is: MemberState;
+interface MemberChange {
+  readonly was: PlanMemberState;
+  readonly is: PlanMemberState;
 }
 
-export const isMoved = ({ was, is }: Staying): boolean =>
+export const changesStorageClass = ({ was, is }: MemberChange): boolean =>
   is.storageClass !== undefined && ![was.storageClass, was.presentClass].includes(is.storageClass);
 
 /** Fraction of a smaller replacement volume that the data may use. At 80% it would count as filling up. */
-export const SHRUNK_FILL = 0.75;
+export const MAX_USAGE_AFTER_SHRINK = 0.75;
 
 /** The new size must be below both the previously requested size and the volume's actual size. */
-export const isShrunk = ({ was, is }: Staying): boolean =>
+export const needsSmallerVolume = ({ was, is }: MemberChange): boolean =>
   is.mayShrink === true && isLess(is.askedBytes, was.askedBytes) && isLess(is.askedBytes, was.volumeBytes);
 
 const isLess = (a: number | undefined, b: number | undefined): boolean =>
   a !== undefined && b !== undefined && a < b;
 
-export const shrinkable = (state: ClusterState): ClusterState => ({
+export const allowVolumeShrink = (state: PlanClusterState): PlanClusterState => ({
   ...state,
-  ...(state.members && { members: state.members.map((one) => ({ ...one, mayShrink: true as const })) }),
+  ...(state.members && { members: state.members.map((member) => ({ ...member, mayShrink: true as const })) }),
 });
 
 /** Plans expansion for the members that remain. A volume that is larger than requested is left alone. */
-export function growSteps(staying: readonly Staying[]): GrowStep[] {
-  const steps = new Map<string, GrowStep>();
-  for (const { name, volume, group, fromBytes, toBytes } of staying.flatMap(sizesOf)) {
+export function planVolumeExpansion(changes: readonly MemberChange[]): VolumeExpansionStep[] {
+  const steps = new Map<string, VolumeExpansionStep>();
+  for (const { name, volume, group, fromBytes, toBytes } of changes.flatMap(listSizeChanges)) {
     if (fromBytes === undefined || toBytes === undefined || toBytes <= fromBytes) continue;
     const key = `${group} ${volume ?? ""} ${fromBytes}`;
     const members = [...(steps.get(key)?.members ?? []), name];
-    const whose = { group, ...(volume !== undefined && { volume }) };
-    steps.set(key, { do: "grow", members, ...whose, fromBytes, toBytes });
+    const owner = { group, ...(volume !== undefined && { volume }) };
+    steps.set(key, { do: "grow", members, ...owner, fromBytes, toBytes });
   }
   return [...steps.values()];
 }
 
-interface Sizes extends Pick<GrowStep, "group" | "volume"> {
+interface VolumeSizeChange extends Pick<VolumeExpansionStep, "group" | "volume"> {
   readonly name: string;
   readonly fromBytes?: number | undefined;
   readonly toBytes?: number | undefined;
 }
 
-function sizesOf(one: Staying): readonly Sizes[] {
-  const { was, is } = one;
-  const whose = { name: is.name, group: is.group };
+function listSizeChanges(member: MemberChange): readonly VolumeSizeChange[] {
+  const { was, is } = member;
+  const owner = { name: is.name, group: is.group };
   const extra = Object.entries(is.extraBytes ?? {}).map(([volume, toBytes]) => {
-    return { ...whose, volume, fromBytes: was.extraBytes?.[volume], toBytes };
+    return { ...owner, volume, fromBytes: was.extraBytes?.[volume], toBytes };
   });
   // A replacement data volume is created with the right size.
-  const data = isMoved(one) ? [] : [{ ...whose, fromBytes: was.volumeBytes, toBytes: is.volumeBytes }];
+  const data = changesStorageClass(member)
+    ? []
+    : [{ ...owner, fromBytes: was.volumeBytes, toBytes: is.volumeBytes }];
   return [...data, ...extra];
 }
 
 type Status = MySQLCluster["status"];
-type ShownVolume = NonNullable<NonNullable<Status>["volumes"]>[number];
+type VolumeStatus = NonNullable<NonNullable<Status>["volumes"]>[number];
 
-export const dataVolumesIn = (status: Status): readonly ShownVolume[] =>
-  (status?.volumes ?? []).filter(({ name, instance }) => name === names.dataVolume(instance));
+export const listDataVolumeStatuses = (status: Status): readonly VolumeStatus[] =>
+  (status?.volumes ?? []).filter(({ name, instance }) => name === resourceNames.dataVolume(instance));
 
-type Known = Pick<MySQLCluster, "metadata" | "spec" | "status">;
+type ClusterView = Pick<MySQLCluster, "metadata" | "spec" | "status">;
 
 /** Returns the actual sizes in bytes of a group's data volumes, or nothing if the status lists none. */
-export function volumesOf(cluster: Known, group: GroupName): readonly number[] {
-  const own = new Set(membersOf(cluster).flatMap((one) => (one.group === group ? [one.name] : [])));
-  const known = dataVolumesIn(cluster.status).filter(({ instance }) => own.has(instance));
+export function listGroupVolumeSizes(cluster: ClusterView, group: MemberGroupName): readonly number[] {
+  const own = new Set(
+    listDeclaredMembers(cluster).flatMap((member) => (member.group === group ? [member.name] : [])),
+  );
+  const known = listDataVolumeStatuses(cluster.status).filter(({ instance }) => own.has(instance));
   return known.map(({ has }) => parseQuantity(has));
 }
 
 /** Adds the actual size and StorageClass of each volume, which may differ from the previous spec. */
-export function withVolumes(state: ClusterState, status: MySQLCluster["status"]): ClusterState {
-  const volumes = new Map(dataVolumesIn(status).map((volume) => [volume.instance, volume]));
-  const members = state.members?.map((member): MemberState => {
+export function withActualVolumes(state: PlanClusterState, status: MySQLCluster["status"]): PlanClusterState {
+  const volumes = new Map(listDataVolumeStatuses(status).map((volume) => [volume.instance, volume]));
+  const members = state.members?.map((member): PlanMemberState => {
     const { has, storageClass } = volumes.get(member.name) ?? {};
     return {
       ...member,

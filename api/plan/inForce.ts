@@ -4,5 +4,5 @@
  */
 import { createHash } from "node:crypto";
 
-export const inForceDigest = (certificate: string | Buffer, authority: string | Buffer): string =>
+export const digestActiveCertificate = (certificate: string | Buffer, authority: string | Buffer): string =>
   createHash("sha256").update(certificate).update("\0").update(authority).digest("hex").slice(0, 16);

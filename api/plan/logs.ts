@@ -1,12 +1,12 @@
 /** Translates `spec.logs` into MySQL options and into the agents' log output settings. */
 import { parseDurationMs } from "../kinds/duration";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
-import type { PrintedLogs } from "../wire/intent";
+import type { LogOutputSettings } from "../wire/intent";
 
 type Logs = MySQLClusterSpec["logs"];
 
 /** Returns the options in the notation of `spec.config`. */
-export function logOptions(logs: Logs): Readonly<Record<string, unknown>> {
+export function deriveMysqlLogOptions(logs: Logs): Readonly<Record<string, unknown>> {
   return {
     ...(isSlowOn(logs) && {
       slow_query_log: true,
@@ -20,7 +20,9 @@ const isSlowOn = (logs: Logs): boolean => logs?.slow !== undefined && logs.slow.
 const isGeneralOn = (logs: Logs): boolean => logs?.general === true || logs?.audit === true;
 
 /** Returns undefined if the defaults apply. */
-export function printedLogs({ logs }: Pick<MySQLClusterSpec, "logs">): PrintedLogs | undefined {
+export function deriveLogOutputSettings({
+  logs,
+}: Pick<MySQLClusterSpec, "logs">): LogOutputSettings | undefined {
   const slow = isSlowOn(logs);
   const all = {
     slow,
@@ -30,6 +32,6 @@ export function printedLogs({ logs }: Pick<MySQLClusterSpec, "logs">): PrintedLo
     json: logs?.format === "json" || (logs?.format === undefined && (slow || isGeneralOn(logs))),
     errorsOff: logs?.error === false,
   };
-  const asked = Object.entries(all).filter(([, isAsked]) => isAsked);
-  return asked.length === 0 ? undefined : Object.fromEntries(asked);
+  const enabled = Object.entries(all).filter(([, isEnabled]) => isEnabled);
+  return enabled.length === 0 ? undefined : Object.fromEntries(enabled);
 }

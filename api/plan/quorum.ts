@@ -5,16 +5,16 @@
  */
 
 /** Acknowledgements a commit waits for: floor(N/2), at most D - 1. 0 means semi-sync is off. */
-export function acknowledgements(voters: number, dataVoters = voters): number {
+export function countRequiredAcks(voters: number, dataVoters = voters): number {
   return Math.max(0, Math.min(Math.floor(voters / 2), dataVoters - 1));
 }
 
 /** Votes needed to elect a leader, including its own: floor(N/2) + 1. */
-export function electionQuorum(voters: number): number {
+export function computeElectionQuorum(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
 /** Number of voters that can fail while the rest can still elect a leader and commit. */
-export function toleratedLosses(voters: number): number {
-  return voters - electionQuorum(voters);
+export function countToleratedFailures(voters: number): number {
+  return voters - computeElectionQuorum(voters);
 }

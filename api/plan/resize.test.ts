@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
-import { isInPlace, type Resources } from "./resize";
+import { canResizeInPlace, type ContainerResources } from "./resize";
 
 const requests = { cpu: "500m", memory: "1Gi" };
 const all = { requests, limits: requests };
-const limited = (memory: string): Resources => ({ requests, limits: { memory } });
+const limited = (memory: string): ContainerResources => ({ requests, limits: { memory } });
 
-test.each<[what: string, was: Resources, wanted: Resources, inPlace: boolean, minor?: number]>([
+test.each<
+  [what: string, was: ContainerResources, wanted: ContainerResources, inPlace: boolean, minor?: number]
+>([
   ["more memory", { requests }, { requests: { ...requests, memory: "2Gi" } }, true],
   [
     "more memory before Kubernetes 1.33",
@@ -34,5 +36,5 @@ test.each<[what: string, was: Resources, wanted: Resources, inPlace: boolean, mi
     false,
   ],
 ])("decides whether a resize is possible in place: %s", (...[, was, wanted, inPlace, minor]) => {
-  expect(isInPlace(was, wanted, minor)).toBe(inPlace);
+  expect(canResizeInPlace(was, wanted, minor)).toBe(inPlace);
 });

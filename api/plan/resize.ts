@@ -2,7 +2,7 @@
  * Decides whether Kubernetes can change a running pod's CPU and memory through the `resize` subresource, or
  * whether the pod must restart. Admission and the controller share these functions.
  */
-import { exactQuantity } from "../kinds/quantity";
+import { parseQuantityNanos } from "../kinds/quantity";
 
 type Amount = string | number | undefined;
 
@@ -12,35 +12,37 @@ interface Amounts {
   readonly "ephemeral-storage"?: Amount;
 }
 
-export interface Resources {
+export interface ContainerResources {
   readonly requests?: Amounts;
   readonly limits?: Amounts;
 }
 
 /** First minor version of Kubernetes that resizes running containers. */
-const IN_PLACE = 33;
+const MIN_MINOR_FOR_RESIZE = 33;
 /** First minor version of Kubernetes that can also lower a memory limit in place. */
-const LESS_MEMORY = 34;
+const MIN_MINOR_FOR_MEMORY_DECREASE = 34;
 
 const PARTS = ["requests", "limits"] as const;
-const NAMES = ["cpu", "memory"] as const;
+const RESIZABLE_RESOURCES = ["cpu", "memory"] as const;
 
-const amountOf = (amounts: Amounts | undefined, name: keyof Amounts): bigint | undefined => {
+const parseAmount = (amounts: Amounts | undefined, name: keyof Amounts): bigint | undefined => {
   const amount = amounts?.[name];
-  return amount === undefined ? undefined : exactQuantity(amount);
+  return amount === undefined ? undefined : parseQuantityNanos(amount);
 };
 
 const DISK = "ephemeral-storage";
 
 /** Compares by value, regardless of notation. */
-export const isSameSize = (a: Resources, b: Resources): boolean =>
-  PARTS.every((part) => NAMES.every((name) => amountOf(a[part], name) === amountOf(b[part], name)));
+export const hasSameCpuAndMemory = (a: ContainerResources, b: ContainerResources): boolean =>
+  PARTS.every((part) =>
+    RESIZABLE_RESOURCES.every((name) => parseAmount(a[part], name) === parseAmount(b[part], name)),
+  );
 
 /** A pod has the Guaranteed QoS class if every limit is set and equals its request. */
-function isGuaranteed({ requests, limits }: Resources): boolean {
-  return NAMES.every((name) => {
-    const limit = amountOf(limits, name);
-    return limit !== undefined && limit === (amountOf(requests, name) ?? limit);
+function isGuaranteed({ requests, limits }: ContainerResources): boolean {
+  return RESIZABLE_RESOURCES.every((name) => {
+    const limit = parseAmount(limits, name);
+    return limit !== undefined && limit === (parseAmount(requests, name) ?? limit);
   });
 }
 
@@ -48,24 +50,37 @@ function isGuaranteed({ requests, limits }: Resources): boolean {
  * Kubernetes never changes a pod's QoS class or removes a request or limit in place. `minor` is 34 for
  * Kubernetes 1.34. If the version is unknown, the resize is attempted.
  */
-export function isInPlace(was: Resources, wanted: Resources, minor = LESS_MEMORY): boolean {
-  const isOther = PARTS.some((part) => amountOf(was[part], DISK) !== amountOf(wanted[part], DISK));
-  const isTakenAway = PARTS.some((part) =>
-    NAMES.some(
-      (name) => amountOf(was[part], name) !== undefined && amountOf(wanted[part], name) === undefined,
+export function canResizeInPlace(
+  current: ContainerResources,
+  desired: ContainerResources,
+  minor = MIN_MINOR_FOR_MEMORY_DECREASE,
+): boolean {
+  const changesDisk = PARTS.some(
+    (part) => parseAmount(current[part], DISK) !== parseAmount(desired[part], DISK),
+  );
+  const removesAmount = PARTS.some((part) =>
+    RESIZABLE_RESOURCES.some(
+      (name) =>
+        parseAmount(current[part], name) !== undefined && parseAmount(desired[part], name) === undefined,
     ),
   );
-  if (minor < IN_PLACE || isOther || isTakenAway || isGuaranteed(was) !== isGuaranteed(wanted)) return false;
-  return minor >= LESS_MEMORY || !isLessMemory(was, wanted);
+  if (
+    minor < MIN_MINOR_FOR_RESIZE ||
+    changesDisk ||
+    removesAmount ||
+    isGuaranteed(current) !== isGuaranteed(desired)
+  )
+    return false;
+  return minor >= MIN_MINOR_FOR_MEMORY_DECREASE || !lowersMemoryLimit(current, desired);
 }
 
-function isLessMemory(was: Resources, wanted: Resources): boolean {
-  const [before, after] = [amountOf(was.limits, "memory"), amountOf(wanted.limits, "memory")];
+function lowersMemoryLimit(current: ContainerResources, desired: ContainerResources): boolean {
+  const [before, after] = [parseAmount(current.limits, "memory"), parseAmount(desired.limits, "memory")];
   return before !== undefined && after !== undefined && after < before;
 }
 
 /** Returns the memory that mysqld is sized for: the limit, or else the request, if either is set. */
-export function memoryIn({ requests, limits }: Resources): number | undefined {
-  const exact = amountOf(limits, "memory") ?? amountOf(requests, "memory");
+export function getContainerMemoryBytes({ requests, limits }: ContainerResources): number | undefined {
+  const exact = parseAmount(limits, "memory") ?? parseAmount(requests, "memory");
   return exact === undefined ? undefined : Number(exact / 10n ** 9n);
 }

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { random } from "../../testkit/random";
-import { expired, type KeptBackup } from "./retention";
+import { createSeededRandom } from "../../testkit/random";
+import { selectExpiredBackups, type RetentionCandidate } from "./retention";
 
 describe("retention", () => {
   const DAY_MS = 86_400_000;
   const now = new Date("2026-12-21T00:00:00Z");
-  const aged = (...days: readonly number[]): KeptBackup[] =>
+  const aged = (...days: readonly number[]): RetentionCandidate[] =>
     days.map((each) => ({ path: `d${each}`, begunAt: new Date(now.getTime() - each * DAY_MS) }));
 
   test.each([
@@ -27,11 +27,13 @@ describe("retention", () => {
     ["keeps the newest backup of each week", aged(1, 7, 8, 14, 15), { weekly: 2 }, ["d15", "d14", "d7"]],
     ["keeps the newest backup of each month", aged(1, 20, 21, 40, 60), { monthly: 2 }, ["d60", "d40", "d20"]],
     ["combines count and monthly rules", aged(1, 2, 3, 21, 60), { last: 2, monthly: 3 }, ["d3"]],
-  ] as const)("%s", (_, backups, rule, gone) => expect(expired(backups, rule, now).backups).toEqual(gone));
+  ] as const)("%s", (_, backups, rule, gone) =>
+    expect(selectExpiredBackups(backups, rule, now).backups).toEqual(gone),
+  );
 
   test("always keeps the newest, the last N, recent and pinned backups", () => {
     for (let seed = 1; seed <= 2_000; seed += 1) {
-      const next = random(seed);
+      const next = createSeededRandom(seed);
       const count = Math.floor(next() * 12);
       const backups = Array.from({ length: count }, (_, at) => ({
         path: `b${at}`,
@@ -40,7 +42,7 @@ describe("retention", () => {
       }));
       const last = next() < 0.3 ? undefined : 1 + Math.floor(next() * 6);
       const forMs = next() < 0.3 ? undefined : Math.floor(next() * 20) * DAY_MS;
-      const gone = new Set(expired(backups, { last, forMs }, now).backups);
+      const gone = new Set(selectExpiredBackups(backups, { last, forMs }, now).backups);
       const left = backups.filter(({ path }) => !gone.has(path));
       const wrong = backups.filter(
         ({ path, pinned, begunAt }) =>
@@ -51,7 +53,7 @@ describe("retention", () => {
       expect(left.length, `seed ${seed}`).toBeGreaterThanOrEqual(Math.min(count, last ?? 1));
       if (count > 0) expect(Math.max(...left.map(({ begunAt }) => begunAt.getTime()))).toBe(newest);
       // A second pass deletes nothing more.
-      expect(expired(left, { last, forMs }, now).backups).toEqual([]);
+      expect(selectExpiredBackups(left, { last, forMs }, now).backups).toEqual([]);
     }
   });
 });

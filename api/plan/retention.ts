@@ -1,19 +1,19 @@
 /** Decides which backups have expired, and which backups point-in-time recovery still needs. */
 import type { ArchiveGap } from "../wire/archiveState";
-import type { ArchiveReached } from "../wire/archive";
-import type { Retention } from "../wire/backups";
+import type { ArchiveCheckpoint } from "../wire/archive";
+import type { BackupRetentionPolicy } from "../wire/backups";
 import type { CommitStamp } from "../wire/timeline";
-import { containsGtid, parseGtidSet, type GtidText } from "../mysql/gtid";
+import { containsGtidSet, parseGtidSet, type GtidText } from "../mysql/gtid";
 
 /** A backup that succeeded. */
-export interface KeptBackup {
+export interface RetentionCandidate {
   readonly path: string;
   readonly begunAt: Date;
   /** A pinned backup is kept regardless of its age. */
   readonly pinned?: boolean;
 }
 
-export interface Expired {
+export interface ExpiredBackups {
   /** Oldest first. */
   readonly backups: readonly string[];
 }
@@ -28,15 +28,15 @@ const PERIODS = {
 } as const;
 
 /** Returns the newest backup in each of the last `count` periods that contain a backup. */
-function newestOfEach(
-  newestFirst: readonly KeptBackup[],
+function selectNewestPerPeriod(
+  newestFirst: readonly RetentionCandidate[],
   periodOf: (at: Date) => string,
   count: number,
-): readonly KeptBackup[] {
-  const first = new Map<string, KeptBackup>();
-  for (const one of newestFirst) {
-    const period = periodOf(one.begunAt);
-    if (!first.has(period)) first.set(period, one);
+): readonly RetentionCandidate[] {
+  const first = new Map<string, RetentionCandidate>();
+  for (const backup of newestFirst) {
+    const period = periodOf(backup.begunAt);
+    if (!first.has(period)) first.set(period, backup);
   }
   return [...first.values()].slice(0, count);
 }
@@ -46,30 +46,34 @@ function newestOfEach(
  * than `forMs`, or the newest of a retained day, week or month. The newest backup is always kept, because it
  * may be the only good one for a long time.
  */
-export function expired(backups: readonly KeptBackup[], rules: Retention, now: Date): Expired {
+export function selectExpiredBackups(
+  backups: readonly RetentionCandidate[],
+  rules: BackupRetentionPolicy,
+  now: Date,
+): ExpiredBackups {
   if (Object.values(rules).every((rule) => rule === undefined)) return { backups: [] };
   const { last, forMs } = rules;
   const newestFirst = [...backups].sort(
     (a, b) => b.begunAt.getTime() - a.begunAt.getTime() || (a.path < b.path ? 1 : -1),
   );
   const periods = (["daily", "weekly", "monthly"] as const).flatMap((each) =>
-    newestOfEach(newestFirst, PERIODS[each], rules[each] ?? 0),
+    selectNewestPerPeriod(newestFirst, PERIODS[each], rules[each] ?? 0),
   );
-  const stays = (one: KeptBackup, at: number): boolean =>
+  const isRetained = (backup: RetentionCandidate, at: number): boolean =>
     at < Math.max(1, last ?? 0) ||
-    one.pinned === true ||
-    now.getTime() - one.begunAt.getTime() < (forMs ?? 0) ||
-    periods.includes(one);
+    backup.pinned === true ||
+    now.getTime() - backup.begunAt.getTime() < (forMs ?? 0) ||
+    periods.includes(backup);
   return {
     backups: newestFirst
-      .filter((one, at) => !stays(one, at))
+      .filter((backup, at) => !isRetained(backup, at))
       .map(({ path }) => path)
       .reverse(),
   };
 }
 
 /** A full backup in the same store as the binary log archive. */
-export interface Base {
+export interface BaseBackup {
   readonly path: string;
   readonly gtids: GtidText;
   /** Defaults to `endedAt`. */
@@ -78,17 +82,17 @@ export interface Base {
   readonly lastTransaction?: CommitStamp;
 }
 
-export interface Outline {
+export interface BinlogArchiveOutline {
   /** The transactions committed before the first existing segment, or before the first future one. */
   readonly begins: GtidText;
   /** Start time of the first segment's timeline. Absent for timeline 1. */
   readonly startedAt?: string;
   /** Oldest first. */
   readonly gaps: readonly ArchiveGap[];
-  readonly reached?: ArchiveReached;
+  readonly reached?: ArchiveCheckpoint;
 }
 
-export interface Window {
+export interface RecoveryWindow {
   /** Start and end of the latest gap-free range. Absent if point-in-time recovery is not possible. */
   readonly from?: string;
   readonly to?: string;
@@ -98,14 +102,16 @@ export interface Window {
   readonly needs: readonly string[];
 }
 
-const holds = (base: Base, gtids: GtidText): boolean =>
-  containsGtid(parseGtidSet(base.gtids), parseGtidSet(gtids));
+const containsTransactions = (base: BaseBackup, gtids: GtidText): boolean =>
+  containsGtidSet(parseGtidSet(base.gtids), parseGtidSet(gtids));
 
-const time = (text: string): number => Date.parse(text);
+const parseTimeMs = (text: string): number => Date.parse(text);
 
 /** A backup that began before a timeline started does not belong to it, whatever GTIDs it has. */
-export const beganAfter = ({ begunAt, endedAt }: Base, startedAt: string | undefined): boolean =>
-  startedAt === undefined || time(begunAt ?? endedAt) >= time(startedAt);
+export const backupStartedAfter = (
+  { begunAt, endedAt }: BaseBackup,
+  startedAt: string | undefined,
+): boolean => startedAt === undefined || parseTimeMs(begunAt ?? endedAt) >= parseTimeMs(startedAt);
 
 /**
  * Computes the recoverable time range and the backups that it depends on. Recovery needs a backup that
@@ -113,33 +119,37 @@ export const beganAfter = ({ begunAt, endedAt }: Base, startedAt: string | undef
  * later times up to the next gap. After a gap, coverage resumes with the oldest backup that contains the
  * missing transactions.
  */
-export function windowOf(bases: readonly Base[], outline: Outline, since: Date): Window {
+export function computeRecoveryWindow(
+  bases: readonly BaseBackup[],
+  outline: BinlogArchiveOutline,
+  since: Date,
+): RecoveryWindow {
   const { begins, gaps, reached } = outline;
-  const byAge = [...bases].sort((a, b) => time(a.endedAt) - time(b.endedAt));
+  const byAge = [...bases].sort((a, b) => parseTimeMs(a.endedAt) - parseTimeMs(b.endedAt));
   const forkBefore = (stretch: number): ArchiveGap | undefined =>
     gaps
       .slice(0, stretch)
       .filter(({ fork }) => fork !== undefined)
       .at(-1);
-  const basesOf = (stretch: number): readonly Base[] =>
-    byAge.filter((base) => beganAfter(base, forkBefore(stretch)?.until ?? outline.startedAt));
+  const basesOf = (stretch: number): readonly BaseBackup[] =>
+    byAge.filter((base) => backupStartedAfter(base, forkBefore(stretch)?.until ?? outline.startedAt));
   const ends = [...gaps.map(({ after }) => after), reached?.at];
   const stretches = ends.map((to, at) => {
     const lost = gaps[at - 1]?.gtids ?? begins;
-    const leads = (base: Base): boolean =>
-      to !== undefined && time(base.endedAt) <= time(to) && holds(base, lost);
-    return { to, leading: basesOf(at).filter(leads) };
+    const coversRange = (base: BaseBackup): boolean =>
+      to !== undefined && parseTimeMs(base.endedAt) <= parseTimeMs(to) && containsTransactions(base, lost);
+    return { to, leading: basesOf(at).filter(coversRange) };
   });
   const last = stretches.filter(({ leading }) => leading.length > 0).at(-1);
   // No new backup can close a gap in an earlier timeline.
   const open = gaps
     .filter(({ number }) => number >= (forkBefore(gaps.length)?.number ?? 0))
-    .filter(({ gtids }) => !basesOf(gaps.length).some((base) => holds(base, gtids)))
+    .filter(({ gtids }) => !basesOf(gaps.length).some((base) => containsTransactions(base, gtids)))
     .at(-1);
   const needed = stretches
-    .filter(({ to }, at) => at === gaps.length || (to !== undefined && time(to) >= since.getTime()))
+    .filter(({ to }, at) => at === gaps.length || (to !== undefined && parseTimeMs(to) >= since.getTime()))
     .flatMap(({ leading }) => {
-      const old = leading.filter(({ endedAt }) => time(endedAt) <= since.getTime());
+      const old = leading.filter(({ endedAt }) => parseTimeMs(endedAt) <= since.getTime());
       return old.at(-1) ?? leading[0] ?? [];
     });
   return {

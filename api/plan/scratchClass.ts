@@ -13,36 +13,41 @@ export interface StorageClass {
   readonly reclaimPolicy?: string;
 }
 
-export interface Asked {
+export interface ScratchClassPreferences {
   /** The value of spec.backup.scratch.storageClass, which is used regardless of its reclaim policy. */
   readonly named?: string;
   /** The class of the data volumes. Absent for the default StorageClass. */
   readonly data?: string;
 }
 
-export interface ScratchClass {
+export interface ScratchClassSelection {
   /** Absent for the default StorageClass. */
   readonly name?: string;
   /** The name of the selected class, if it retains volumes. */
   readonly retains?: string;
 }
 
-const IS_DEFAULT = "storageclass.kubernetes.io/is-default-class";
+const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
-export function scratchClass({ named, data }: Asked, classes: readonly StorageClass[]): ScratchClass {
+export function selectScratchStorageClass(
+  { named, data }: ScratchClassPreferences,
+  classes: readonly StorageClass[],
+): ScratchClassSelection {
   const wanted = named ?? data;
-  const as = wanted === undefined ? {} : { name: wanted };
+  const selection = wanted === undefined ? {} : { name: wanted };
   const found = classes.find(({ metadata: { name, annotations } }) =>
-    wanted === undefined ? annotations?.[IS_DEFAULT] === "true" : name === wanted,
+    wanted === undefined ? annotations?.[DEFAULT_CLASS_ANNOTATION] === "true" : name === wanted,
   );
-  if (found?.reclaimPolicy !== "Retain") return as;
-  const other = classes.find((one) => one.reclaimPolicy !== "Retain" && disksOf(one) === disksOf(found));
+  if (found?.reclaimPolicy !== "Retain") return selection;
+  const other = classes.find(
+    (one) => one.reclaimPolicy !== "Retain" && buildProvisioningKey(one) === buildProvisioningKey(found),
+  );
   if (named === undefined && other) return { name: other.metadata.name };
-  return { ...as, retains: found.metadata.name };
+  return { ...selection, retains: found.metadata.name };
 }
 
 /** Classes with the same key provision identical disks. */
-function disksOf({
+function buildProvisioningKey({
   provisioner,
   parameters = {},
   mountOptions = [],

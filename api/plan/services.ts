@@ -3,28 +3,28 @@
  * mysqld's certificate, and the name collisions that admission rejects.
  */
 import { MYSQL_PORT } from "../wire/agent";
-import { membersOf, type SpecMember } from "../kinds/members";
+import { listDeclaredMembers, type DeclaredMember } from "../kinds/members";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
-import { names } from "../kinds/names";
-import type { Path } from "../kinds/problem";
+import { resourceNames } from "../kinds/names";
+import type { FieldPath } from "../kinds/problem";
 
-const SINGLE = "SingleStack";
+const SINGLE_STACK = "SingleStack";
 
 type Services = NonNullable<MySQLClusterSpec["services"]>;
 
 /** The configurable fields of a Service, other than its name and endpoints. */
-export type ServiceFields = Omit<NonNullable<Services["replicas"]>, "maxLag" | "usePrimary">;
+export type ConfigurableServiceFields = Omit<NonNullable<Services["replicas"]>, "maxLag" | "usePrimary">;
 
-export interface NamedService {
+export interface ClusterService {
   readonly name: string;
   /** The field that requests this Service, and its value. Absent if every cluster has the Service. */
-  readonly askedAt?: { readonly path: Path; readonly got: string };
+  readonly askedAt?: { readonly path: FieldPath; readonly got: string };
 }
 
 /** An entry of the table, which defines one Service or a set of similar Services. */
-export interface ServiceLine {
+export interface ServiceDefinition {
   /** Lists the Services that this entry defines for a cluster. */
-  of(c: string, spec: MySQLClusterSpec): readonly NamedService[];
+  of(clusterName: string, spec: MySQLClusterSpec): readonly ClusterService[];
   /**
    * Whether mysqld's certificate covers the Service's name or the names of its pods. Absent if no client
    * verifies the certificate through this Service.
@@ -32,36 +32,39 @@ export interface ServiceLine {
   readonly certifies?: "itself" | "its pods";
 }
 
-const always = (nameOf: (c: string) => string, certifies: ServiceLine["certifies"]): ServiceLine => ({
-  of: (c) => [{ name: nameOf(c) }],
+const defineStandardService = (
+  nameOf: (clusterName: string) => string,
+  certifies: ServiceDefinition["certifies"],
+): ServiceDefinition => ({
+  of: (clusterName) => [{ name: nameOf(clusterName) }],
   certifies,
 });
 
 export const hasProxy = ({ proxy }: MySQLClusterSpec): boolean => (proxy?.type ?? "none") !== "none";
 
 /** The reconciler that creates a Service refers to its entry here. */
-export const SERVICES = {
+export const SERVICE_DEFINITIONS = {
   /** The name applications are given. */
-  front: always(names.service, "itself"),
-  primary: always(names.primaryService, "itself"),
-  replicas: always(names.replicasService, "itself"),
+  front: defineStandardService(resourceNames.service, "itself"),
+  primary: defineStandardService(resourceNames.primaryService, "itself"),
+  replicas: defineStandardService(resourceNames.replicasService, "itself"),
   /** A DNS name for each pod. */
-  instances: always(names.instancesService, "its pods"),
+  instances: defineStandardService(resourceNames.instancesService, "its pods"),
   pools: {
-    of: (c, { readReplicas = [] }) =>
+    of: (clusterName, { readReplicas = [] }) =>
       readReplicas.map(({ name: pool }, i) => ({
-        name: names.poolService(c, pool),
+        name: resourceNames.poolService(clusterName, pool),
         askedAt: { path: ["spec", "readReplicas", i, "name"], got: pool },
       })),
     certifies: "itself",
   },
   /** If the cluster has a proxy, `front` routes to it. */
   proxy: {
-    of: (c, spec) =>
+    of: (clusterName, spec) =>
       hasProxy(spec)
         ? [
             {
-              name: names.proxy(c),
+              name: resourceNames.proxy(clusterName),
               askedAt: { path: ["spec", "proxy", "type"], got: spec.proxy?.type ?? "" },
             },
           ]
@@ -70,8 +73,8 @@ export const SERVICES = {
   },
   /** One Service per instance, with the instance's name. */
   members: {
-    of: (c, spec) =>
-      servedByName(c, spec).map(({ name }) => ({
+    of: (clusterName, spec) =>
+      listMembersWithOwnService(clusterName, spec).map(({ name }) => ({
         name,
         askedAt: { path: ["spec", "services", "instances"], got: name },
       })),
@@ -79,44 +82,55 @@ export const SERVICES = {
   },
   /** Only members use this Service, to reach the source cluster. */
   link: {
-    of: (c, { replicaOf }) =>
+    of: (clusterName, { replicaOf }) =>
       replicaOf === undefined
         ? []
-        : [{ name: names.link(c), askedAt: { path: ["spec", "replicaOf"], got: names.link(c) } }],
+        : [
+            {
+              name: resourceNames.link(clusterName),
+              askedAt: { path: ["spec", "replicaOf"], got: resourceNames.link(clusterName) },
+            },
+          ],
   },
-} as const satisfies Readonly<Record<string, ServiceLine>>;
+} as const satisfies Readonly<Record<string, ServiceDefinition>>;
 
-const LINES: readonly ServiceLine[] = Object.values(SERVICES);
+const ALL_DEFINITIONS: readonly ServiceDefinition[] = Object.values(SERVICE_DEFINITIONS);
 
-export const servicesOf = (c: string, spec: MySQLClusterSpec): readonly NamedService[] =>
-  LINES.flatMap((line) => line.of(c, spec));
+export const listClusterServices = (clusterName: string, spec: MySQLClusterSpec): readonly ClusterService[] =>
+  ALL_DEFINITIONS.flatMap((definition) => definition.of(clusterName, spec));
 
 /** Returns the names of the Services that exist only if the spec requests them. */
-export const furtherServices = (c: string, spec: MySQLClusterSpec): readonly string[] =>
-  servicesOf(c, spec).flatMap(({ name, askedAt }) => (askedAt === undefined ? [] : [name]));
+export const listOptionalServiceNames = (clusterName: string, spec: MySQLClusterSpec): readonly string[] =>
+  listClusterServices(clusterName, spec).flatMap(({ name, askedAt }) =>
+    askedAt === undefined ? [] : [name],
+  );
 
 /** Returns the host names by which clients reach mysqld within the namespace. `*` matches any pod. */
-export const certifiedNames = (c: string, spec: MySQLClusterSpec): readonly string[] =>
-  LINES.flatMap(({ certifies, of }) => {
+export const listCertificateServiceNames = (clusterName: string, spec: MySQLClusterSpec): readonly string[] =>
+  ALL_DEFINITIONS.flatMap(({ certifies, of }) => {
     if (certifies === undefined) return [];
-    return of(c, spec).map(({ name }) => (certifies === "its pods" ? `*.${name}` : name));
+    return of(clusterName, spec).map(({ name }) => (certifies === "its pods" ? `*.${name}` : name));
   });
 
-export const portOf = (service: { readonly port?: number } | undefined): number =>
+export const getServiceMysqlPort = (service: { readonly port?: number } | undefined): number =>
   service?.port ?? MYSQL_PORT;
 
 /** Returns the members that hold data, if `spec.services.instances` requests a Service for each. */
-export function servedByName(name: string, spec: MySQLClusterSpec): readonly SpecMember[] {
+export function listMembersWithOwnService(name: string, spec: MySQLClusterSpec): readonly DeclaredMember[] {
   const { instances } = spec.services ?? {};
   if (instances === undefined || instances.enabled === false) return [];
-  return membersOf({ metadata: { name, namespace: "" }, spec }).filter(({ kind }) => kind !== "witness");
+  return listDeclaredMembers({ metadata: { name, namespace: "" }, spec }).filter(
+    ({ kind }) => kind !== "witness",
+  );
 }
 
 /**
  * Returns true if a Service whose endpoints the agents publish may need pod addresses other than
  * status.podIP.
  */
-export function wantsBothFamilies({ services, readReplicas = [] }: MySQLClusterSpec): boolean {
+export function needsDualStackAddresses({ services, readReplicas = [] }: MySQLClusterSpec): boolean {
   const all = [services?.primary, services?.replicas, ...readReplicas.map(({ service }) => service)];
-  return all.some((one) => one?.ipFamilies !== undefined || (one?.ipFamilyPolicy ?? SINGLE) !== SINGLE);
+  return all.some(
+    (one) => one?.ipFamilies !== undefined || (one?.ipFamilyPolicy ?? SINGLE_STACK) !== SINGLE_STACK,
+  );
 }

@@ -2,26 +2,39 @@
  * The cluster state that `computeChangePlan` (plan.ts) compares. The controller builds it from observations,
  * and admission builds it from the old and new specs (`buildUpdatePlanInput`).
  */
-import { configOf, effective, onlineOptions, type Asked, type Options } from "./effectiveOptions";
-import { groupMemory, groupSpec } from "./groups";
-import { membersOf, type GroupName, type SpecMember } from "../kinds/members";
+import {
+  collectRequestedOptions,
+  computeEffectiveOptions,
+  selectDynamicOptions,
+  type MysqlOptionSources,
+  type MyCnfOptions,
+} from "./effectiveOptions";
+import { getGroupMemoryBytes, resolveGroupSpec } from "./groups";
+import { listDeclaredMembers, type MemberGroupName, type DeclaredMember } from "../kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { parseQuantity } from "../kinds/quantity";
-import { isResized, restartNeed, restText, templateText, type Made, type Restartable } from "./rollout";
-import { furtherServices } from "./services";
+import {
+  needsOnlyInPlaceResize,
+  findPodRestartReason,
+  serializeTemplateWithoutResources,
+  serializePodTemplateFields,
+  type PodConfiguration,
+  type RestartableMember,
+} from "./rollout";
+import { listOptionalServiceNames } from "./services";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-export interface MemberState extends Restartable {
-  readonly group: GroupName;
+export interface PlanMemberState extends RestartableMember {
+  readonly group: MemberGroupName;
   /** A learner's replication delay, if any. */
   readonly delay?: string;
   /** The configuration of the member's pod. Absent if it has no pod. */
-  readonly made?: Made;
+  readonly made?: PodConfiguration;
   /** A restart was requested even though the pod is up to date. */
   readonly restart?: boolean;
   /** The options that are set online. */
-  readonly online?: Options;
+  readonly online?: MyCnfOptions;
   /** The requested StorageClass. Absent for the default class, or if the class does not matter. */
   readonly storageClass?: string;
   /** The actual StorageClass, if the status reports it. */
@@ -39,8 +52,8 @@ export interface MemberState extends Restartable {
 }
 
 /** The planner ignores any part that is omitted. */
-export interface ClusterState {
-  readonly members?: readonly MemberState[];
+export interface PlanClusterState {
+  readonly members?: readonly PlanMemberState[];
   /** Names of Services. */
   readonly services?: readonly string[];
   /** The cluster has no pods. */
@@ -51,16 +64,16 @@ export interface ClusterState {
   readonly settings?: Spec;
 }
 
-export function specMembers(name: string, spec: MySQLClusterSpec): readonly SpecMember[] {
-  return membersOf({ metadata: { name, namespace: "" }, spec });
+export function listMembersInSpec(name: string, spec: MySQLClusterSpec): readonly DeclaredMember[] {
+  return listDeclaredMembers({ metadata: { name, namespace: "" }, spec });
 }
 
 /**
  * Returns the options to set online on a member. Pass the memory of its current pod, not its next one: the
  * kernel would kill a mysqld that is sized for 16 GiB in a container of 4 GiB.
  */
-export function onlineConfig(spec: Asked, memoryBytes: number): Options {
-  return onlineOptions(effective(configOf(spec), memoryBytes));
+export function computeOnlineOptions(spec: MysqlOptionSources, memoryBytes: number): MyCnfOptions {
+  return selectDynamicOptions(computeEffectiveOptions(collectRequestedOptions(spec), memoryBytes));
 }
 
 export interface SpecChange {
@@ -72,60 +85,60 @@ export interface SpecChange {
  * Returns the state of a cluster that has converged on the old spec, and the state that the new spec
  * requests. `engine` resolves a spec's MySQL image. `minor` is 34 for Kubernetes 1.34, if known.
  */
-export function changeOf(
+export function buildUpdatePlanInput(
   name: string,
   { before, after }: SpecChange,
   engine: (spec: Spec) => string,
   minor?: number,
-): { readonly found: ClusterState; readonly wanted: ClusterState } {
-  const found = stateAtRest({ name, spec: before, engine, minor });
-  return { found, wanted: stateWanted({ name, spec: after, engine, minor }, before) };
+): { readonly found: PlanClusterState; readonly wanted: PlanClusterState } {
+  const found = buildConvergedState({ name, spec: before, engine, minor });
+  return { found, wanted: buildDesiredState({ name, spec: after, engine, minor }, before) };
 }
 
 /** Returns the same pair of states for a cluster that does not exist yet. */
-export function creationOf(
+export function buildCreationPlanInput(
   name: string,
   spec: Spec,
   engine: (spec: Spec) => string,
-): { readonly found: ClusterState; readonly wanted: ClusterState } {
-  return { found: { members: [], services: [] }, wanted: stateWanted({ name, spec, engine }, spec) };
+): { readonly found: PlanClusterState; readonly wanted: PlanClusterState } {
+  return { found: { members: [], services: [] }, wanted: buildDesiredState({ name, spec, engine }, spec) };
 }
 
-interface Described {
+interface StateInput {
   readonly name: string;
   readonly spec: Spec;
   readonly engine: (spec: Spec) => string;
   readonly minor?: number | undefined;
 }
 
-function stateAtRest(input: Described): ClusterState {
+function buildConvergedState(input: StateInput): PlanClusterState {
   const { spec } = input;
   // The spec does not show the agents' release. Unless they are updated immediately, they may be older.
-  return stateOf(input, spec, spec.update.agent === "now" ? "present" : "former");
+  return buildState(input, spec, spec.update.agent === "now" ? "present" : "former");
 }
 
 /** `running` is the spec that the current pods were created from. */
-function stateWanted(input: Described, running: Spec): ClusterState {
-  return stateOf(input, running, input.spec.update.agent === "now" ? "present" : undefined);
+function buildDesiredState(input: StateInput, running: Spec): PlanClusterState {
+  return buildState(input, running, input.spec.update.agent === "now" ? "present" : undefined);
 }
 
-function stateOf(input: Described, running: Spec, agent: MemberState["agent"]): ClusterState {
+function buildState(input: StateInput, running: Spec, agent: PlanMemberState["agent"]): PlanClusterState {
   const { name, spec } = input;
-  const members = specMembers(name, spec).map((member) => ({
+  const members = listMembersInSpec(name, spec).map((member) => ({
     ...member,
-    ...podOf(member, input, running),
-    ...volumeOf(member, spec),
+    ...buildPodState(member, input, running),
+    ...buildVolumeState(member, spec),
     ...(agent && { agent }),
   }));
-  const services = furtherServices(name, spec);
+  const services = listOptionalServiceNames(name, spec);
   return { members, services, stopped: spec.stopped, paused: spec.paused, settings: spec };
 }
 
-function volumeOf(
-  { group, kind, ordinal }: SpecMember,
+function buildVolumeState(
+  { group, kind, ordinal }: DeclaredMember,
   spec: Spec,
-): Pick<MemberState, "volumeBytes" | "askedBytes" | "storageClass" | "extraBytes"> {
-  const { size, storageClass, extra = [] } = groupSpec(spec, group, ordinal).storage;
+): Pick<PlanMemberState, "volumeBytes" | "askedBytes" | "storageClass" | "extraBytes"> {
+  const { size, storageClass, extra = [] } = resolveGroupSpec(spec, group, ordinal).storage;
   const isMoved = kind !== "witness" && storageClass !== undefined;
   const extraBytes = Object.fromEntries(extra.map((one) => [one.name, parseQuantity(one.size)]));
   return {
@@ -136,25 +149,35 @@ function volumeOf(
   };
 }
 
-function podOf(member: SpecMember, input: Described, running: Spec): Pick<MemberState, "made" | "online"> {
+function buildPodState(
+  member: DeclaredMember,
+  input: StateInput,
+  running: Spec,
+): Pick<PlanMemberState, "made" | "online"> {
   const { kind, group, ordinal } = member;
-  const made = madeOf(member, input);
+  const made = buildPodConfiguration(member, input);
   if (kind === "witness") return { made: { template: made.template } };
-  const memory = groupMemory(input.spec, group, ordinal);
-  const present = groupMemory(running, group, ordinal);
-  const was = madeOf(member, { ...input, spec: running });
+  const memory = getGroupMemoryBytes(input.spec, group, ordinal);
+  const present = getGroupMemoryBytes(running, group, ordinal);
+  const was = buildPodConfiguration(member, { ...input, spec: running });
   // In an in-place resize, the buffer pool shrinks before the container and grows after it.
-  const isInPlace = isResized(was, made) && restartNeed(was, made) === undefined;
-  return { made, online: onlineConfig(input.spec, isInPlace ? Math.min(memory, present) : present) };
+  const isInPlace = needsOnlyInPlaceResize(was, made) && findPodRestartReason(was, made) === undefined;
+  return { made, online: computeOnlineOptions(input.spec, isInPlace ? Math.min(memory, present) : present) };
 }
 
-function madeOf({ group, ordinal }: SpecMember, { spec, engine, minor }: Described): Made {
-  const [own, image] = [groupSpec(spec, group, ordinal), engine(spec)];
+function buildPodConfiguration(
+  { group, ordinal }: DeclaredMember,
+  { spec, engine, minor }: StateInput,
+): PodConfiguration {
+  const [own, image] = [resolveGroupSpec(spec, group, ordinal), engine(spec)];
   return {
-    template: templateText(own, image),
-    options: effective(configOf(spec), groupMemory(spec, group, ordinal)),
+    template: serializePodTemplateFields(own, image),
+    options: computeEffectiveOptions(
+      collectRequestedOptions(spec),
+      getGroupMemoryBytes(spec, group, ordinal),
+    ),
     ...(minor !== undefined && {
-      size: { resources: own.resources, rest: restText(own, image), minor },
+      size: { resources: own.resources, rest: serializeTemplateWithoutResources(own, image), minor },
     }),
   };
 }

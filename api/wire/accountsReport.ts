@@ -1,34 +1,43 @@
 /** The leader's report on the declared accounts and databases (users.ts). */
 import { array, fallback, pipe, transform } from "valibot";
-import { fields, flag, mark, maybe, oneOf, sentence, text, type MessageOf } from "./schema";
+import {
+  objectSchema,
+  booleanSchema,
+  trueOrAbsentSchema,
+  maybe,
+  enumSchema,
+  truncatedStringSchema,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
-const TEXT_MAX = 1_024;
-const HOSTS_MAX = 32;
-const words = sentence(TEXT_MAX);
+const MAX_TEXT_LENGTH = 1_024;
+const MAX_HOSTS = 32;
+const boundedText = truncatedStringSchema(MAX_TEXT_LENGTH);
 
 /** The state in MySQL of one MySQLUser or MySQLDatabase. */
-const DECLARED_STATE = fields({
-  owner: text,
+const DECLARED_STATE = objectSchema({
+  owner: stringSchema,
   /**
    * `applied`: MySQL matches the declaration. `absent`: it does not exist in MySQL. `refused`: `why` gives
    * the problem.
    */
-  state: oneOf("applied", "absent", "refused"),
+  state: enumSchema("applied", "absent", "refused"),
   /** An error message from MySQL or from the agent. */
-  why: maybe(words),
+  why: maybe(boundedText),
   /** For a user: the desired passwords are set on every host, even if something else was rejected. */
-  hasPasswords: mark,
+  hasPasswords: trueOrAbsentSchema,
   /** For a user: the hosts for which the account exists. */
   hosts: maybe(
     pipe(
-      array(words),
-      transform((hosts) => hosts.slice(0, HOSTS_MAX)),
+      array(boundedText),
+      transform((hosts) => hosts.slice(0, MAX_HOSTS)),
     ),
   ),
   /** The most recent manual change in MySQL that the agent reverted, and when (RFC 3339). */
-  corrected: maybe(fields({ at: words, what: words })),
+  corrected: maybe(objectSchema({ at: boundedText, what: boundedText })),
 });
-export type DeclaredState = MessageOf<typeof DECLARED_STATE>;
+export type DeclaredObjectState = InferMessage<typeof DECLARED_STATE>;
 
 /** One entry for each object. Malformed entries are dropped. */
 const states = pipe(
@@ -36,14 +45,14 @@ const states = pipe(
   transform((entries) => entries.filter((entry) => entry !== undefined)),
 );
 
-export const ACCOUNTS_REPORT = fields({
+export const ACCOUNTS_REPORT_SCHEMA = objectSchema({
   /** The revision of the document that is being applied. Absent if this agent has none. */
-  revision: maybe(words),
+  revision: maybe(boundedText),
   /** Whether the whole document has been compared with MySQL since it arrived. */
-  isComplete: flag,
+  isComplete: booleanSchema,
   /** What prevents the document from being applied, as a phrase that follows "Waiting for". */
-  waitsFor: maybe(words),
+  waitsFor: maybe(boundedText),
   users: states,
   databases: states,
 });
-export type AccountsReport = MessageOf<typeof ACCOUNTS_REPORT>;
+export type AccountsReport = InferMessage<typeof ACCOUNTS_REPORT_SCHEMA>;

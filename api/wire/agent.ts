@@ -22,10 +22,10 @@
  * /metrics, /status, and /route for proxies (route.ts).
  */
 export const AGENT_PORT = 9443;
-export const HEALTH_PORT = 8080;
+export const AGENT_HEALTH_PORT = 8080;
 export const MYSQL_PORT = 3306;
 /**
  * MySQL's administrative interface. Members replicate and clone through it if port 3306 presents an
  * externally signed certificate (docs/adr/0017-an-entrance-for-members.md).
  */
-export const ADMIN_PORT = 33062;
+export const MYSQL_ADMIN_PORT = 33062;

@@ -11,19 +11,19 @@
  * When the history forks, the numbering continues and the segments name a new timeline (docs/adr/0044).
  */
 import type { ArchiveGap } from "./archiveState";
-import type { Manifest, StoreConfig } from "./backups";
-import type { CommitStamp, Timeline } from "./timeline";
+import type { BackupManifest, BackupStoreConfig } from "./backups";
+import type { CommitStamp, ArchiveTimeline } from "./timeline";
 import type { GtidText } from "../mysql/gtid";
 
 export const ARCHIVE_FOLDER = "log";
 
-export const REACHED = "reached.json";
+export const ARCHIVE_CHECKPOINT_FILE = "reached.json";
 
 /** Pads the number, as in `0000000042`, so that names sort in segment order. */
-export const pieceNumber = (number: number): string => String(number).padStart(10, "0");
+export const formatSegmentNumber = (number: number): string => String(number).padStart(10, "0");
 
 /** `<number>.json`, format 1. */
-export interface ArchivedPiece {
+export interface ArchiveSegment {
   readonly format: 1;
   readonly number: number;
   /** The name of the data object in the same folder, such as `0000000042-5f3a1c.binlog.zst`. */
@@ -49,7 +49,7 @@ export interface ArchivedPiece {
   /** All gaps so far, including this segment's, oldest first. Absent if there are none. */
   readonly gaps?: readonly ArchiveGap[];
   /** Absent in timeline 1. */
-  readonly timeline?: Timeline;
+  readonly timeline?: ArchiveTimeline;
   /** The last transaction of `before` and `lost`. Absent when it is unknown, and in segments before 0.4.0. */
   readonly previous?: CommitStamp;
   /**
@@ -62,7 +62,7 @@ export interface ArchivedPiece {
   readonly serverUuid: string;
   readonly version: string;
   /** This field and `path` have the same meaning as in a backup manifest. */
-  readonly encrypted?: Manifest["encrypted"];
+  readonly encrypted?: BackupManifest["encrypted"];
   readonly path?: string;
 }
 
@@ -72,13 +72,13 @@ export interface ArchivedPiece {
  * It is rewritten after commits and periodically while idle, so that a point in an idle period can also be
  * restored. If the store forbids overwriting, each checkpoint is named `reached-<at>.json`.
  */
-export interface ArchiveReached {
+export interface ArchiveCheckpoint {
   readonly format: 1;
   readonly at: string;
   readonly gtids: GtidText;
   readonly number: number;
   /** In an encrypted archive, this field and `path` have the same meaning as in a backup manifest. */
-  readonly encrypted?: Manifest["encrypted"];
+  readonly encrypted?: BackupManifest["encrypted"];
   readonly path?: string;
 }
 
@@ -88,8 +88,8 @@ interface ServerAddress {
 }
 
 /** The configuration of `backup.js archive`, which runs until it is terminated. */
-export interface ArchiveConfig {
-  readonly store: StoreConfig;
+export interface ArchiverConfig {
+  readonly store: BackupStoreConfig;
   /** The file with the encryption key as 64 hexadecimal digits. Absent if the archive is not encrypted. */
   readonly key?: string;
   readonly clusterId: string;

@@ -1,27 +1,27 @@
 /** The status that the archiver writes to an annotation on its pod after each interval. */
 import { custom, fallback, pipe, transform } from "valibot";
 import {
-  count,
-  fields,
-  listOf,
-  mark,
+  countSchema,
+  objectSchema,
+  listSchema,
+  trueOrAbsentSchema,
   maybe,
-  must,
-  number,
-  oneOf,
-  sentence,
-  text,
-  type MessageOf,
+  mustBeMessage,
+  numberSchema,
+  enumSchema,
+  truncatedStringSchema,
+  stringSchema,
+  type InferMessage,
 } from "./schema";
 
 export const ARCHIVE_ANNOTATION = "porpoise.dev/archive";
 
 /** The problem becomes part of a condition's message. */
-const PROBLEM_MAX = 1_000;
+const MAX_PROBLEM_LENGTH = 1_000;
 
-const moment = custom<string>(
+const timestamp = custom<string>(
   (value) => typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) && !Number.isNaN(Date.parse(value)),
-  must("a timestamp"),
+  mustBeMessage("a timestamp"),
 );
 
 /**
@@ -29,46 +29,46 @@ const moment = custom<string>(
  * member has the binary log that would tell.
  */
 const FORK_CAUSES = ["diverged", "unverified"] as const;
-export type ForkCause = (typeof FORK_CAUSES)[number];
+export type TimelineForkCause = (typeof FORK_CAUSES)[number];
 
 /**
  * A gap in the archive: the members purged these transactions before they were archived, the history forked,
  * or the encryption key changed. Only a backup that contains all of them bridges the gap.
  */
-const ARCHIVE_GAP = fields({
-  gtids: text,
+const ARCHIVE_GAP = objectSchema({
+  gtids: stringSchema,
   /** The last archived time before the gap. Absent if nothing had been archived. */
-  after: maybe(moment),
+  after: maybe(timestamp),
   /** When archiving resumed. */
-  until: moment,
+  until: timestamp,
   /** The number of the first segment after the gap. */
-  number: count,
+  number: countSchema,
   /** No transactions are missing, but encryption was enabled, disabled or switched to another key here. */
-  isOtherKey: mark,
+  isOtherKey: trueOrAbsentSchema,
   /** A new timeline starts at `until`. Only a backup that began after that closes the gap. */
-  fork: maybe(fields({ timeline: count, cause: oneOf(...FORK_CAUSES) })),
+  fork: maybe(objectSchema({ timeline: countSchema, cause: enumSchema(...FORK_CAUSES) })),
 });
-export type ArchiveGap = MessageOf<typeof ARCHIVE_GAP>;
+export type ArchiveGap = InferMessage<typeof ARCHIVE_GAP>;
 
 /**
  * Anyone who can modify the pod can write this annotation, so it is validated. Invalid non-essential fields
  * are ignored.
  */
-export const ARCHIVE_STATE = fields({
+export const ARCHIVE_STATE_SCHEMA = objectSchema({
   /** The start and end of the continuous recovery window. Absent if there is none yet. */
-  from: maybe(moment),
-  to: maybe(moment),
+  from: maybe(timestamp),
+  to: maybe(timestamp),
   /** When this state was recorded. */
-  at: moment,
+  at: timestamp,
   /** The commit time of the newest archived transaction. Nothing changed between then and `to`. */
-  lastCommit: maybe(moment),
+  lastCommit: maybe(timestamp),
   /** The total size of all segments. */
-  bytes: fallback(number, 0),
+  bytes: fallback(numberSchema, 0),
   /** Why archiving has stopped. Absent while it is working. */
   problem: fallback(
     maybe(
       pipe(
-        sentence(PROBLEM_MAX),
+        truncatedStringSchema(MAX_PROBLEM_LENGTH),
         transform((why) => why || undefined),
       ),
     ),
@@ -80,6 +80,6 @@ export const ARCHIVE_STATE = fields({
    * The paths of the backups that the recovery window needs, which must not be deleted. Absent if not known
    * yet.
    */
-  needs: fallback(maybe(listOf(text)), undefined),
+  needs: fallback(maybe(listSchema(stringSchema)), undefined),
 });
-export type ArchiveState = MessageOf<typeof ARCHIVE_STATE>;
+export type ArchiveState = InferMessage<typeof ARCHIVE_STATE_SCHEMA>;

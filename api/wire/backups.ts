@@ -9,9 +9,9 @@ import type { CommitStamp } from "./timeline";
  * A backup location as a Job receives it, with paths inside the Job's pod. `credentials` is the folder where
  * the user's Secret is mounted. Without it, the Job uses the pod's cloud identity.
  */
-export type StoreConfig = S3Config | GcsConfig | AzureConfig | DirectoryConfig;
+export type BackupStoreConfig = S3StoreConfig | GcsStoreConfig | AzureStoreConfig | DirectoryStoreConfig;
 
-export interface S3Config {
+export interface S3StoreConfig {
   readonly kind: "s3";
   readonly bucket: string;
   /** The prefix of all object keys, or "" for none. */
@@ -25,7 +25,7 @@ export interface S3Config {
   readonly credentials?: string;
 }
 
-export interface GcsConfig {
+export interface GcsStoreConfig {
   readonly kind: "gcs";
   readonly bucket: string;
   readonly prefix: string;
@@ -33,7 +33,7 @@ export interface GcsConfig {
   readonly credentials?: string;
 }
 
-export interface AzureConfig {
+export interface AzureStoreConfig {
   readonly kind: "azure";
   readonly container: string;
   readonly prefix: string;
@@ -45,7 +45,7 @@ export interface AzureConfig {
 }
 
 /** A mounted volume, NFS included. */
-export interface DirectoryConfig {
+export interface DirectoryStoreConfig {
   readonly kind: "directory";
   readonly path: string;
 }
@@ -65,7 +65,7 @@ export interface BackupPart {
  * `manifest.json`. It is stored last, so a backup without it is incomplete. Format 1 is a physical backup.
  * Format 3 is a snapshot, which has no parts and is rejected by releases without snapshot support.
  */
-export interface Manifest {
+export interface BackupManifest {
   readonly format: 1 | 3;
   readonly clusterId: string;
   readonly cluster: string;
@@ -115,7 +115,7 @@ export interface DumpFile {
  * The `manifest.json` of a dump. It is format 2, so that readers of physical backups reject it. Files are
  * loaded in order.
  */
-export interface DumpManifest extends Omit<Manifest, "format"> {
+export interface DumpManifest extends Omit<BackupManifest, "format"> {
   readonly format: 2;
   readonly files: readonly DumpFile[];
   /**
@@ -134,7 +134,7 @@ export interface DumpManifest extends Omit<Manifest, "format"> {
 export const BACKUP_FOLDERS = { clone: "base", dump: "dump", snapshot: "snapshot" } as const;
 
 /** Returns the path below the store's prefix: `<clusterId>/base/<yyyymmddThhmmssZ>-<UID prefix>`. */
-export function backupPath(
+export function buildBackupPath(
   clusterId: string,
   begunAt: Date,
   uid: string,
@@ -147,7 +147,7 @@ export function backupPath(
 // Job configuration, passed as a JSON file
 
 /** Locates the user's key, which encrypts the master keys. */
-export interface JobEncryption {
+export interface KeyringSecretConfig {
   /** The Secret's name and key, used in messages. */
   readonly secretName: string;
   readonly key: string;
@@ -157,8 +157,8 @@ export interface JobEncryption {
   readonly folder: string;
 }
 
-export interface JobConfig {
-  readonly store: StoreConfig;
+export interface CommonJobConfig {
+  readonly store: BackupStoreConfig;
   /** The file with the encryption key as 64 hexadecimal digits. Absent if backups are not encrypted. */
   readonly key?: string;
   /** The transfer rate limit. If absent, only the clone's own limit applies. */
@@ -168,12 +168,12 @@ export interface JobConfig {
   /** Program and leading arguments of mysqld; default `["mysqld"]`. */
   readonly mysqld?: readonly string[];
   /** Set if the cluster is encrypted at rest. */
-  readonly encryption?: JobEncryption;
+  readonly encryption?: KeyringSecretConfig;
   /** The executables and leading arguments of the MySQL clients. */
   readonly clients?: { readonly mysql?: readonly string[]; readonly mysqldump?: readonly string[] };
 }
 
-export interface BackupConfig extends JobConfig {
+export interface BackupJobConfig extends CommonJobConfig {
   readonly cluster: string;
   readonly namespace: string;
   readonly clusterId: string;
@@ -201,7 +201,7 @@ export interface BackupConfig extends JobConfig {
 }
 
 /** The configuration of the `dump` command. */
-export interface DumpConfig extends BackupConfig {
+export interface DumpJobConfig extends BackupJobConfig {
   /** Defaults to all databases except the system databases. */
   readonly databases?: readonly string[];
 }
@@ -218,7 +218,7 @@ export interface RestoreTarget {
   readonly latest?: boolean;
 }
 
-export interface RestoreConfig extends JobConfig {
+export interface RestoreJobConfig extends CommonJobConfig {
   /**
    * The path of a backup, or of a cluster's folder, in which case the newest backup that `to` allows is used.
    * Defaults to the folder of `clusterId`.
@@ -258,7 +258,7 @@ export interface RestoreConfig extends JobConfig {
  * How a Job connects to the primary. `login` is the mounted Secret of an account that the controller created
  * for it.
  */
-interface OnPrimary extends Pick<JobConfig, "clients"> {
+interface PrimaryAccessConfig extends Pick<CommonJobConfig, "clients"> {
   readonly login: string;
   /** The restore's ID, used in the names of its staging databases (api/wire/setAside.ts). */
   readonly id: string;
@@ -268,7 +268,7 @@ interface OnPrimary extends Pick<JobConfig, "clients"> {
  * The configuration of the `databases` command, which restores selected databases alongside the live ones.
  * `data` is an empty folder with enough space for the whole backup.
  */
-export interface DatabasesConfig extends RestoreConfig, OnPrimary {
+export interface DatabaseRestoreConfig extends RestoreJobConfig, PrimaryAccessConfig {
   readonly databases: readonly string[];
   /** The member whose volume has the least free space. */
   readonly room?: { readonly instance: string; readonly freeBytes: number };
@@ -281,12 +281,12 @@ export interface DatabasesConfig extends RestoreConfig, OnPrimary {
  * - `accept`: drop the previous databases.
  * - `giveUp`: drop restored databases that were never swapped in.
  */
-export interface ExchangeConfig extends OnPrimary {
+export interface DatabaseSwapConfig extends PrimaryAccessConfig {
   readonly step: "take" | "revert" | "accept" | "giveUp";
 }
 
 /** The result of the `exchange` command. */
-export type ExchangeResult =
+export type DatabaseSwapResult =
   | {
       /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
       readonly refused: readonly string[];
@@ -294,7 +294,7 @@ export type ExchangeResult =
   | { readonly error: string };
 
 /** Where a Job finds user-supplied SQL. */
-export interface SqlSource {
+export interface InitSqlSource {
   /** The name used in messages, such as `ConfigMap schema`. */
   readonly title: string;
   /** A mounted folder whose files are run in name order. */
@@ -306,9 +306,9 @@ export interface SqlSource {
 }
 
 /** The configuration of the `init` command, which creates a new cluster's data from SQL. */
-export interface InitConfig extends Omit<JobConfig, "store" | "key"> {
+export interface InitJobConfig extends Omit<CommonJobConfig, "store" | "key"> {
   /** Absent if no SQL source is in a store. */
-  readonly store?: StoreConfig;
+  readonly store?: BackupStoreConfig;
   /** Where the data volume of the first instance is mounted. */
   readonly data: string;
   /** The cluster's options for initialising the data directory. */
@@ -319,13 +319,13 @@ export interface InitConfig extends Omit<JobConfig, "store" | "key"> {
   /** The database's character set and collation. They default to the server's. */
   readonly charset?: string;
   readonly collation?: string;
-  readonly sql: readonly SqlSource[];
+  readonly sql: readonly InitSqlSource[];
 }
 
 /**
  * Keeps the newest `last` backups and all that are younger than `forMs`. An empty policy keeps everything.
  */
-export interface Retention {
+export interface BackupRetentionPolicy {
   readonly last?: number;
   readonly forMs?: number;
   /** Keeps the newest backup of each of the last N days, weeks or months that have a backup. */
@@ -337,7 +337,7 @@ export interface Retention {
 // Job results
 
 /** The termination message, as JSON. */
-export type JobResult =
+export type BackupJobResult =
   | {
       readonly path: string;
       /** Absent if too long for a termination message. The manifest always has it. */
@@ -364,7 +364,7 @@ export type JobResult =
  * The first member then bootstraps the new cluster with the accounts from the current Secrets, and the other
  * members clone it.
  */
-export interface RestoredData {
+export interface RestoredDataMarker {
   readonly format: 1;
   readonly path: string;
   /** The ID of the backup's source cluster. */
@@ -386,12 +386,12 @@ export interface RestoredData {
  * path.
  */
 export interface StoreJobConfig {
-  readonly store: StoreConfig;
+  readonly store: BackupStoreConfig;
   readonly path?: string;
 }
 
 /** The result of the `list` command. */
-export type ListResult =
+export type StoreListResult =
   | {
       /** The number of complete backups. */
       readonly backups: number;

@@ -7,21 +7,23 @@
  *
  * test/releasedMessages.test.ts contains their messages and validators. Pure.
  */
-import type { MemberStatus, OnlineOptions } from "./memberStatus";
-import type { RestoreAnswer } from "./restore";
+import type { MemberStatus, DynamicOptionsStatus } from "./memberStatus";
+import type { InPlaceRestoreResponse } from "./restore";
 
 /**
  * 0.1.0 does not report that elections are suspended, so an in-place restore would stop the cluster and never
  * proceed.
  */
-export const saysWhetherClosed = ({ closed }: Pick<MemberStatus, "closed">): boolean => closed !== undefined;
+export const agentReportsClosedState = ({ closed }: Pick<MemberStatus, "closed">): boolean =>
+  closed !== undefined;
 
 /** 0.1.0 recognises unchanged accounts only by SHA-256, and would recreate all of them. */
-export const readsScrypt = (status: Pick<MemberStatus, "readsScrypt">): boolean =>
+export const agentSupportsScrypt = (status: Pick<MemberStatus, "readsScrypt">): boolean =>
   status.readsScrypt === true;
 
 /** 0.1.0 and 0.2.0 do not reset options that were removed from the spec. */
-export const takesOptionsBack = ({ takesBack }: OnlineOptions): boolean => takesBack === true;
+export const agentResetsRemovedOptions = ({ takesBack }: DynamicOptionsStatus): boolean => takesBack === true;
 
 /** 0.2.0 swaps the accounts along with the data. */
-export const keepsAccounts = (answer: RestoreAnswer): boolean => answer.keepsAccounts === true;
+export const agentKeepsAccountsOnRestore = (answer: InPlaceRestoreResponse): boolean =>
+  answer.keepsAccounts === true;

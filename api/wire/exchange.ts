@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import * as https from "node:https";
 import type { Duplex } from "node:stream";
 
-export interface Reply {
+export interface HttpsResponse {
   readonly status: number;
   readonly body: string;
   readonly headers: IncomingHttpHeaders;
@@ -13,7 +13,7 @@ export interface Reply {
   readonly socket?: Duplex;
 }
 
-export interface Sending {
+export interface HttpsRequestOptions {
   readonly address: string;
   readonly port: number;
   readonly method: string;
@@ -28,30 +28,44 @@ export interface Sending {
   readonly mostBytes?: number;
 }
 
-const REPLY_BYTES_MAX = 4 << 20;
+const MAX_RESPONSE_BYTES = 4 << 20;
 
 /**
  * Any failure closes the connection.
  * @throws Error with a `code` ("ETIMEDOUT" on timeout), and `reused` set if the connection had been used
  * before.
  */
-export function exchange(agent: https.Agent, sending: Sending): Promise<Reply> {
-  const { address, port, method, path, body, timeoutMs, servername, mostBytes = REPLY_BYTES_MAX } = sending;
+export function sendHttpsRequest(agent: https.Agent, options: HttpsRequestOptions): Promise<HttpsResponse> {
+  const {
+    address,
+    port,
+    method,
+    path,
+    body,
+    timeoutMs,
+    servername,
+    mostBytes = MAX_RESPONSE_BYTES,
+  } = options;
   return new Promise((resolve, reject) => {
-    const headers = { ...(body === undefined ? {} : jsonHeaders(body)), ...sending.headers };
+    const headers = { ...(body === undefined ? {} : jsonHeaders(body)), ...options.headers };
     const request = https.request({ agent, host: address, port, method, path, headers, servername });
     const fail = (error: Error): void => {
       clearTimeout(timer);
       request.destroy();
       reject(Object.assign(error, { reused: request.reusedSocket }));
     };
-    const timer = setTimeout(() => fail(timedOut(address, timeoutMs)), timeoutMs);
+    const timer = setTimeout(() => fail(createRequestTimeoutError(address, timeoutMs)), timeoutMs);
     request.on("error", fail);
     request.on("socket", (socket) => socket.setNoDelay(true));
-    request.on("upgrade", ({ headers: given }, socket) => {
+    request.on("upgrade", ({ headers: responseHeaders }, socket) => {
       clearTimeout(timer);
       if (!("upgrade" in headers)) socket.destroy();
-      resolve({ status: 101, headers: given, body: "", socket: socket.on("error", () => undefined) });
+      resolve({
+        status: 101,
+        headers: responseHeaders,
+        body: "",
+        socket: socket.on("error", () => undefined),
+      });
     });
     request.on("response", (response) => {
       const chunks: Buffer[] = [];
@@ -64,8 +78,12 @@ export function exchange(agent: https.Agent, sending: Sending): Promise<Reply> {
       });
       response.on("end", () => {
         clearTimeout(timer);
-        const { statusCode = 0, headers: given } = response;
-        resolve({ status: statusCode, headers: given, body: Buffer.concat(chunks).toString("utf8") });
+        const { statusCode = 0, headers: responseHeaders } = response;
+        resolve({
+          status: statusCode,
+          headers: responseHeaders,
+          body: Buffer.concat(chunks).toString("utf8"),
+        });
       });
     });
     request.end(body);
@@ -76,7 +94,7 @@ function jsonHeaders(body: string | Buffer): Record<string, string> {
   return { "content-type": "application/json", "content-length": String(Buffer.byteLength(body)) };
 }
 
-export function timedOut(address: string, timeoutMs: number): Error {
+export function createRequestTimeoutError(address: string, timeoutMs: number): Error {
   return Object.assign(new Error(`no response from ${address} within ${timeoutMs} ms`), {
     code: "ETIMEDOUT",
   });

@@ -3,62 +3,66 @@
  * second. Messages are one-way and may be lost. The newest one wins.
  */
 import {
-  count,
-  fields,
-  flag,
-  gtids,
-  listOf,
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
   literal,
-  mark,
+  trueOrAbsentSchema,
   maybe,
-  name,
-  number,
-  oneOf,
-  text,
+  nameSchema,
+  numberSchema,
+  enumSchema,
+  stringSchema,
 } from "./schema";
-import type { MessageOf } from "./schema";
+import type { InferMessage } from "./schema";
 
-const LAST_GROUP = fields({ term: count, view: count, members: listOf(name) });
+const LAST_GROUP = objectSchema({ term: countSchema, view: countSchema, members: listSchema(nameSchema) });
 
-export const GROUP_ACCOUNT = fields({
+export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   type: literal("groupAccount"),
-  clusterId: text,
-  from: name,
+  clusterId: stringSchema,
+  from: nameSchema,
   /** The highest term that the member has seen. */
-  term: count,
-  standing: oneOf("down", "out", "joins", "in", "lost"),
+  term: countSchema,
+  standing: enumSchema("down", "out", "joins", "in", "lost"),
   /** All transactions that the member has executed or received. Absent if unknown. */
-  has: maybe(gtids),
+  has: maybe(gtidSetSchema),
   /** The member has discarded its data in order to be cloned. */
-  isCopying: mark,
+  isCopying: trueOrAbsentSchema,
   /** The transactions purged from the member's binary logs. */
-  purged: maybe(gtids),
+  purged: maybe(gtidSetSchema),
   /** The last group view that the member saw. */
   group: maybe(LAST_GROUP),
   /** The members that its group lists, in any state. */
-  lists: maybe(listOf(name)),
-  primary: maybe(name),
+  lists: maybe(listSchema(nameSchema)),
+  primary: maybe(nameSchema),
   /** The group is in multi-primary mode, which a joining member must know. */
-  isMulti: mark,
+  isMulti: trueOrAbsentSchema,
   /** The member accepts client writes. */
-  writes: mark,
+  writes: trueOrAbsentSchema,
   /** The member joined the group with replication credentials that have since been replaced. */
-  isOutdated: mark,
+  isOutdated: trueOrAbsentSchema,
   /** The member is creating accounts or changing the group's mode. No member may join meanwhile. */
-  isBusy: mark,
+  isBusy: trueOrAbsentSchema,
   /** The member's proposal to bootstrap a group. */
   asks: maybe(
-    fields({ term: count, since: maybe(fields({ term: count, view: count })), needed: listOf(name) }),
+    objectSchema({
+      term: countSchema,
+      since: maybe(objectSchema({ term: countSchema, view: countSchema })),
+      needed: listSchema(nameSchema),
+    }),
   ),
-  agreedTo: maybe(name),
+  agreedTo: maybe(nameSchema),
   /** The server UUID, by which Group Replication identifies the member. */
-  serverUuid: maybe(text),
+  serverUuid: maybe(stringSchema),
   /** The member is a primary that is stepping down, so the next change of primary is a switchover. */
-  handsOver: mark,
+  handsOver: trueOrAbsentSchema,
   /** The member can serve reads. */
-  serving: flag,
-  lagMs: number,
+  serving: booleanSchema,
+  lagMs: numberSchema,
   /** The pod's IP address. */
-  address: text,
+  address: stringSchema,
 });
-export type GroupAccount = MessageOf<typeof GROUP_ACCOUNT>;
+export type GroupMemberReport = InferMessage<typeof GROUP_MEMBER_REPORT_SCHEMA>;

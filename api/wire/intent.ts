@@ -1,37 +1,37 @@
 /** PUT /v1/intent: the desired state of a cluster, which the controller sends to every agent. */
 import { check, pipe, transform } from "valibot";
 import {
-  count,
-  fields,
-  flag,
-  gtids,
-  listOf,
-  mapOf,
-  matching,
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
+  mapSchema,
+  patternSchema,
   maybe,
-  name,
-  oneOf,
-  text,
-  type MessageOf,
+  nameSchema,
+  enumSchema,
+  stringSchema,
+  type InferMessage,
 } from "./schema";
-import { FOLLOWED_SITE } from "./site";
+import { SOURCE_CLUSTER_INTENT_SCHEMA } from "./site";
 
-const uuid = matching(/^[0-9a-f-]{36}$/i, "a UUID");
+const uuid = patternSchema(/^[0-9a-f-]{36}$/i, "a UUID");
 
-const WANTED_MEMBER = pipe(
-  fields({
+const DESIRED_MEMBER = pipe(
+  objectSchema({
     /** Instance name, e.g. "shop-0". */
-    name,
+    name: nameSchema,
     /**
      * A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates.
      */
-    role: oneOf("voter", "witness", "learner"),
+    role: enumSchema("voter", "witness", "learner"),
     /** A learner's pool, which is served by Service `<c>-<pool>`. */
-    pool: maybe(name),
+    pool: maybe(nameSchema),
     /** A learner's replication delay. A delayed learner is not in `<c>-replicas`. */
     delayMs: maybe(
       pipe(
-        count,
+        countSchema,
         transform((ms) => ms || undefined),
       ),
     ),
@@ -45,128 +45,128 @@ const WANTED_MEMBER = pipe(
     "has a delayMs, which is for learners only",
   ),
 );
-export type WantedMember = MessageOf<typeof WANTED_MEMBER>;
-export type WantedRole = WantedMember["role"];
+export type DesiredMember = InferMessage<typeof DESIRED_MEMBER>;
+export type DesiredMemberRole = DesiredMember["role"];
 
-const namedTwice = (members: readonly WantedMember[]): string | undefined =>
+const findDuplicateName = (members: readonly DesiredMember[]): string | undefined =>
   members.find(({ name: one }, at) => members.findIndex((other) => other.name === one) !== at)?.name;
 
-const FENCED_INSTANCE = fields({
-  name,
+const FENCED_INSTANCE = objectSchema({
+  name: nameSchema,
   /** The user who requested the fence, for display. */
-  by: text,
+  by: stringSchema,
   /** RFC 3339. */
-  since: text,
+  since: stringSchema,
 });
-export type FencedInstance = MessageOf<typeof FENCED_INSTANCE>;
+export type FencedInstance = InferMessage<typeof FENCED_INSTANCE>;
 
 /** The MySQL logs that a member prints, as one line of JSON per entry (`spec.logs`). */
-const PRINTED_LOGS = fields({
-  slow: maybe(flag),
+const LOG_OUTPUT = objectSchema({
+  slow: maybe(booleanSchema),
   /** Every statement. */
-  general: maybe(flag),
+  general: maybe(booleanSchema),
   /** A subset of the general log: connects, disconnects, and statements that change more than rows. */
-  audit: maybe(flag),
+  audit: maybe(booleanSchema),
   /** Prints statements with their literal values, which are omitted by default. */
-  values: maybe(flag),
+  values: maybe(booleanSchema),
   /** Prints all of the pod's output as JSON. By default each line starts with the process name. */
-  json: maybe(flag),
+  json: maybe(booleanSchema),
   /** MySQL's error log is not printed. */
-  errorsOff: maybe(flag),
+  errorsOff: maybe(booleanSchema),
 });
-export type PrintedLogs = MessageOf<typeof PRINTED_LOGS>;
+export type LogOutputSettings = InferMessage<typeof LOG_OUTPUT>;
 
-const TIMING = fields({
-  heartbeatMs: count,
+const TIMING = objectSchema({
+  heartbeatMs: countSchema,
   /** Upper part of the election timeout's range; see agent/raft/timing.ts. */
-  electionTimeoutMs: count,
+  electionTimeoutMs: countSchema,
 });
-export type Timing = MessageOf<typeof TIMING>;
+export type RaftTimingSettings = InferMessage<typeof TIMING>;
 
 /** Each agent keeps the highest (epoch, generation). */
-export const INTENT = fields({
+export const CLUSTER_INTENT_SCHEMA = objectSchema({
   /**
    * The MySQLCluster's creation time in milliseconds. It is needed because a cluster recreated on retained
    * volumes restarts at generation 1.
    */
-  epoch: count,
+  epoch: countSchema,
   /** metadata.generation of the MySQLCluster. */
-  generation: count,
+  generation: countSchema,
   /** The UUID that the controller generated for this cluster. It is also the GTID source of the barriers. */
   clusterId: uuid,
   /** All desired members, including at least one voter. */
   members: pipe(
-    listOf(WANTED_MEMBER),
+    listSchema(DESIRED_MEMBER),
     check((members) => members.some(({ role }) => role === "voter"), "has no voter"),
     check(
-      (members) => namedTwice(members) === undefined,
-      ({ input }) => `names ${namedTwice(input)} twice`,
+      (members) => findDuplicateName(members) === undefined,
+      ({ input }) => `names ${findDuplicateName(input)} twice`,
     ),
   ),
   /** The cluster's IDs before quorum recoveries, oldest first. */
-  formerClusterIds: listOf(uuid),
+  formerClusterIds: listSchema(uuid),
   /** True once the controller has seen the cluster with a primary: never bootstrap it again. */
-  initialised: flag,
+  initialised: booleanSchema,
   timing: TIMING,
   /** `spec.failover.auto`. If false, only TimeoutNow or a command starts an election. */
-  autoFailover: flag,
+  autoFailover: booleanSchema,
   /** `spec.failover.onDivergence: rebuild`. By default a diverged replica waits for an administrator. */
-  rebuildDiverged: maybe(flag),
+  rebuildDiverged: maybe(booleanSchema),
   /** `spec.failover.catchUpDelay`. By default the leader adapts the delay to the write load. */
-  catchUpDelayMs: maybe(count),
+  catchUpDelayMs: maybe(countSchema),
   /** `spec.failover.drainDelay`. If absent, the agent's default applies. */
-  drainDelayMs: maybe(count),
+  drainDelayMs: maybe(countSchema),
   /** `spec.bootstrap.restore`: only a member with the restored data may bootstrap the cluster. */
-  restored: maybe(flag),
+  restored: maybe(booleanSchema),
   /** `spec.stopped`: the leader stops accepting writes and steps down, and no member starts an election. */
-  stopped: maybe(flag),
+  stopped: maybe(booleanSchema),
   /** `spec.readOnly`: any leader from now on rejects client writes. */
-  readOnly: maybe(flag),
+  readOnly: maybe(booleanSchema),
   /**
    * `spec.failover.zones`, and the zone of each instance whose zone is known. If absent, every voter
    * acknowledges commits.
    */
-  zones: maybe(fields({ rule: oneOf("preferred", "required"), of: mapOf(name) })),
+  zones: maybe(objectSchema({ rule: enumSchema("preferred", "required"), of: mapSchema(nameSchema) })),
   /** Set for `spec.topology: async`, where commits wait for no replica. `waitMs` is `spec.failover.wait`. */
-  lossy: maybe(fields({ waitMs: count })),
+  lossy: maybe(objectSchema({ waitMs: countSchema })),
   /** `spec.group.consistency`. If absent, MySQL's default applies. */
-  consistency: maybe(oneOf("eventual", "beforeOnPrimaryFailover", "before", "after", "beforeAndAfter")),
+  consistency: maybe(enumSchema("eventual", "beforeOnPrimaryFailover", "before", "after", "beforeAndAfter")),
   /**
    * Set for `spec.group.multiPrimary`: whether `<c>-primary` routes to one member or to all. Absent in
    * single-primary mode.
    */
-  writers: maybe(oneOf("one", "all")),
+  writers: maybe(enumSchema("one", "all")),
   /** The cluster's last observed GTID set, if any. A group is never bootstrapped with less. */
-  published: maybe(gtids),
+  published: maybe(gtidSetSchema),
   /** `spec.replicaOf`: the source from which this cluster replicates or is about to replicate. */
-  site: maybe(FOLLOWED_SITE),
+  site: maybe(SOURCE_CLUSTER_INTENT_SCHEMA),
   /** `spec.rootAccess: remote`: root may log in over the network. */
-  remoteRoot: maybe(flag),
+  remoteRoot: maybe(booleanSchema),
   /**
    * When a master key rotation was last requested (`MySQLOperation rotate`). Absent if never, or without
    * encryption.
    */
-  keyRotation: maybe(name),
+  keyRotation: maybe(nameSchema),
   /** The instances whose mysqld must stay stopped while their pods run. */
-  fenced: maybe(listOf(FENCED_INSTANCE)),
+  fenced: maybe(listSchema(FENCED_INSTANCE)),
   /**
    * Publishes EndpointSlices for both IPv4 and IPv6, because a Service is dual-stack or does not use the
    * pods' primary address family.
    */
-  bothFamilies: maybe(flag),
+  bothFamilies: maybe(booleanSchema),
   /** By default only the error log is printed, as text. */
-  logs: maybe(PRINTED_LOGS),
+  logs: maybe(LOG_OUTPUT),
   /** Replicas with more replication lag are removed from `<c>-replicas`. */
-  maxLagMs: count,
+  maxLagMs: countSchema,
   /** When the primary serves reads in `<c>-replicas` (`spec.services.replicas.usePrimary`). */
-  usePrimary: oneOf("never", "fallback", "always"),
+  usePrimary: enumSchema("never", "fallback", "always"),
   /** The dynamic `[mysqld]` options, with values already rendered for SET GLOBAL. */
-  onlineConfig: mapOf(text),
+  onlineConfig: mapSchema(stringSchema),
 });
-export type Intent = MessageOf<typeof INTENT>;
+export type ClusterIntent = InferMessage<typeof CLUSTER_INTENT_SCHEMA>;
 
-export const INTENT_ANSWER = fields({
+export const INTENT_RESPONSE_SCHEMA = objectSchema({
   /** The generation the agent now holds. */
-  generation: count,
+  generation: countSchema,
 });
-export type IntentAnswer = MessageOf<typeof INTENT_ANSWER>;
+export type IntentResponse = InferMessage<typeof INTENT_RESPONSE_SCHEMA>;

@@ -1,21 +1,30 @@
 /** The progress that a backup or restore Job writes to an annotation on its pod. */
 import { custom } from "valibot";
-import { fields, maybe, must, sentence, wordOf, type MessageOf } from "./schema";
+import {
+  objectSchema,
+  maybe,
+  mustBeMessage,
+  truncatedStringSchema,
+  openEnumSchema,
+  type InferMessage,
+} from "./schema";
 
-export const PROGRESS_ANNOTATION = "porpoise.dev/progress";
+export const JOB_PROGRESS_ANNOTATION = "porpoise.dev/progress";
 
 const amount = custom<number>(
   (value) => Number.isFinite(value) && Number(value) >= 0,
-  must("a number, 0 or more"),
+  mustBeMessage("a number, 0 or more"),
 );
 
 /** Anyone who can modify the pod can write this annotation, so it is validated. */
-export const JOB_PROGRESS = fields({
-  phase: wordOf<"starting" | "copying" | "checking" | "storing" | "fetching" | "loading" | "replaying">(),
+export const JOB_PROGRESS_SCHEMA = objectSchema({
+  phase: openEnumSchema<
+    "starting" | "copying" | "checking" | "storing" | "fetching" | "loading" | "replaying"
+  >(),
   bytes: amount,
   totalBytes: amount,
   bytesPerSecond: amount,
   /** The current item, such as "table 3 of 17, shop.orders". */
-  part: maybe(sentence(160)),
+  part: maybe(truncatedStringSchema(160)),
 });
-export type JobProgress = MessageOf<typeof JOB_PROGRESS>;
+export type JobProgress = InferMessage<typeof JOB_PROGRESS_SCHEMA>;

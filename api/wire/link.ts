@@ -3,40 +3,40 @@
  * serves them to its own cluster's primary over the MySQL replication protocol. It is stateless and runs
  * until it is terminated.
  */
-import type { ArchiveConfig } from "./archive";
-import type { Destination, Outside } from "./outside";
+import type { ArchiverConfig } from "./archive";
+import type { MigrationDestination, ExternalServerConfig } from "./outside";
 import {
-  count,
-  fields,
-  flag,
-  gtids,
-  listOf,
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
   literal,
-  mapOf,
+  mapSchema,
   maybe,
-  text,
+  stringSchema,
   variant,
-  type MessageOf,
+  type InferMessage,
 } from "./schema";
 
-export type LinkConfig = Listening & (FromCluster | FromOutside);
+export type ReplicationLinkConfig = LinkListenerConfig & (ClusterLinkSource | ExternalLinkSource);
 
-export interface FromOutside {
-  readonly outside: Outside;
-  readonly destination: Destination;
+export interface ExternalLinkSource {
+  readonly outside: ExternalServerConfig;
+  readonly destination: MigrationDestination;
 }
 
 /** At least one of `live` and `archive`. */
-export interface FromCluster {
+export interface ClusterLinkSource {
   /** The source's primary, and the folders with the source's account and CA. */
-  readonly live?: Pick<ArchiveConfig, "source" | "account" | "tls">;
+  readonly live?: Pick<ArchiverConfig, "source" | "account" | "tls">;
   /** The source's archive, which is read while its primary cannot supply the missing transactions. */
-  readonly archive?: Pick<ArchiveConfig, "store" | "key" | "clusterId">;
+  readonly archive?: Pick<ArchiverConfig, "store" | "key" | "clusterId">;
   /** The source's agent accounts. Statements that affect only these accounts are not replicated. */
   readonly agents: readonly string[];
 }
 
-export interface Listening {
+export interface LinkListenerConfig {
   readonly listen: { readonly host?: string; readonly port: number };
   /**
    * This cluster's folders: the account that may connect, and the CA with the link's `tls.crt` and `tls.key`.
@@ -48,46 +48,48 @@ export interface Listening {
 export const LINK_PORT = 3306;
 
 /** The leader's agent queries the link with this keyword followed by JSON. The result is a single value. */
-export const ASK = "ASK ";
+export const LINK_QUERY_PREFIX = "ASK ";
 
-export const LINK_QUESTION = variant("about", [
+export const LINK_QUERY_SCHEMA = variant("about", [
   /** Returns the external server's state. With `check`, it also runs the migration checks. */
-  fields({ about: literal("outside"), check: flag }),
+  objectSchema({ about: literal("outside"), check: booleanSchema }),
   /**
    * Runs statements on the external server, in a session that lasts as long as the connection to the link.
    */
-  fields({ about: literal("rows"), statements: listOf(text) }),
+  objectSchema({ about: literal("rows"), statements: listSchema(stringSchema) }),
   /** Returns the feed's status. */
-  fields({ about: literal("feed"), withSource: maybe(flag) }),
+  objectSchema({ about: literal("feed"), withSource: maybe(booleanSchema) }),
   /** Returns the remote primary's state once it has executed `gtids`, or after `forMs`. */
-  fields({ about: literal("far"), gtids, forMs: count }),
+  objectSchema({ about: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
 ]);
-export type LinkQuestion = MessageOf<typeof LINK_QUESTION>;
+export type LinkQuery = InferMessage<typeof LINK_QUERY_SCHEMA>;
 
 /** The rows of each statement, with all values as strings. NULL values are omitted. */
-export const OUTSIDE_ROWS = fields({ answers: listOf(listOf(mapOf(text))) });
+export const EXTERNAL_ROWS_SCHEMA = objectSchema({
+  answers: listSchema(listSchema(mapSchema(stringSchema))),
+});
 
-export const FEED = fields({
+export const LINK_FEED_STATUS_SCHEMA = objectSchema({
   /** For `withSource`: the source's executed GTID set, or why it cannot be read. Absent for an archive. */
-  source: maybe(fields({ gtids: maybe(gtids), error: maybe(text) })),
+  source: maybe(objectSchema({ gtids: maybe(gtidSetSchema), error: maybe(stringSchema) })),
   /** Present while the link is reading from the archive. */
   archive: maybe(
-    fields({
+    objectSchema({
       /** Everything committed by this time (RFC 3339) has been forwarded. Absent if not known yet. */
-      until: maybe(text),
+      until: maybe(stringSchema),
     }),
   ),
 });
-export type Feed = MessageOf<typeof FEED>;
+export type LinkFeedStatus = InferMessage<typeof LINK_FEED_STATUS_SCHEMA>;
 
 /** The state of a primary in another Kubernetes cluster, as visible to the replication account. */
-export const FAR_PRIMARY = fields({
-  gtids,
-  purged: gtids,
+export const REMOTE_PRIMARY_STATE_SCHEMA = objectSchema({
+  gtids: gtidSetSchema,
+  purged: gtidSetSchema,
   /** The rows of `porpoise.site`, read after the GTID sets. Empty if the table is not readable. */
-  rows: listOf(mapOf(text)),
+  rows: listSchema(mapSchema(stringSchema)),
   /** The remote cluster's IDs, while it is requesting the writer role. */
-  asks: listOf(text),
-  isReadOnly: flag,
+  asks: listSchema(stringSchema),
+  isReadOnly: booleanSchema,
 });
-export type FarPrimary = MessageOf<typeof FAR_PRIMARY>;
+export type RemotePrimaryState = InferMessage<typeof REMOTE_PRIMARY_STATE_SCHEMA>;

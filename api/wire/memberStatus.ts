@@ -1,88 +1,88 @@
 /** The response to GET /v1/status: a member's state as its own agent sees it. */
 import { fallback } from "valibot";
-import type { WantedRole } from "./intent";
-import { SITE_STATUS } from "./site";
+import type { DesiredMemberRole } from "./intent";
+import { SITE_STATUS_SCHEMA } from "./site";
 import {
-  fields,
-  flag,
-  listOf,
-  mapOf,
-  mark,
+  objectSchema,
+  booleanSchema,
+  listSchema,
+  mapSchema,
+  trueOrAbsentSchema,
   maybe,
-  number,
-  oneOf,
-  text,
-  wordOf,
-  type MessageOf,
+  numberSchema,
+  enumSchema,
+  stringSchema,
+  openEnumSchema,
+  type InferMessage,
 } from "./schema";
 
 export type MysqldState = "initialising" | "down" | "starting" | "running" | "rewinding" | "cloning";
 
-const TABLESPACE_ENCRYPTION = fields({
+const TABLESPACE_ENCRYPTION = objectSchema({
   /** The number of tablespaces that hold tables in plain text. */
-  plain: number,
+  plain: numberSchema,
   /** The names of the first few. */
-  examples: listOf(text),
+  examples: listSchema(stringSchema),
   /** Why the agent could not encrypt one of them, if it tried. */
-  error: maybe(text),
+  error: maybe(stringSchema),
 });
-export type TablespaceEncryption = MessageOf<typeof TABLESPACE_ENCRYPTION>;
+export type TablespaceEncryption = InferMessage<typeof TABLESPACE_ENCRYPTION>;
 
 /** The state of a member's master keys, which are encrypted with the user's key. */
-const KEYRING_STATUS = fields({
+const KEYRING_STATUS = objectSchema({
   /** The fingerprint of the user's key, equal on every member. Absent until the keyring has been opened. */
-  closedBy: maybe(text),
+  closedBy: maybe(stringSchema),
   /**
    * The last request for a master key rotation that the member received, identified by its time (RFC 3339).
    */
-  asked: maybe(text),
+  asked: maybe(stringSchema),
   /** The last rotation request that was completed. */
-  rotation: maybe(text),
+  rotation: maybe(stringSchema),
   /** Why this running member would fail to restart. */
-  problem: maybe(text),
+  problem: maybe(stringSchema),
   /** Absent until the agent has checked them. Agents up to 0.3.0 never do. */
   tablespaces: maybe(TABLESPACE_ENCRYPTION),
 });
-export type KeyringStatus = MessageOf<typeof KEYRING_STATUS>;
+export type KeyringStatus = InferMessage<typeof KEYRING_STATUS>;
 
-const ONLINE_OPTIONS = fields({
+const DYNAMIC_OPTIONS_STATUS = objectSchema({
   /** The options are being applied. */
-  pending: maybe(flag),
+  pending: maybe(booleanSchema),
   /** MySQL's error for each option whose value it rejected. */
-  refused: maybe(mapOf(text)),
+  refused: maybe(mapSchema(stringSchema)),
   /** The agent resets removed options to their defaults (earlierReleases.ts). */
-  takesBack: mark,
+  takesBack: trueOrAbsentSchema,
 });
-export type OnlineOptions = MessageOf<typeof ONLINE_OPTIONS>;
+export type DynamicOptionsStatus = InferMessage<typeof DYNAMIC_OPTIONS_STATUS>;
 
 /** A voter that is being added or removed. */
-const MEMBERSHIP_CHANGE = fields({
-  kind: wordOf<"add" | "remove">(),
+const MEMBERSHIP_CHANGE = objectSchema({
+  kind: openEnumSchema<"add" | "remove">(),
   /** Member id. */
-  member: text,
-  stage: text,
+  member: stringSchema,
+  stage: stringSchema,
   /** RFC 3339. */
-  since: text,
+  since: stringSchema,
   /** What the change is waiting for. */
-  waitsFor: text,
+  waitsFor: stringSchema,
 });
-export type MembershipChange = MessageOf<typeof MEMBERSHIP_CHANGE>;
+export type MembershipChange = InferMessage<typeof MEMBERSHIP_CHANGE>;
 
 /** A member as its leader sees it. */
-const PEER_STATUS = fields({
-  memberId: text,
-  name: text,
-  role: wordOf<WantedRole>(),
+const PEER_STATUS = objectSchema({
+  memberId: stringSchema,
+  name: stringSchema,
+  role: openEnumSchema<DesiredMemberRole>(),
   /** The time since the member's last response. Absent if it has not responded in this term. */
-  answeredMsAgo: maybe(number),
+  answeredMsAgo: maybe(numberSchema),
   /** The member replicates from this leader. */
-  receiving: flag,
-  lagMs: maybe(number),
+  receiving: booleanSchema,
+  lagMs: maybe(numberSchema),
 });
-export type PeerStatus = MessageOf<typeof PEER_STATUS>;
+export type PeerStatus = InferMessage<typeof PEER_STATUS>;
 
 /** Whether the primary currently satisfies `spec.failover.zones`. */
-const SECOND_ZONE = fields({
+const ZONE_DURABILITY_STATUS = objectSchema({
   /**
    * - kept: every commit is stored in two zones.
    * - begins: enforcement is starting, and `members` can still acknowledge.
@@ -90,58 +90,60 @@ const SECOND_ZONE = fields({
    * - suspended: writes continue without `members`.
    * - impossible: no voter is known to be in another zone.
    */
-  is: wordOf<"kept" | "begins" | "waits" | "suspended" | "impossible">(),
+  is: openEnumSchema<"kept" | "begins" | "waits" | "suspended" | "impossible">(),
   /** Instance names. */
-  members: listOf(text),
+  members: listSchema(stringSchema),
 });
-export type SecondZone = MessageOf<typeof SECOND_ZONE>;
+export type ZoneDurabilityStatus = InferMessage<typeof ZONE_DURABILITY_STATUS>;
 
 /** Recorded by the newly elected leader. Times are RFC 3339. */
-const FAILOVER_RECORD = fields({
-  at: text,
-  term: number,
-  from: maybe(text),
-  to: text,
-  reason: wordOf<"bootstrap" | "mysqld-died" | "stalled" | "leader-silent" | "transfer" | "restart">(),
+const FAILOVER_RECORD = objectSchema({
+  at: stringSchema,
+  term: numberSchema,
+  from: maybe(stringSchema),
+  to: stringSchema,
+  reason: openEnumSchema<
+    "bootstrap" | "mysqld-died" | "stalled" | "leader-silent" | "transfer" | "restart"
+  >(),
   /** The duration of each phase, from the start of the election until the primary accepted writes. */
-  phasesMs: mapOf(number),
+  phasesMs: mapSchema(numberSchema),
 });
-export type FailoverRecord = MessageOf<typeof FAILOVER_RECORD>;
+export type FailoverRecord = InferMessage<typeof FAILOVER_RECORD>;
 
 /** A client outside the cluster that was disconnected because it acknowledged commits. `at` is RFC 3339. */
-const EXTERNAL_ACKNOWLEDGER = fields({ user: text, host: text, at: text });
-export type ExternalAcknowledger = MessageOf<typeof EXTERNAL_ACKNOWLEDGER>;
+const EXTERNAL_ACKNOWLEDGER = objectSchema({ user: stringSchema, host: stringSchema, at: stringSchema });
+export type ExternalAcknowledger = InferMessage<typeof EXTERNAL_ACKNOWLEDGER>;
 
-export const MEMBER_STATUS = fields({
+export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** Instance name, e.g. "shop-0". */
-  name: text,
-  memberId: text,
-  agentVersion: maybe(text),
+  name: stringSchema,
+  memberId: stringSchema,
+  agentVersion: maybe(stringSchema),
   /** The generation of the agent's current intent, or 0 if it has none yet. */
-  generation: number,
+  generation: numberSchema,
   /** The epoch of the agent's current intent, if it has one. */
-  epoch: maybe(number),
+  epoch: maybe(numberSchema),
   /** Whether the current intent forbids electing a primary. 0.1.0 omits this. */
-  closed: maybe(flag),
+  closed: maybe(booleanSchema),
   /** The cluster that the volume belongs to. Absent until the member has joined one. */
-  clusterId: maybe(text),
+  clusterId: maybe(stringSchema),
   /**
    * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
    */
-  formerClusterIds: maybe(listOf(text)),
+  formerClusterIds: maybe(listSchema(stringSchema)),
   /** A role that a later release adds is read as "unknown". */
-  role: fallback(oneOf("primary", "replica", "learner", "witness", "unknown"), "unknown"),
-  term: number,
+  role: fallback(enumSchema("primary", "replica", "learner", "witness", "unknown"), "unknown"),
+  term: numberSchema,
   /** Member id of the leader this member knows in its term. */
-  leader: maybe(text),
+  leader: maybe(stringSchema),
   configuration: maybe(
-    fields({
-      term: number,
-      version: number,
-      voters: listOf(text),
+    objectSchema({
+      term: numberSchema,
+      version: numberSchema,
+      voters: listSchema(stringSchema),
       /** Voters that hold no data. */
-      witnesses: listOf(text),
-      k: number,
+      witnesses: listSchema(stringSchema),
+      k: numberSchema,
     }),
   ),
   /** On the leader: the membership change that is in progress. */
@@ -149,137 +151,151 @@ export const MEMBER_STATUS = fields({
   /**
    * On the leader: what it is waiting for before the membership can match the intent. Absent if it matches.
    */
-  waitsFor: maybe(text),
+  waitsFor: maybe(stringSchema),
   /** On the leader, if `failover.zones` is set. Older agents omit this. */
-  secondZone: maybe(SECOND_ZONE),
+  secondZone: maybe(ZONE_DURABILITY_STATUS),
   /** On the leader: commits do not wait for any replica. Older agents omit this. */
-  lossy: maybe(flag),
+  lossy: maybe(booleanSchema),
   /** Set with the Group Replication topology. */
   group: maybe(
-    fields({
+    objectSchema({
       /** The instances that accept writes, as far as this member knows. */
-      writers: listOf(text),
+      writers: listSchema(stringSchema),
       /** The number of transactions queued for certification on this member. */
-      certifying: number,
+      certifying: numberSchema,
       /** The number of certification conflicts since this member joined. */
-      conflicts: number,
+      conflicts: numberSchema,
     }),
   ),
   /** On the leader: all its peers, including unresponsive ones. */
-  peers: maybe(listOf(PEER_STATUS)),
+  peers: maybe(listSchema(PEER_STATUS)),
   /**
    * Whether the member is serving: a primary that accepts writes under its lease, or a replicating replica.
    */
-  ready: flag,
+  ready: booleanSchema,
   /** What the member is doing or waiting for, in one clear sentence. */
-  phase: text,
+  phase: stringSchema,
   /** The error that prevents the member from starting or being promoted. It usually quotes MySQL. */
-  cause: maybe(text),
+  cause: maybe(stringSchema),
   /**
    * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
    * is at fault. Agents up to 0.3.0 send only the text.
    */
-  causeReason: maybe(wordOf<"KeyringUnavailable" | "Other">()),
+  causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "Other">()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
-  startupFailure: maybe(text),
+  startupFailure: maybe(stringSchema),
   /**
    * On the leader: the API server's error that prevents the primary Service from routing to this member.
    * Absent if the Service routes to it or is about to.
    */
-  unpublished: maybe(text),
+  unpublished: maybe(stringSchema),
   /** A complete clause that is set while a connection limit is reached. */
-  crowd: maybe(text),
-  mysqld: wordOf<MysqldState>(),
-  mysqlVersion: maybe(text),
+  crowd: maybe(stringSchema),
+  mysqld: openEnumSchema<MysqldState>(),
+  mysqlVersion: maybe(stringSchema),
   /**
    * The port on which other members connect to this mysqld, and the port that it replicates from. 0.1.0 omits
    * this.
    */
-  ports: maybe(fields({ members: number, source: maybe(number) })),
+  ports: maybe(objectSchema({ members: numberSchema, source: maybe(numberSchema) })),
   /**
    * Digests (activeCertificate.ts) of the certificates loaded by the agent, by mysqld and by mysqld's
    * replication port (`entrance`). 0.1.0 omits this.
    */
-  certificates: maybe(fields({ agent: text, mysqld: maybe(text), entrance: maybe(text) })),
-  serverUuid: maybe(text),
-  executed: maybe(text),
-  received: maybe(text),
+  certificates: maybe(
+    objectSchema({ agent: stringSchema, mysqld: maybe(stringSchema), entrance: maybe(stringSchema) }),
+  ),
+  serverUuid: maybe(stringSchema),
+  executed: maybe(stringSchema),
+  received: maybe(stringSchema),
   /** The GTIDs that are no longer in the binary logs. 0.1.0 omits this. */
-  purged: maybe(text),
+  purged: maybe(stringSchema),
   /** A former primary keeps mysqld stopped until it reaches the other members, so its GTIDs are unknown. */
-  waitsForOthers: mark,
+  waitsForOthers: trueOrAbsentSchema,
   /** The replication lag. Absent on a primary or if it is unknown. */
-  lagMs: maybe(number),
+  lagMs: maybe(numberSchema),
   /**
    * The cause of the lag and its remedy, as text that follows the member's name. Absent if the member is not
    * lagging or the cause is unknown.
    */
-  lagsFor: maybe(text),
+  lagsFor: maybe(stringSchema),
   /** On an otherwise healthy primary: since when (RFC 3339) all writes have been blocked, and by what. */
-  writesBlocked: maybe(fields({ since: text, by: text })),
+  writesBlocked: maybe(objectSchema({ since: stringSchema, by: stringSchema })),
   /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
-  externalAcknowledgers: maybe(listOf(EXTERNAL_ACKNOWLEDGER)),
+  externalAcknowledgers: maybe(listSchema(EXTERNAL_ACKNOWLEDGER)),
   /** Which data-safety fixes the agent has (safetyFixes.ts). Absent before 0.4.0. */
-  safetyLevel: maybe(number),
+  safetyLevel: maybe(numberSchema),
   /** GTIDs that make this member diverged; empty when it is not. */
-  errant: text,
-  quorum: maybe(fields({ voters: number, needed: number, alive: number })),
+  errant: stringSchema,
+  quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
   lastFailover: maybe(FAILOVER_RECORD),
   /** The transactions that this member last discarded. */
-  discarded: maybe(fields({ at: text, gtids: text, how: wordOf<"rewind" | "clone">(), file: maybe(text) })),
+  discarded: maybe(
+    objectSchema({
+      at: stringSchema,
+      gtids: stringSchema,
+      how: openEnumSchema<"rewind" | "clone">(),
+      file: maybe(stringSchema),
+    }),
+  ),
   /**
    * The free and total size of the data volume's file system. `ownBytes` is an upper bound for the member's
    * own files, of which `formerBytes` is the data kept from before a restore that is not concluded.
    */
   disk: maybe(
-    fields({ freeBytes: number, totalBytes: number, ownBytes: maybe(number), formerBytes: maybe(number) }),
+    objectSchema({
+      freeBytes: numberSchema,
+      totalBytes: numberSchema,
+      ownBytes: maybe(numberSchema),
+      formerBytes: maybe(numberSchema),
+    }),
   ),
   /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
-  lastEnd: maybe(fields({ at: text, how: text, errors: listOf(text) })),
-  pid: maybe(fields({ mysqld: maybe(number), agent: number })),
-  rssBytes: maybe(fields({ agent: number, supervisor: maybe(number) })),
+  lastEnd: maybe(objectSchema({ at: stringSchema, how: stringSchema, errors: listSchema(stringSchema) })),
+  pid: maybe(objectSchema({ mysqld: maybe(numberSchema), agent: numberSchema })),
+  rssBytes: maybe(objectSchema({ agent: numberSchema, supervisor: maybe(numberSchema) })),
   /** mysqld's private memory. Older agents omit this. */
-  mysqldBytes: maybe(number),
+  mysqldBytes: maybe(numberSchema),
   /**
    * The size of the dirty pages in the buffer pool, which a shutdown has to flush. Older agents omit this.
    */
-  dirtyBytes: maybe(number),
+  dirtyBytes: maybe(numberSchema),
   /** The configured replication delay of a delayed read replica. */
-  delayMs: maybe(number),
+  delayMs: maybe(numberSchema),
   /** The result of applying the dynamic MySQL options. Absent until the agent has tried. */
-  options: maybe(ONLINE_OPTIONS),
+  options: maybe(DYNAMIC_OPTIONS_STATUS),
   /**
    * On the primary: the Secret keys, such as "app/database", that hold a reserved name and are therefore not
    * provisioned. Absent if there are none.
    */
-  reservedNames: maybe(listOf(text)),
+  reservedNames: maybe(listSchema(stringSchema)),
   /** On the primary: the accounts from the Secrets have not been created or checked yet. */
-  accountsDue: mark,
+  accountsDue: trueOrAbsentSchema,
   /**
    * On the primary: remote root access is requested, but an unmanaged account already has that name and host.
    */
-  isRootTaken: mark,
+  isRootTaken: trueOrAbsentSchema,
   /**
    * On the primary: whether client writes are rejected, as the intent specified at its promotion. Agents that
    * do not support the setting omit this.
    */
-  refusesWrites: maybe(flag),
+  refusesWrites: maybe(booleanSchema),
   /** On the primary of a cluster that is paired with another (site.ts). Older agents omit this. */
-  site: maybe(SITE_STATUS),
+  site: maybe(SITE_STATUS_SCHEMA),
   /** Set on an encrypted member. */
   keyring: maybe(KEYRING_STATUS),
   /** The agent can read scrypt account digests (earlierReleases.ts). */
-  readsScrypt: mark,
+  readsScrypt: trueOrAbsentSchema,
   /**
    * The agent supports manual fencing: it keeps mysqld stopped while the intent says so. Older agents do not.
    */
-  fences: mark,
+  fences: trueOrAbsentSchema,
   /** mysqld is stopped because the member was fenced manually. */
-  fenced: maybe(fields({ by: text, since: text })),
+  fenced: maybe(objectSchema({ by: stringSchema, since: stringSchema })),
   /**
    * The hexadecimal SHA-256 of the running agent bundle, and why the last bundle that was sent was rejected.
    */
-  bundle: maybe(fields({ sha256: text, refused: maybe(text) })),
+  bundle: maybe(objectSchema({ sha256: stringSchema, refused: maybe(stringSchema) })),
 });
-export type MemberStatus = MessageOf<typeof MEMBER_STATUS>;
+export type MemberStatus = InferMessage<typeof MEMBER_STATUS_SCHEMA>;
 export type MemberRole = MemberStatus["role"];

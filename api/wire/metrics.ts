@@ -23,13 +23,13 @@ export const METRICS_PATHS = {
   login: "/run/porpoise",
 } as const;
 
-export const LOGIN_FILE = `${METRICS_PATHS.login}/my.cnf`;
+export const EXPORTER_LOGIN_FILE = `${METRICS_PATHS.login}/my.cnf`;
 
 /**
  * An environment variable with the value "$". The exporter expands `$NAME` in its option file, so this
  * escapes a dollar sign.
  */
-export const DOLLAR_VARIABLE = "PORPOISE_DOLLAR";
+export const DOLLAR_SIGN_ENV_VAR = "PORPOISE_DOLLAR";
 
 export interface MonitoredMember {
   readonly instance: string;
@@ -48,7 +48,7 @@ export interface MetricsConfig {
   readonly listen: { readonly host?: string; readonly port: number };
   /** If absent, only the agents' metrics are served. */
   readonly exporter?: ExporterConfig;
-  readonly queries?: QueriesConfig;
+  readonly queries?: CustomQueriesConfig;
 }
 
 export interface ExporterConfig {
@@ -63,7 +63,7 @@ export interface ExporterConfig {
   readonly collectors?: { readonly each: readonly string[]; readonly once: readonly string[] };
 }
 
-export interface QueriesConfig {
+export interface CustomQueriesConfig {
   /** Folders with files of queries. */
   readonly folders: readonly string[];
   readonly account: string;

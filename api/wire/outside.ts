@@ -2,13 +2,21 @@
  * An external server that Porpoise does not manage, from which a cluster replicates
  * (`spec.replicaOf.endpoints`).
  */
-import type { InitConfig } from "./backups";
-import { fields, flag, gtids, listOf, maybe, text, type MessageOf } from "./schema";
+import type { InitJobConfig } from "./backups";
+import {
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
+  maybe,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
 /** Stands in for a cluster ID where site rows and intents name an external server as the writer. */
-export const OUTSIDE_ID = "00000000-0000-0000-0000-000000000000";
+export const EXTERNAL_SERVER_ID = "00000000-0000-0000-0000-000000000000";
 
-export interface Outside {
+export interface ExternalServerConfig {
   /** The first endpoint that responds is used. */
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   /** The folder with `username` and `password`, and `password-<name>` for migrated accounts. */
@@ -19,7 +27,7 @@ export interface Outside {
 }
 
 /** The settings of the cluster that receives the migrated data. */
-export interface Destination {
+export interface MigrationDestination {
   /** "9.7" */
   readonly series: string;
   readonly lowerCaseTableNames: string;
@@ -34,33 +42,33 @@ export interface Destination {
 /**
  * The configuration of `backup.js move-in`, which copies a cluster's initial data from an external server.
  */
-export interface MoveInConfig extends Pick<
-  InitConfig,
+export interface MigrationJobConfig extends Pick<
+  InitJobConfig,
   "data" | "options" | "mysqld" | "clients" | "encryption"
 > {
-  readonly outside: Outside;
-  readonly destination: Destination;
+  readonly outside: ExternalServerConfig;
+  readonly destination: MigrationDestination;
   /** A one-off copy without replication, for which the source needs no binary log. */
   readonly isOnce?: boolean;
 }
 
 /** The link also answers this query for MariaDB. */
-export const READ_EXECUTED = "SELECT @@global.gtid_executed gtids";
+export const SELECT_GTID_EXECUTED = "SELECT @@global.gtid_executed gtids";
 
-export const OUTSIDE_STATE = fields({
+export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   /** The transactions committed on all reachable endpoints. They are read after the read-only state. */
-  gtids,
+  gtids: gtidSetSchema,
   /** Whether a reachable endpoint accepts writes. */
-  isWritable: flag,
+  isWritable: booleanSchema,
   /**
    * What must happen before commits stop, as a phrase that follows "Waiting for". Absent if all are
    * read-only.
    */
-  open: maybe(text),
+  open: maybe(stringSchema),
   /** Whether the endpoints are read-only for administrators too. */
-  isSealed: flag,
+  isSealed: booleanSchema,
   /** The blockers and the informational notes from the migration checks. */
-  obstacles: maybe(listOf(text)),
-  notes: maybe(listOf(text)),
+  obstacles: maybe(listSchema(stringSchema)),
+  notes: maybe(listSchema(stringSchema)),
 });
-export type OutsideState = MessageOf<typeof OUTSIDE_STATE>;
+export type ExternalServerState = InferMessage<typeof EXTERNAL_SERVER_STATE_SCHEMA>;

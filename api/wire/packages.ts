@@ -3,42 +3,42 @@
  * container. The installer creates them in its own namespace, and the controller copies them to the clusters'
  * namespaces. Pure.
  */
-import { LABEL, MANAGER } from "../kinds/labels";
+import { LABEL, MANAGER_NAME } from "../kinds/labels";
 
 /** `module` is the controller and admission, `agent` runs alongside mysqld, and `backup` runs in Jobs. */
-export type PackageName = "module" | "agent" | "backup";
+export type BundleName = "module" | "agent" | "backup";
 
 /** A bundle, identified by its content. */
-export interface ProgramPackage {
-  readonly name: PackageName;
+export interface ProgramBundle {
+  readonly name: BundleName;
   /** The SHA-256 of the concatenated chunks. */
   readonly digest: string;
   /** The number of chunks, each of which is a ConfigMap. */
   readonly pieces: number;
 }
 
-export interface PackagePiece {
+export interface BundleChunk {
   readonly configMap: string;
   /** The ConfigMap's only key, which is also the file name in a pod. */
   readonly file: string;
 }
 
-const DIGITS = 16;
+const DIGEST_PREFIX_LENGTH = 16;
 
-export function piecesOf({ name, digest, pieces }: ProgramPackage): readonly PackagePiece[] {
-  const common = `porpoise-${name}-${digest.slice(0, DIGITS)}`;
+export function listBundleChunks({ name, digest, pieces }: ProgramBundle): readonly BundleChunk[] {
+  const common = `porpoise-${name}-${digest.slice(0, DIGEST_PREFIX_LENGTH)}`;
   return Array.from({ length: pieces }, (_, at) => ({
     configMap: pieces === 1 ? common : `${common}-${at}`,
     file: `${name}-${at}`,
   }));
 }
 
-export const PACKAGES_FOLDER = "/porpoise-packages";
+export const BUNDLE_CHUNKS_FOLDER = "/porpoise-packages";
 /**
  * The target folder for containers that run on the same image as the init container. It differs from
  * POD_PATHS.bin, because an older Porpoise image, which can also be used, has its Node.js there.
  */
-export const UNPACKED_FOLDER = "/porpoise-bin";
+export const UNPACKED_BUNDLES_FOLDER = "/porpoise-bin";
 
 /**
  * The init container's script. It is in the pod template, so that write access to ConfigMaps is not enough to
@@ -46,7 +46,7 @@ export const UNPACKED_FOLDER = "/porpoise-bin";
  * replaced atomically, because an older agent may be running. Node.js is copied in chunks, as in
  * images/install.ts.
  */
-const UNPACK = `const fs = require("node:fs"), { createHash } = require("node:crypto");
+const UNPACK_SCRIPT = `const fs = require("node:fs"), { createHash } = require("node:crypto");
 const [from, to, ...asked] = process.argv.slice(1);
 const put = (name, write) => {
   const fresh = to + "/." + name;
@@ -77,41 +77,41 @@ for (const one of asked) {
 `;
 
 /** Unpacks the bundles into `to`. With `withNode`, it also copies the Node.js of the container's image. */
-export const unpackCommand = (
+export const buildUnpackCommand = (
   to: string,
-  packages: readonly ProgramPackage[],
+  packages: readonly ProgramBundle[],
   { withNode }: { readonly withNode: boolean },
 ): string[] => [
-  ...["node", "-e", UNPACK, PACKAGES_FOLDER, to],
+  ...["node", "-e", UNPACK_SCRIPT, BUNDLE_CHUNKS_FOLDER, to],
   ...(withNode ? ["node"] : []),
   ...packages.map(({ name, digest }) => `${name}:${digest}`),
 ];
 
 /** The ConfigMap holds one chunk. It is immutable, because each release uses new names. */
-export function packageConfigMap(piece: PackagePiece, { data, namespace }: PackageContent) {
+export function buildBundleConfigMap(chunk: BundleChunk, { data, namespace }: ChunkContent) {
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      name: piece.configMap,
+      name: chunk.configMap,
       namespace,
-      labels: { [LABEL.managedBy]: MANAGER, [LABEL.package]: piece.file.replace(/-\d+$/, "") },
+      labels: { [LABEL.managedBy]: MANAGER_NAME, [LABEL.package]: chunk.file.replace(/-\d+$/, "") },
     },
     immutable: true,
-    binaryData: { [piece.file]: data },
+    binaryData: { [chunk.file]: data },
   };
 }
 
-interface PackageContent {
+interface ChunkContent {
   /** In base64. */
   readonly data: string;
   readonly namespace: string;
 }
 
 /** Mounts the chunks of these bundles in one folder. */
-export const packageVolume = (packages: readonly ProgramPackage[]) => ({
+export const buildBundleVolume = (packages: readonly ProgramBundle[]) => ({
   name: "packages",
   projected: {
-    sources: packages.flatMap(piecesOf).map(({ configMap }) => ({ configMap: { name: configMap } })),
+    sources: packages.flatMap(listBundleChunks).map(({ configMap }) => ({ configMap: { name: configMap } })),
   },
 });

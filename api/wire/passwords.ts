@@ -2,26 +2,33 @@
  * POST /v1/passwords (port 9443) sends the passwords of declared accounts to every agent, which logs each
  * account in once on its own mysqld.
  */
-import { count, fields, name, secret, text, type MessageOf } from "./schema";
+import {
+  countSchema,
+  objectSchema,
+  nameSchema,
+  secretSchema,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
 /** Recognises a stored `caching_sha2_password` hash. */
 const isHash = (value: unknown): boolean =>
   typeof value === "string" && /^\$A\$005\$[./A-Za-z0-9]{63}$/.test(value);
 
-const HASHES_MAX = 2;
+const MAX_HASHES = 2;
 
-export const hashes = (least: number) =>
-  secret<string[]>(
+export const passwordHashesSchema = (minCount: number) =>
+  secretSchema<string[]>(
     (value) =>
-      Array.isArray(value) && value.length >= least && value.length <= HASHES_MAX && value.every(isHash),
-    `${least} to ${HASHES_MAX} password hashes`,
+      Array.isArray(value) && value.length >= minCount && value.length <= MAX_HASHES && value.every(isHash),
+    `${minCount} to ${MAX_HASHES} password hashes`,
   );
 
 /** Adds passwords to those that the agent already has. */
-export const TOLD_PASSWORDS = fields({
-  clusterId: name,
+export const PASSWORDS_REQUEST_SCHEMA = objectSchema({
+  clusterId: nameSchema,
   /** The keys are the hashes in DesiredUser. */
-  passwords: secret<Record<string, string>>(
+  passwords: secretSchema<Record<string, string>>(
     (value) =>
       typeof value === "object" &&
       value !== null &&
@@ -29,11 +36,11 @@ export const TOLD_PASSWORDS = fields({
     "a map from hashes to passwords",
   ),
 });
-export type ToldPasswords = MessageOf<typeof TOLD_PASSWORDS>;
+export type PasswordsRequest = InferMessage<typeof PASSWORDS_REQUEST_SCHEMA>;
 
-export const PASSWORDS_ANSWER = fields({
+export const PASSWORDS_RESPONSE_SCHEMA = objectSchema({
   /** Identifies the agent process, which keeps the passwords only in memory. */
-  since: text,
-  known: count,
+  since: stringSchema,
+  known: countSchema,
 });
-export type PasswordsAnswer = MessageOf<typeof PASSWORDS_ANSWER>;
+export type PasswordsResponse = InferMessage<typeof PASSWORDS_RESPONSE_SCHEMA>;

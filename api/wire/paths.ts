@@ -46,7 +46,7 @@ export const POD_PATHS = {
 export const CLIENT_OPTIONS_DIRECTORY = "client";
 
 /** A pod does not start if any of these keys is missing. */
-export const SECRET_KEYS = {
+export const REQUIRED_SECRET_KEYS = {
   system: ["username", "password", "repl-username", "repl-password"],
   root: ["username", "password"],
   app: ["username", "password", "database"],

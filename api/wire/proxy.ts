@@ -21,10 +21,10 @@ export const PROXY_PORTS = {
   asked: 8406,
 } as const;
 
-type Type = NonNullable<NonNullable<MySQLClusterSpec["proxy"]>["type"]>;
+type ProxyType = NonNullable<NonNullable<MySQLClusterSpec["proxy"]>["type"]>;
 
 /** The client ports that each proxy offers in addition to `write` and `read`. */
-export const FURTHER_DOORS: Readonly<Record<Type, readonly ("split" | "announced")[]>> = {
+export const EXTRA_PROXY_PORTS: Readonly<Record<ProxyType, readonly ("split" | "announced")[]>> = {
   none: [],
   haproxy: ["announced"],
   router: ["split", "announced"],
@@ -42,23 +42,23 @@ export const PROXY_PATHS = {
  * The sockets in `PROXY_PATHS.run`: the admin socket, and those that make HAProxy queue clients
  * (proxy/haproxy).
  */
-export const ORDERS = "proxy.sock";
-export const WAITING_ROOM = { entrance: "entrance.sock", inside: "inside.sock" } as const;
+export const PROXY_ADMIN_SOCKET = "proxy.sock";
+export const PLACEHOLDER_SERVER_SOCKETS = { entrance: "entrance.sock", inside: "inside.sock" } as const;
 
-export const GROUPS = ["write", "read"] as const;
-export type Group = (typeof GROUPS)[number];
+export const PROXY_BACKENDS = ["write", "read"] as const;
+export type ProxyBackendName = (typeof PROXY_BACKENDS)[number];
 
 /**
  * Addresses in the pod, as "host:port": the metadata server (`asked`), and the two backends that it reports.
  */
-export interface RouterConfig {
+export interface RouterMetadataConfig {
   readonly asked: string;
   readonly write: string;
   readonly read: string;
 }
 
 /** The login of ProxySQL's admin socket. Each pod generates its password into this file beside the socket. */
-export const ADMIN = { user: "porpoise", passwordFile: "admin-password" } as const;
+export const PROXYSQL_ADMIN_LOGIN = { user: "porpoise", passwordFile: "admin-password" } as const;
 
 /** An account, for a proxy that checks passwords itself. */
 export interface ProxyAccount {
@@ -70,9 +70,9 @@ export interface ProxyAccount {
 }
 
 /** The key in Secret `<c>-proxy` that holds a list of ProxyAccount for the sidecar. */
-export const ACCOUNTS = "accounts.json";
+export const PROXY_ACCOUNTS_FILE = "accounts.json";
 
-interface Common {
+interface CommonSidecarConfig {
   /** Agents of other clusters are ignored, even if one has taken over a member's address. */
   readonly clusterId: string;
   /** The agents' host names: one for each, or one that resolves to all of them. */
@@ -85,15 +85,15 @@ interface Common {
   readonly listen: { readonly host?: string; readonly port: number };
 }
 
-export interface HaproxyGuide extends Common {
+export interface HaproxySidecarConfig extends CommonSidecarConfig {
   readonly proxy: "haproxy";
   /** HAProxy's health check options for read servers. */
   readonly check: string;
   /** Set if the pod also runs MySQL Router. */
-  readonly router?: RouterConfig;
+  readonly router?: RouterMetadataConfig;
 }
 
-export interface ProxysqlGuide extends Common {
+export interface ProxysqlSidecarConfig extends CommonSidecarConfig {
   readonly proxy: "proxysql";
   /** The folders of the Secrets with the accounts and with ProxySQL's server certificate. */
   readonly accounts: string;
@@ -106,4 +106,4 @@ export interface ProxysqlGuide extends Common {
   readonly requiresTls?: boolean;
 }
 
-export type GuideConfig = HaproxyGuide | ProxysqlGuide;
+export type ProxySidecarConfig = HaproxySidecarConfig | ProxysqlSidecarConfig;

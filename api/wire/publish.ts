@@ -2,28 +2,42 @@
  * POST /v1/publish: a leader that cannot reach the Kubernetes API asks a peer to write an EndpointSlice for
  * it.
  */
-import { fields, matching, maybe, name, positive, shortListOf, text, type MessageOf } from "./schema";
+import {
+  objectSchema,
+  patternSchema,
+  maybe,
+  nameSchema,
+  positiveIntegerSchema,
+  boundedListSchema,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
-const ENDPOINTS_MAX = 100;
-const FORMER_MAX = 100;
+const MAX_ENDPOINTS = 100;
+const MAX_FORMER_IDS = 100;
 
 /** One endpoint of a data Service. */
-const PUBLISHED_ENDPOINT = fields({ instance: name, pod: name, ip: name, node: maybe(text) });
-export type PublishedEndpoint = MessageOf<typeof PUBLISHED_ENDPOINT>;
+const PUBLISHED_ENDPOINT = objectSchema({
+  instance: nameSchema,
+  pod: nameSchema,
+  ip: nameSchema,
+  node: maybe(stringSchema),
+});
+export type PublishedEndpoint = InferMessage<typeof PUBLISHED_ENDPOINT>;
 
 /** The EndpointSlice that the leader of `term` requests. */
-export const PUBLISH_REQUEST = fields({
+export const PUBLISH_REQUEST_SCHEMA = objectSchema({
   /**
    * "primary", "replicas" or the name of a pool. The suffix ".second" selects the slice for the second
    * address family.
    */
-  service: matching(/^[a-z][-a-z0-9]{0,14}(\.second)?$/, "primary, replicas or a pool"),
-  term: positive,
-  leader: name,
-  endpoints: shortListOf(PUBLISHED_ENDPOINT, ENDPOINTS_MAX),
+  service: patternSchema(/^[a-z][-a-z0-9]{0,14}(\.second)?$/, "primary, replicas or a pool"),
+  term: positiveIntegerSchema,
+  leader: nameSchema,
+  endpoints: boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS),
   /** Terms are comparable only within one cluster ID, and a quorum recovery assigns a new ID. */
-  clusterId: maybe(text),
+  clusterId: maybe(stringSchema),
   /** The cluster's earlier IDs. A slice written under one of them is obsolete. */
-  formerClusterIds: maybe(shortListOf(text, FORMER_MAX)),
+  formerClusterIds: maybe(boundedListSchema(stringSchema, MAX_FORMER_IDS)),
 });
-export type PublishRequest = MessageOf<typeof PUBLISH_REQUEST>;
+export type PublishEndpointsRequest = InferMessage<typeof PUBLISH_REQUEST_SCHEMA>;

@@ -5,125 +5,128 @@
  */
 import { custom, pipe, transform } from "valibot";
 import {
-  count,
-  fields,
-  flag,
-  gtids,
-  listOf,
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
   literal,
-  mapOf,
+  mapSchema,
   maybe,
-  must,
-  number,
-  shortListOf,
-  text,
-  wordOf,
-  type MessageOf,
+  mustBeMessage,
+  numberSchema,
+  boundedListSchema,
+  stringSchema,
+  openEnumSchema,
+  type InferMessage,
 } from "./schema";
 
-const ID_MAX = 128;
+const MAX_ID_LENGTH = 128;
 /** `<instance>.<nonce>`: a volume's identity. An emptied volume is a new member. */
 export type MemberId = string;
 const memberId = custom<MemberId>(
-  (value) => typeof value === "string" && value !== "" && value.length <= ID_MAX,
-  must("a member id"),
+  (value) => typeof value === "string" && value !== "" && value.length <= MAX_ID_LENGTH,
+  mustBeMessage("a member id"),
 );
-const members = shortListOf(memberId, 1_000);
+const members = boundedListSchema(memberId, 1_000);
 
-export type Term = number;
+export type RaftTerm = number;
 
 /** Why a leader gives up its term and asks another member to stand for election. */
-export type HandOverCause = "transfer" | "mysqld-died" | "stalled";
+export type LeadershipTransferCause = "transfer" | "mysqld-died" | "stalled";
 /** Why an election took place. */
-export type ElectionCause = HandOverCause | "leader-silent";
+export type ElectionCause = LeadershipTransferCause | "leader-silent";
 
 /** The voters and the acknowledgement quorum. Configurations are ordered by (term, version). */
-const CONFIGURATION = fields({
-  term: count,
-  version: count,
+const CONFIGURATION = objectSchema({
+  term: countSchema,
+  version: countSchema,
   voters: members,
   /** Voters that hold no data (I6: they never acknowledge). */
   witnesses: members,
   /** The number of acknowledgements that a commit waits for. */
-  k: count,
+  k: countSchema,
   /** Commits wait for no acknowledgement (`topology: async`). */
-  lossy: maybe(flag),
+  lossy: maybe(booleanSchema),
 });
-export type Configuration = MessageOf<typeof CONFIGURATION>;
+export type RaftConfiguration = InferMessage<typeof CONFIGURATION>;
 
 /** Summarises a candidate's log. Logs are compared by term and GTID set, never by file and position. */
-const LOG_SUMMARY = fields({
+const LOG_SUMMARY = objectSchema({
   /** The highest barrier in `received`. */
-  lastTerm: count,
-  received: gtids,
+  lastTerm: countSchema,
+  received: gtidSetSchema,
 });
-export type LogSummary = MessageOf<typeof LOG_SUMMARY>;
+export type RaftLogSummary = InferMessage<typeof LOG_SUMMARY>;
 
 /** A follower's ability to serve reads. */
-const HEALTH = fields({
+const HEALTH = objectSchema({
   /** Whether mysqld is running, replicating and accepting connections. */
-  serving: flag,
+  serving: booleanSchema,
   /** Infinity if the lag is unknown, which JSON.stringify encodes as null. */
   lagMs: pipe(
-    custom<number | null>((value) => value === null || Number.isFinite(value), must("a number, or null")),
+    custom<number | null>(
+      (value) => value === null || Number.isFinite(value),
+      mustBeMessage("a number, or null"),
+    ),
     transform((ms) => ms ?? Infinity),
   ),
-  address: text,
+  address: stringSchema,
 });
-export type Health = MessageOf<typeof HEALTH>;
+export type FollowerHealth = InferMessage<typeof HEALTH>;
 
 /** Before a switchover, these voters must start replicating from the target (agent/raft/turnAhead.ts). */
-const TURN = fields({
+const SWITCHOVER_PREPARATION = objectSchema({
   to: memberId,
   members,
   /** The voters have done so, and the target must now point the primary Service at itself. */
-  isDue: maybe(flag),
+  isDue: maybe(booleanSchema),
 });
-export type Turn = MessageOf<typeof TURN>;
+export type SwitchoverPreparation = InferMessage<typeof SWITCHOVER_PREPARATION>;
 
-const ENVELOPE = { clusterId: text, from: memberId };
+const ENVELOPE = { clusterId: stringSchema, from: memberId };
 
 /** Shared by pre-vote and vote requests. */
 const CANDIDACY = {
   ...ENVELOPE,
   /** The requested term. In a pre-vote, the candidate has not entered it yet. */
-  term: count,
+  term: countSchema,
   standing: LOG_SUMMARY,
-  configTerm: count,
-  configVersion: count,
+  configTerm: countSchema,
+  configVersion: countSchema,
   /** The last term the candidate won, for voters that abstain. */
-  won: count,
+  won: countSchema,
   /** Why the candidate is standing. It is informational only. */
-  cause: wordOf<ElectionCause>(),
+  cause: openEnumSchema<ElectionCause>(),
   /** The leader's term when that leader asked for this candidacy (TimeoutNow); 0 otherwise. */
-  transfer: count,
+  transfer: countSchema,
 };
 
-export const RAFT_MESSAGES = {
+export const RAFT_MESSAGE_SCHEMAS = {
   /** Sent by a member without a configuration to everyone the intent names. */
-  hello: fields({
+  hello: objectSchema({
     type: literal("hello"),
     ...ENVELOPE,
     /** Its mysqld runs on fresh data: no GTID was ever executed or received. */
-    empty: flag,
+    empty: booleanSchema,
     /** Whether the sender is a witness. */
-    dataless: flag,
+    dataless: booleanSchema,
   }),
 
   /** The first configuration. Only a member without a configuration accepts it. */
-  bootstrap: fields({ type: literal("bootstrap"), ...ENVELOPE, config: CONFIGURATION }),
+  bootstrap: objectSchema({ type: literal("bootstrap"), ...ENVELOPE, config: CONFIGURATION }),
 
-  preVote: fields({ type: literal("preVote"), ...CANDIDACY }),
-  vote: fields({ type: literal("vote"), ...CANDIDACY }),
+  preVote: objectSchema({ type: literal("preVote"), ...CANDIDACY }),
+  vote: objectSchema({ type: literal("vote"), ...CANDIDACY }),
 
-  preVoteReply: fields({
+  preVoteReply: objectSchema({
     type: literal("preVoteReply"),
     ...ENVELOPE,
     /** The voter's own term. */
-    term: count,
+    term: countSchema,
     /** The term that was asked for. */
-    askedTerm: count,
-    granted: flag,
+    askedTerm: countSchema,
+    granted: booleanSchema,
     /**
      * The voter's configuration, if the candidate's is older. Without this, one failure could block all
      * elections: the member with the newer GTID set could lack the configuration of a short-lived leader,
@@ -131,137 +134,144 @@ export const RAFT_MESSAGES = {
      */
     config: maybe(CONFIGURATION),
   }),
-  voteReply: fields({ type: literal("voteReply"), ...ENVELOPE, term: count, granted: flag }),
+  voteReply: objectSchema({
+    type: literal("voteReply"),
+    ...ENVELOPE,
+    term: countSchema,
+    granted: booleanSchema,
+  }),
 
-  heartbeat: fields({
+  heartbeat: objectSchema({
     type: literal("heartbeat"),
     ...ENVELOPE,
-    term: count,
+    term: countSchema,
     /** The round number, which the reply echoes. The lease starts when the round is sent. */
-    round: count,
+    round: countSchema,
     config: CONFIGURATION,
     /** Whether semi-sync is enabled. An abstaining member waits for this before it changes its source. */
-    receivable: flag,
-    open: flag,
+    receivable: booleanSchema,
+    open: booleanSchema,
     /**
      * The marker that the leader is waiting for, or its whole GTID set during a switchover. A follower that
      * does not know whether it has received it checks and replies immediately.
      */
-    marker: maybe(gtids),
+    marker: maybe(gtidSetSchema),
     /** The set the leader was elected with. */
-    electedSet: gtids,
-    serverUuid: text,
+    electedSet: gtidSetSchema,
+    serverUuid: stringSchema,
     /**
      * Empty if the recipient already has them (serverUuids.ts). The list is unbounded, because each
      * truncation and clone adds a UUID permanently, and a cluster that rejected its own heartbeats would have
      * no leader.
      */
-    knownUuids: listOf(text),
+    knownUuids: listSchema(stringSchema),
     /** The donor for a member that must be cloned: a healthy follower, else the leader. */
     donor: memberId,
     /**
      * Addresses of the members that answered lately, as they gave them. Followers do not talk to each other
      * until one stands for election, and DNS may learn the new address of a restarted pod half a minute late.
      */
-    addresses: mapOf(text),
+    addresses: mapSchema(stringSchema),
     /** Without this leader, too few members would be left to elect another. */
-    needed: flag,
+    needed: booleanSchema,
     /** The voters with data that must not acknowledge this leader's commits (agent/raft/zones.ts). */
     silent: maybe(members),
     /** A recent GTID set of the leader. A member that has executed it has caught up. */
-    held: maybe(text),
-    turn: maybe(TURN),
+    held: maybe(stringSchema),
+    turn: maybe(SWITCHOVER_PREPARATION),
   }),
 
-  heartbeatReply: fields({
+  heartbeatReply: objectSchema({
     type: literal("heartbeatReply"),
     ...ENVELOPE,
     /** The follower's term. The leader steps down if it is higher than its own. */
-    term: count,
-    round: count,
+    term: countSchema,
+    round: countSchema,
     /** The term of the leader from which the follower is replicating, or 0 for none. */
-    receiving: count,
+    receiving: countSchema,
     /**
      * Confirms `turn`: the follower replicates from this member, or is this member and has taken over the
      * Service.
      */
     via: maybe(memberId),
-    abstain: flag,
+    abstain: booleanSchema,
     /** Last received set the follower saw (a hint for transfers, never for safety). */
-    received: gtids,
+    received: gtidSetSchema,
     /** Unbounded, like `knownUuids`. */
-    serverUuids: listOf(text),
+    serverUuids: listSchema(stringSchema),
     /** The configuration on the follower's disk. Both numbers are 0 if it has none. */
-    configTerm: count,
-    configVersion: count,
+    configTerm: countSchema,
+    configVersion: countSchema,
     /** Whether the sender is a witness. */
-    dataless: flag,
+    dataless: booleanSchema,
     /** Whether the follower's receiver is, or may be, running with semi-sync enabled. */
-    acknowledging: flag,
+    acknowledging: booleanSchema,
     /** How long after the heartbeat the follower will not vote for another member. */
-    patienceMs: number,
+    patienceMs: numberSchema,
     /**
      * Whether the follower could vote now: it is not shutting down, and mysqld is running, so it knows its
      * GTID set.
      */
-    canVote: flag,
+    canVote: booleanSchema,
     /** Used for the replicas' EndpointSlice, never for safety. */
     health: HEALTH,
   }),
 
   /** Renews only the lease, while a member waits for its disk. Agents before 0.4.0 reject both messages. */
-  keepAlive: fields({ type: literal("keepAlive"), ...ENVELOPE, term: count, round: count }),
-  keepAliveReply: fields({
+  keepAlive: objectSchema({ type: literal("keepAlive"), ...ENVELOPE, term: countSchema, round: countSchema }),
+  keepAliveReply: objectSchema({
     type: literal("keepAliveReply"),
     ...ENVELOPE,
-    term: count,
-    round: count,
-    patienceMs: number,
+    term: countSchema,
+    round: countSchema,
+    patienceMs: numberSchema,
   }),
 
-  timeoutNow: fields({
+  timeoutNow: objectSchema({
     type: literal("timeoutNow"),
     ...ENVELOPE,
-    term: count,
-    cause: wordOf<HandOverCause>(),
+    term: countSchema,
+    cause: openEnumSchema<LeadershipTransferCause>(),
     /**
      * If present, the sender has voted for the recipient in the next term, provided that it has these
      * transactions.
      */
-    votedIf: maybe(gtids),
+    votedIf: maybe(gtidSetSchema),
   }),
 
   /** A follower that abstains asks the leader for a marker. */
-  markerRequest: fields({
+  markerRequest: objectSchema({
     type: literal("markerRequest"),
     ...ENVELOPE,
-    term: count,
+    term: countSchema,
     /** The request time on the follower's clock, which the reply echoes. */
-    asked: number,
+    asked: numberSchema,
   }),
-  markerReply: fields({
+  markerReply: objectSchema({
     type: literal("markerReply"),
     ...ENVELOPE,
-    term: count,
+    term: countSchema,
     /** The marker's GTID: a member that holds it holds all that was in the leader's binary log before it. */
-    marker: gtids,
+    marker: gtidSetSchema,
     /** The value from the request. */
-    asked: number,
+    asked: numberSchema,
   }),
 } as const;
 
-type Messages = { readonly [Type in keyof typeof RAFT_MESSAGES]: MessageOf<(typeof RAFT_MESSAGES)[Type]> };
-export type Message = Messages[keyof Messages];
-export type Hello = Messages["hello"];
-export type Bootstrap = Messages["bootstrap"];
-export type PreVote = Messages["preVote"];
-export type Vote = Messages["vote"];
+type Messages = {
+  readonly [Type in keyof typeof RAFT_MESSAGE_SCHEMAS]: InferMessage<(typeof RAFT_MESSAGE_SCHEMAS)[Type]>;
+};
+export type RaftMessage = Messages[keyof Messages];
+export type HelloMessage = Messages["hello"];
+export type BootstrapMessage = Messages["bootstrap"];
+export type PreVoteRequest = Messages["preVote"];
+export type VoteRequest = Messages["vote"];
 export type PreVoteReply = Messages["preVoteReply"];
 export type VoteReply = Messages["voteReply"];
-export type Heartbeat = Messages["heartbeat"];
+export type HeartbeatMessage = Messages["heartbeat"];
 export type HeartbeatReply = Messages["heartbeatReply"];
 export type KeepAlive = Messages["keepAlive"];
 export type KeepAliveReply = Messages["keepAliveReply"];
-export type TimeoutNow = Messages["timeoutNow"];
+export type TimeoutNowMessage = Messages["timeoutNow"];
 export type MarkerRequest = Messages["markerRequest"];
 export type MarkerReply = Messages["markerReply"];

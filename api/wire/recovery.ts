@@ -1,44 +1,57 @@
 /** POST /v1/recover: an administrator recovers a cluster from quorum loss, in two steps. */
-import { fields, listOf, literal, must, number, secret, text, variant, type MessageOf } from "./schema";
+import {
+  objectSchema,
+  listSchema,
+  literal,
+  mustBeMessage,
+  numberSchema,
+  secretSchema,
+  stringSchema,
+  variant,
+  type InferMessage,
+} from "./schema";
 
-export const RECOVER_REQUEST = variant(
+export const QUORUM_RECOVERY_REQUEST_SCHEMA = variant(
   "step",
   [
     /** Describes the recovery and the possible data loss, without changing anything. */
-    fields({ step: literal("plan") }),
+    objectSchema({ step: literal("plan") }),
     /** Makes this member the only member of a new cluster. The others rejoin by being rebuilt. */
-    fields({
+    objectSchema({
       step: literal("execute"),
-      token: secret<string>((value) => typeof value === "string" && value !== "", "the token of the plan"),
-      acceptDataLoss: literal(true, must("true: the plan says what may be lost")),
+      token: secretSchema<string>(
+        (value) => typeof value === "string" && value !== "",
+        "the token of the plan",
+      ),
+      acceptDataLoss: literal(true, mustBeMessage("true: the plan says what may be lost")),
     }),
   ],
-  must("plan or execute"),
+  mustBeMessage("plan or execute"),
 );
-export type RecoverRequest = MessageOf<typeof RECOVER_REQUEST>;
+export type QuorumRecoveryRequest = InferMessage<typeof QUORUM_RECOVERY_REQUEST_SCHEMA>;
 
 /** The plan that the administrator reviews. */
-export const RECOVER_PLAN = fields({
+export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   /**
    * Identifies the plan in the second step. It expires after RECOVERY_PLAN_TTL_MS, or when the facts change.
    */
-  token: text,
+  token: stringSchema,
   /** The cluster id that the new cluster will have. */
-  clusterId: text,
-  term: number,
+  clusterId: stringSchema,
+  term: numberSchema,
   /** The highest barrier in this member's GTID set. */
-  lastTerm: number,
+  lastTerm: numberSchema,
   /** The GTID set that this member has received. */
-  received: text,
+  received: stringSchema,
   /** The member IDs of the reachable voters, including this member, and of the unreachable ones. */
-  reachable: listOf(text),
-  missing: listOf(text),
+  reachable: listSchema(stringSchema),
+  missing: listSchema(stringSchema),
   /** Names what may be lost, in one sentence. */
-  mayBeLost: text,
+  mayBeLost: stringSchema,
 });
-export type RecoverPlan = MessageOf<typeof RECOVER_PLAN>;
+export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA>;
 
-export const RECOVERED = fields({ clusterId: text });
-export type Recovered = MessageOf<typeof RECOVERED>;
+export const QUORUM_RECOVERY_RESULT_SCHEMA = objectSchema({ clusterId: stringSchema });
+export type QuorumRecoveryResult = InferMessage<typeof QUORUM_RECOVERY_RESULT_SCHEMA>;
 
-export const RECOVER_PLAN_MS = 10 * 60_000;
+export const RECOVERY_PLAN_TTL_MS = 10 * 60_000;

@@ -1,12 +1,12 @@
 /** PUT /v1/agent: the agent restarts with the uploaded bundle while mysqld keeps running. */
-import { fields, flag, maybe, text, type MessageOf } from "./schema";
+import { objectSchema, booleanSchema, maybe, stringSchema, type InferMessage } from "./schema";
 
-export const RENEW_ANSWER = fields({
+export const AGENT_UPDATE_RESPONSE_SCHEMA = objectSchema({
   /** Hex SHA-256 of the bundle that is now in place. */
-  sha256: text,
+  sha256: stringSchema,
   /** False if the agent is already running this bundle. */
-  restarts: flag,
+  restarts: booleanSchema,
   /** The instance that took over as primary first. Absent if this member was not the primary. */
-  transferredTo: maybe(text),
+  transferredTo: maybe(stringSchema),
 });
-export type RenewAnswer = MessageOf<typeof RENEW_ANSWER>;
+export type AgentUpdateResponse = InferMessage<typeof AGENT_UPDATE_RESPONSE_SCHEMA>;

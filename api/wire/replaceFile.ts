@@ -2,11 +2,11 @@
 import { constants } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { syncPath } from "./syncPath";
+import { fsyncPath } from "./syncPath";
 
 const { O_WRONLY, O_CREAT, O_TRUNC, O_DSYNC } = constants;
 
-export interface Replacing {
+export interface ReplaceFileOptions {
   /**
    * What survives a power failure after the promise resolves. With `content`, the file has the old or the new
    * content. With `contentAndName`, it has the new content. With `nothing`, it may have neither and must be
@@ -18,10 +18,10 @@ export interface Replacing {
   readonly temporary?: string;
 }
 
-export async function replaceFile(
+export async function replaceFileAtomically(
   file: string,
   content: string | Buffer,
-  { synced, mode = 0o600, temporary = `${file}.tmp` }: Replacing,
+  { synced, mode = 0o600, temporary = `${file}.tmp` }: ReplaceFileOptions,
 ): Promise<void> {
   const flags = O_WRONLY | O_CREAT | O_TRUNC | (synced === "nothing" ? 0 : O_DSYNC);
   const handle = await open(temporary, flags, mode);
@@ -31,5 +31,5 @@ export async function replaceFile(
     handle.close().catch(() => undefined); // The write has already completed, so a close error does not matter.
   }
   await rename(temporary, file);
-  if (synced === "contentAndName") await syncPath(dirname(file));
+  if (synced === "contentAndName") await fsyncPath(dirname(file));
 }

@@ -1,35 +1,50 @@
 /** POST /v1/restore: the controller restores one member's volume in place. */
-import { fields, flag, literal, mark, matching, maybe, must, oneOf, variant, type MessageOf } from "./schema";
+import {
+  objectSchema,
+  booleanSchema,
+  literal,
+  trueOrAbsentSchema,
+  patternSchema,
+  maybe,
+  mustBeMessage,
+  enumSchema,
+  variant,
+  type InferMessage,
+} from "./schema";
 
 /**
  * `prepared` is the data that a Job restored. `former` is the previous data, kept so that the restore can be
  * reverted.
  */
-const dataBeside = oneOf("prepared", "former");
+const inactiveData = enumSchema("prepared", "former");
 
 /**
  * Swaps the data directory with an inactive one. The member then starts as the only member of cluster
  * `clusterId`. It is allowed only while the intent has `stopped` set.
  */
-const RESTORE_SWAP = fields({
+const RESTORE_SWAP = objectSchema({
   step: literal("swap"),
-  take: dataBeside,
+  take: inactiveData,
   /** The data comes from this cluster's replication source, and keeps the source's accounts. */
-  follows: maybe(flag),
-  clusterId: matching(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID"),
+  follows: maybe(booleanSchema),
+  clusterId: patternSchema(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID"),
 });
-export type RestoreSwap = MessageOf<typeof RESTORE_SWAP>;
+export type RestoreSwapRequest = InferMessage<typeof RESTORE_SWAP>;
 
 /** Deletes an inactive data directory. */
-const RESTORE_DISCARD = fields({ step: literal("discard"), what: dataBeside });
+const RESTORE_DISCARD = objectSchema({ step: literal("discard"), what: inactiveData });
 
-export const RESTORE_REQUEST = variant("step", [RESTORE_SWAP, RESTORE_DISCARD], must("swap or discard"));
-export type RestoreRequest = MessageOf<typeof RESTORE_REQUEST>;
+export const IN_PLACE_RESTORE_REQUEST_SCHEMA = variant(
+  "step",
+  [RESTORE_SWAP, RESTORE_DISCARD],
+  mustBeMessage("swap or discard"),
+);
+export type InPlaceRestoreRequest = InferMessage<typeof IN_PLACE_RESTORE_REQUEST_SCHEMA>;
 
-export const RESTORE_ANSWER = fields({
+export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
-  done: flag,
+  done: booleanSchema,
   /** After a swap, the current accounts are applied to the new data (earlierReleases.ts). */
-  keepsAccounts: mark,
+  keepsAccounts: trueOrAbsentSchema,
 });
-export type RestoreAnswer = MessageOf<typeof RESTORE_ANSWER>;
+export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;

@@ -3,38 +3,48 @@
  * long-polls it with the tag of the last response (`?after=`). The agent responds when the route changes, or
  * after ROUTE_LONG_POLL_MS, so the proxy learns of an election immediately.
  */
-import { count, fields, flag, listOf, maybe, name, shortListOf, text, type MessageOf } from "./schema";
+import {
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  listSchema,
+  maybe,
+  nameSchema,
+  boundedListSchema,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
 export const ROUTE_PATH = "/route";
 /** This also bounds the time that a proxy needs to notice an unresponsive agent. */
-export const ROUTE_HOLD_MS = 2_500;
+export const ROUTE_LONG_POLL_MS = 2_500;
 
-const MEMBERS_MAX = 100;
-const FORMER_MAX = 100;
+const MAX_MEMBERS = 100;
+const MAX_FORMER_IDS = 100;
 
-const PLACE = fields({ instance: name, ip: name });
+const BACKEND_ADDRESS = objectSchema({ instance: nameSchema, ip: nameSchema });
 /** A mysqld that clients can be sent to. */
-export type Place = MessageOf<typeof PLACE>;
+export type BackendAddress = InferMessage<typeof BACKEND_ADDRESS>;
 
-export const ROUTE = fields({
+export const AGENT_ROUTE_SCHEMA = objectSchema({
   /** Changes whenever another field does. */
-  tag: text,
-  instance: name,
+  tag: stringSchema,
+  instance: nameSchema,
   /** "" until the member belongs to a cluster. */
-  clusterId: text,
+  clusterId: stringSchema,
   /** The cluster's earlier IDs. Routes reported under them are obsolete. */
-  formerClusterIds: shortListOf(text, FORMER_MAX),
+  formerClusterIds: boundedListSchema(stringSchema, MAX_FORMER_IDS),
   /** 0 until the first election. */
-  term: count,
+  term: countSchema,
   /** Whether the member accepts writes, which it will do for the duration of its lease. */
-  leads: flag,
+  leads: booleanSchema,
   /** Whether the member serves reads. */
-  serves: flag,
+  serves: booleanSchema,
   /** The pod's IP address. */
-  ip: text,
+  ip: stringSchema,
   /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
-  readers: maybe(shortListOf(PLACE, MEMBERS_MAX)),
+  readers: maybe(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
   /** The known addresses of the other agents. */
-  others: listOf(name),
+  others: listSchema(nameSchema),
 });
-export type Route = MessageOf<typeof ROUTE>;
+export type AgentRoute = InferMessage<typeof AGENT_ROUTE_SCHEMA>;

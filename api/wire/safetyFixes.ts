@@ -13,7 +13,7 @@ const SAFETY_FIXES = [
   { level: 1, risk: "a replica cluster can accept writes too early, or hide broken replication" },
 ] as const;
 
-export const SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));
+export const AGENT_SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));
 
 /** Describes what can go wrong under an agent because of the fixes that it lacks. */
 export const listUnfixedRisks = ({ safetyLevel = 0 }: Pick<MemberStatus, "safetyLevel">): string[] =>

@@ -23,144 +23,147 @@ import {
   type ObjectEntries,
   type PicklistOptions,
 } from "valibot";
-import { isGtids, type GtidText } from "../mysql/gtid";
-import { isMap } from "../kinds/isMap";
+import { isGtidSetText, type GtidText } from "../mysql/gtid";
+import { isJsonObject } from "../kinds/isMap";
 
 export { literal, optional as maybe, variant, type GenericSchema } from "valibot";
 
-export type MessageOf<Schema extends GenericSchema> = Frozen<InferOutput<Schema>>;
+export type InferMessage<Schema extends GenericSchema> = DeepReadonly<InferOutput<Schema>>;
 
-type Frozen<T> = T extends readonly (infer Item)[]
-  ? readonly Frozen<Item>[]
+type DeepReadonly<T> = T extends readonly (infer Item)[]
+  ? readonly DeepReadonly<Item>[]
   : T extends object
-    ? { readonly [Key in keyof T]: Frozen<T[Key]> }
+    ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
     : T;
 
 /** Returns the validated message, or an error string. */
-export function messageIn<Schema extends GenericSchema>(
+export function parseWireMessage<Schema extends GenericSchema>(
   schema: Schema,
   body: unknown,
-): MessageOf<Schema> | string {
-  if (!isMap(body)) return "the message is not a JSON object";
+): InferMessage<Schema> | string {
+  if (!isJsonObject(body)) return "the message is not a JSON object";
   const { output, issues } = safeParse(schema, body, { abortEarly: true });
-  return issues === undefined ? (output as MessageOf<Schema>) : sentenceOf(issues[0]);
+  return issues === undefined ? (output as InferMessage<Schema>) : formatIssue(issues[0]);
 }
 
 /** Like `parseWireMessage`, for JSON text. It hides the JSON parser's error, which would quote the text. */
-export function messageInText<Schema extends GenericSchema>(
+export function parseWireMessageJson<Schema extends GenericSchema>(
   schema: Schema,
   json = "",
-): MessageOf<Schema> | string {
+): InferMessage<Schema> | string {
   let body: unknown;
   try {
     body = JSON.parse(json);
   } catch {
     return "the message is not JSON";
   }
-  return messageIn(schema, body);
+  return parseWireMessage(schema, body);
 }
 
 type Issue = BaseIssue<unknown>;
 
-function sentenceOf({ path, message }: Issue): string {
+function formatIssue({ path, message }: Issue): string {
   const names = (path ?? []).map(({ key }) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`));
   return `${names.join("").slice(1)} ${message}`;
 }
 
-const SHOWN_MAX = 60;
+const MAX_VALUE_LENGTH = 60;
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return "nothing";
   if (Array.isArray(value)) return `a list of ${value.length}`;
   if (typeof value === "object" && value !== null) return "an object";
-  return JSON.stringify(typeof value === "string" ? value.slice(0, SHOWN_MAX) : value);
+  return JSON.stringify(typeof value === "string" ? value.slice(0, MAX_VALUE_LENGTH) : value);
 }
 
 /** @param expected a noun phrase such as "a string" */
-export const must =
+export const mustBeMessage =
   (expected: string) =>
   ({ input }: Pick<Issue, "input">): string =>
-    `must be ${expected}; got ${shown(input)}`;
+    `must be ${expected}; got ${formatValue(input)}`;
 
 /** Omits the value, for passwords, hashes and keys. */
-const mustHidden =
+const mustBeRedactedMessage =
   (expected: string) =>
   ({ input }: Pick<Issue, "input">): string =>
     `must be ${expected}; got ${input === undefined ? "nothing" : "an invalid value (redacted)"}`;
 
 // Scalar schemas
 
-export const text = string(must("a string"));
-export const flag = boolean(must("true or false"));
-export const name = custom<string>((value) => typeof value === "string" && value !== "", must("a name"));
-export const gtids = custom<GtidText>(isGtids, must("a set of GTIDs"));
-export const count = custom<number>(
-  (value) => Number.isSafeInteger(value) && Number(value) >= 0,
-  must("a whole number, 0 or more"),
+export const stringSchema = string(mustBeMessage("a string"));
+export const booleanSchema = boolean(mustBeMessage("true or false"));
+export const nameSchema = custom<string>(
+  (value) => typeof value === "string" && value !== "",
+  mustBeMessage("a name"),
 );
-export const positive = custom<number>(
+export const gtidSetSchema = custom<GtidText>(isGtidSetText, mustBeMessage("a set of GTIDs"));
+export const countSchema = custom<number>(
+  (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  mustBeMessage("a whole number, 0 or more"),
+);
+export const positiveIntegerSchema = custom<number>(
   (value) => Number.isSafeInteger(value) && Number(value) > 0,
-  must("a whole number above 0"),
+  mustBeMessage("a whole number above 0"),
 );
 /** JSON has only finite numbers: JSON.stringify writes null for Infinity. */
-export const number = custom<number>(Number.isFinite, must("a number"));
+export const numberSchema = custom<number>(Number.isFinite, mustBeMessage("a number"));
 
-const orOf = (words: PicklistOptions): string =>
+const formatAlternatives = (words: PicklistOptions): string =>
   [words.slice(0, -1).join(", "), ...words.slice(-1)].join(" or ");
 
-export const oneOf = <const Words extends PicklistOptions>(...words: Words) =>
-  picklist(words, must(orOf(words)));
+export const enumSchema = <const Words extends PicklistOptions>(...words: Words) =>
+  picklist(words, mustBeMessage(formatAlternatives(words)));
 
 /** Accepts any string, because a later release may add values. */
-export const wordOf = <Words extends string>() =>
-  custom<Words>((value) => typeof value === "string", must("a string"));
+export const openEnumSchema = <Words extends string>() =>
+  custom<Words>((value) => typeof value === "string", mustBeMessage("a string"));
 
-export const matching = (pattern: RegExp, expected: string) =>
-  custom<string>((value) => typeof value === "string" && pattern.test(value), must(expected));
+export const patternSchema = (pattern: RegExp, expected: string) =>
+  custom<string>((value) => typeof value === "string" && pattern.test(value), mustBeMessage(expected));
 
 /** Validates a value that errors must not show. */
-export const secret = <T>(fits: (value: unknown) => boolean, expected: string) =>
-  custom<T>(fits, mustHidden(expected));
+export const secretSchema = <T>(isValid: (value: unknown) => boolean, expected: string) =>
+  custom<T>(isValid, mustBeRedactedMessage(expected));
 
-export const sentence = (most: number) =>
+export const truncatedStringSchema = (limit: number) =>
   pipe(
-    text,
-    transform((long) => long.slice(0, most)),
+    stringSchema,
+    transform((long) => long.slice(0, limit)),
   );
 
 // Composite schemas
 
-export const listOf = <Item extends GenericSchema>(item: Item) => array(item, must("a list"));
+export const listSchema = <Item extends GenericSchema>(item: Item) => array(item, mustBeMessage("a list"));
 
-export const shortListOf = <Item extends GenericSchema>(item: Item, most: number) =>
-  pipe(listOf(item), maxLength(most, must(`a list of at most ${most} items`)));
+export const boundedListSchema = <Item extends GenericSchema>(item: Item, limit: number) =>
+  pipe(listSchema(item), maxLength(limit, mustBeMessage(`a list of at most ${limit} items`)));
 
-export const mapOf = <Value extends GenericSchema>(value: Value) =>
-  pipe(custom<object>(isMap, must("a map")), record(string(), value));
+export const mapSchema = <Value extends GenericSchema>(value: Value) =>
+  pipe(custom<object>(isJsonObject, mustBeMessage("a map")), record(string(), value));
 
 /** Other fields are ignored. */
-export const fields = <const Entries extends ObjectEntries>(entries: Entries) =>
+export const objectSchema = <const Entries extends ObjectEntries>(entries: Entries) =>
   object(entries, (issue) => {
     const missing = issue.path?.[0].key;
     const schema = missing === undefined ? undefined : entries[String(missing)];
-    return schema === undefined ? must("an object")(issue) : wordsFor(schema, issue);
+    return schema === undefined ? mustBeMessage("an object")(issue) : describeMissingField(schema, issue);
   });
 
 /**
  * Valibot reports a missing field against the parent object. This uses the message of the field's own schema
  * instead.
  */
-function wordsFor(schema: object, issue: Issue): string {
+function describeMissingField(schema: object, issue: Issue): string {
   const { message } = schema as { readonly message?: unknown };
   return typeof message === "function"
     ? String(message({ ...issue, path: undefined }))
-    : must("present")(issue);
+    : mustBeMessage("present")(issue);
 }
 
 /** Normalises false to undefined. */
-export const mark = optional(
+export const trueOrAbsentSchema = optional(
   pipe(
-    flag,
+    booleanSchema,
     transform((is): true | undefined => is || undefined),
   ),
 );

@@ -1,19 +1,19 @@
 /** Validation errors must never echo a value that was sent as a password, hash or token. */
 import { describe, expect, test } from "vitest";
-import { TOLD_PASSWORDS } from "./passwords";
-import { RECOVER_REQUEST } from "./recovery";
-import { messageIn } from "./schema";
-import { WANTED_ACCOUNTS } from "./users";
+import { PASSWORDS_REQUEST_SCHEMA } from "./passwords";
+import { QUORUM_RECOVERY_REQUEST_SCHEMA } from "./recovery";
+import { parseWireMessage } from "./schema";
+import { DESIRED_ACCOUNTS_SCHEMA } from "./users";
 
 const HASH = `$A$005$${"x".repeat(63)}`;
 const SECRET = "hunter2";
 
 /** `fits` is a valid value, which shows that the rest of the message is valid. */
-const PLACES = [
+const SECRET_FIELDS = [
   {
     place: "a user's password hashes",
     field: "users[0].hashes",
-    schema: WANTED_ACCOUNTS,
+    schema: DESIRED_ACCOUNTS_SCHEMA,
     fits: [HASH],
     message: (hashes: unknown) => ({
       clusterId: "c",
@@ -39,7 +39,7 @@ const PLACES = [
   {
     place: "a login's password hashes",
     field: "logins[0].hashes",
-    schema: WANTED_ACCOUNTS,
+    schema: DESIRED_ACCOUNTS_SCHEMA,
     fits: [HASH],
     message: (hashes: unknown) => ({
       clusterId: "c",
@@ -52,21 +52,21 @@ const PLACES = [
   {
     place: "passwords",
     field: "passwords",
-    schema: TOLD_PASSWORDS,
+    schema: PASSWORDS_REQUEST_SCHEMA,
     fits: { [HASH]: SECRET },
     message: (passwords: unknown) => ({ clusterId: "c", passwords }),
   },
   {
     place: "the recovery token",
     field: "token",
-    schema: RECOVER_REQUEST,
+    schema: QUORUM_RECOVERY_REQUEST_SCHEMA,
     fits: SECRET,
     message: (token: unknown) => ({ step: "execute", token, acceptDataLoss: true }),
   },
 ] as const;
 
-describe.each(PLACES)("$place", ({ field, schema, fits, message }) => {
-  test("accepts a valid value", () => expect(messageIn(schema, message(fits))).toEqual(message(fits)));
+describe.each(SECRET_FIELDS)("$place", ({ field, schema, fits, message }) => {
+  test("accepts a valid value", () => expect(parseWireMessage(schema, message(fits))).toEqual(message(fits)));
 
   test.each(
     [
@@ -74,7 +74,7 @@ describe.each(PLACES)("$place", ({ field, schema, fits, message }) => {
       [{ [SECRET]: HASH }, { [HASH]: [SECRET] }, { [SECRET]: SECRET }, [{ password: SECRET }]],
     ].flat(),
   )("does not echo %j in an error", (wrong) => {
-    const answer = messageIn(schema, message(wrong));
+    const answer = parseWireMessage(schema, message(wrong));
     if (typeof answer !== "string") return expect(answer).toEqual(message(wrong));
     expect(answer).toMatch(`${field} must be `);
     expect(answer).not.toMatch(/hunter2|xxx|\$A/);

@@ -4,11 +4,11 @@
  * webhook guarded it (docs/adr/0042-cross-namespace-access.md).
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
-import type { Approval } from "../kinds/access";
+import type { AccessApproval } from "../kinds/access";
 import { ANNOTATION } from "../kinds/labels";
 
 /** Returns the current key. It is read on each use because it is renewed while the process runs. */
-export type ApprovalKey = () => string;
+export type ApprovalKeyProvider = () => string;
 
 interface Holder {
   readonly metadata: {
@@ -20,22 +20,29 @@ interface Holder {
 }
 
 /** The API server generates names after the mutating webhook, so the prefix stands for such a name. */
-function signatureOf({ metadata }: Holder, payload: string, key: ApprovalKey): Buffer {
+function computeSignature({ metadata }: Holder, payload: string, key: ApprovalKeyProvider): Buffer {
   const { namespace, name, generateName = name } = metadata;
   const signed = JSON.stringify([ANNOTATION.approval, namespace, generateName, payload]);
   return createHmac("sha256", key()).update(signed).digest();
 }
 
-export function signApprovals(holder: Holder, approvals: readonly Approval[], key: ApprovalKey): string {
+export function signApprovals(
+  holder: Holder,
+  approvals: readonly AccessApproval[],
+  key: ApprovalKeyProvider,
+): string {
   const payload = JSON.stringify(approvals);
-  return `${signatureOf(holder, payload, key).toString("hex")} ${payload}`;
+  return `${computeSignature(holder, payload, key).toString("hex")} ${payload}`;
 }
 
 /** Returns no approvals unless admission signed the annotation for this object. */
-export function readSignedApprovals(holder: Holder, key: ApprovalKey | undefined): readonly Approval[] {
+export function readSignedApprovals(
+  holder: Holder,
+  key: ApprovalKeyProvider | undefined,
+): readonly AccessApproval[] {
   const text = holder.metadata.annotations?.[ANNOTATION.approval] ?? "";
   const [, signature, payload = ""] = /^([0-9a-f]{64}) (.+)$/s.exec(text) ?? [];
   if (signature === undefined || key === undefined) return [];
-  const isGenuine = timingSafeEqual(Buffer.from(signature, "hex"), signatureOf(holder, payload, key));
-  return isGenuine ? (JSON.parse(payload) as Approval[]) : [];
+  const isGenuine = timingSafeEqual(Buffer.from(signature, "hex"), computeSignature(holder, payload, key));
+  return isGenuine ? (JSON.parse(payload) as AccessApproval[]) : [];
 }

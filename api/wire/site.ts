@@ -3,27 +3,27 @@
  * The controller sends POST /v1/site to the leader of either cluster to move the writer role.
  */
 import { formatWriterEpoch, parseWriterEpoch } from "../kinds/siteRole";
-import { OUTSIDE_STATE } from "./outside";
+import { EXTERNAL_SERVER_STATE_SCHEMA } from "./outside";
 import {
-  count,
-  fields,
-  flag,
-  gtids,
-  listOf,
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
   literal,
-  matching,
+  patternSchema,
   maybe,
-  messageInText,
-  text,
+  parseWireMessageJson,
+  stringSchema,
   variant,
-  type MessageOf,
+  type InferMessage,
 } from "./schema";
 
-const uuid = matching(/^[0-9a-f-]{36}$/i, "a UUID");
+const uuid = patternSchema(/^[0-9a-f-]{36}$/i, "a UUID");
 
 /** The other cluster has taken, or is about to take, the writer role by forced promotion. */
-export const DEPOSED = fields({ epoch: count, writer: uuid });
-export type Deposed = MessageOf<typeof DEPOSED>;
+export const DEMOTION_NOTICE_SCHEMA = objectSchema({ epoch: countSchema, writer: uuid });
+export type DemotionNotice = InferMessage<typeof DEMOTION_NOTICE_SCHEMA>;
 
 const DEPOSED_LINE = "# deposed ";
 
@@ -31,100 +31,101 @@ const DEPOSED_LINE = "# deposed ";
  * The notice goes into my.cnf, the only file that every pod receives fresh before it starts. A cluster that
  * comes back therefore sees it before the controller can reach its agents.
  */
-export const deposedLine = ({ epoch, writer }: Deposed): string =>
+export const formatDemotionLine = ({ epoch, writer }: DemotionNotice): string =>
   `${DEPOSED_LINE}${JSON.stringify({ epoch, writer })}\n`;
 
-export function deposedIn(myCnf: string): Deposed | undefined {
+export function parseDemotionLine(myCnf: string): DemotionNotice | undefined {
   const line = myCnf.split("\n").find((each) => each.startsWith(DEPOSED_LINE));
-  const word = line === undefined ? "" : messageInText(DEPOSED, line.slice(DEPOSED_LINE.length));
-  return typeof word === "string" ? undefined : word;
+  const parsed =
+    line === undefined ? "" : parseWireMessageJson(DEMOTION_NOTICE_SCHEMA, line.slice(DEPOSED_LINE.length));
+  return typeof parsed === "string" ? undefined : parsed;
 }
 
 const WRITER_EPOCH_LINE = "# minimum writer epoch ";
 
 /** This is in my.cnf and not in the intent, because the intent on a volume is as old as the volume's data. */
-export const writerEpochLine = (epoch: number): string =>
+export const formatWriterEpochLine = (epoch: number): string =>
   epoch === 0 ? "" : `${WRITER_EPOCH_LINE}${formatWriterEpoch(epoch)}\n`;
 
-export function writerEpochIn(myCnf: string): number {
+export function parseWriterEpochLine(myCnf: string): number {
   const line = myCnf.split("\n").find((each) => each.startsWith(WRITER_EPOCH_LINE));
   return parseWriterEpoch(line?.slice(WRITER_EPOCH_LINE.length));
 }
 
 /** The part of the intent that describes this cluster's replication source. */
-export const FOLLOWED_SITE = fields({
+export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
   /** The source's cluster ID. Absent if not known yet. */
   clusterId: maybe(uuid),
   /** The address of this cluster's link. Absent while there is none. */
-  host: maybe(text),
-  port: maybe(count),
+  host: maybe(stringSchema),
+  port: maybe(countSchema),
   /**
    * This cluster has no history yet and starts as a replica cluster. Otherwise it becomes one only by giving
    * up the writer role.
    */
-  begins: maybe(flag),
-  deposed: maybe(DEPOSED),
+  begins: maybe(booleanSchema),
+  deposed: maybe(DEMOTION_NOTICE_SCHEMA),
   /** The replication delay, if any. */
-  delayMs: maybe(count),
+  delayMs: maybe(countSchema),
   /** The source is in another Kubernetes cluster, and the link connects to its primary. */
-  isFar: maybe(flag),
+  isFar: maybe(booleanSchema),
   /** The link can read the source's archive. */
-  hasArchive: maybe(flag),
+  hasArchive: maybe(booleanSchema),
   /** For an external server: the databases to replicate. Defaults to all. */
-  databases: maybe(listOf(text)),
+  databases: maybe(listSchema(stringSchema)),
 });
-export type FollowedSite = MessageOf<typeof FOLLOWED_SITE>;
+export type SourceClusterIntent = InferMessage<typeof SOURCE_CLUSTER_INTENT_SCHEMA>;
 
 /**
  * How long a leader keeps requesting the writer role after each request. It exceeds the interval between
  * reconciles.
  */
-export const WANTED_MS = 15_000;
+export const PROMOTION_REQUEST_TTL_MS = 15_000;
 
-export const SITE_REQUEST = variant("do", [
+export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
   /** Pauses writes for `forMs` and returns the committed transactions. */
-  fields({ do: literal("close"), forMs: count }),
+  objectSchema({ do: literal("close"), forMs: countSchema }),
   /**
    * Resumes writes immediately. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
    * site row still has that epoch.
    */
-  fields({ do: literal("reopen"), confirmedEpoch: maybe(count) }),
+  objectSchema({ do: literal("reopen"), confirmedEpoch: maybe(countSchema) }),
   /**
    * Records the other cluster as the writer. This cluster accepts no writes until it is named the writer
    * again. `own` holds the internal transactions that the other cluster's agents wrote while it was a
    * replica.
    */
-  fields({ do: literal("give"), to: uuid, own: maybe(gtids) }),
+  objectSchema({ do: literal("give"), to: uuid, own: maybe(gtidSetSchema) }),
   /** Waits until `gtids` are executed, and reports whether that made this cluster the writer. */
-  fields({ do: literal("await"), gtids, forMs: count }),
+  objectSchema({ do: literal("await"), gtids: gtidSetSchema, forMs: countSchema }),
   /**
    * Applies what has been received, then becomes the writer in this epoch without the other cluster's
    * consent.
    */
-  fields({ do: literal("take"), epoch: count }),
+  objectSchema({ do: literal("take"), epoch: countSchema }),
   /** Marks `gtids` as executed with empty transactions, as many as fit into `forMs`. */
-  fields({ do: literal("note"), gtids, forMs: count }),
+  objectSchema({ do: literal("note"), gtids: gtidSetSchema, forMs: countSchema }),
   /**
    * Sends the new writer's GTID sets to a forcibly demoted cluster, which discards its extra transactions and
    * replicates.
    */
-  fields({ do: literal("return"), gtids, purged: gtids, base: gtids }),
+  objectSchema({ do: literal("return"), gtids: gtidSetSchema, purged: gtidSetSchema, base: gtidSetSchema }),
   /** Queries the external source's state. With `check`, it also runs the migration checks. */
-  fields({ do: literal("ask"), check: flag }),
+  objectSchema({ do: literal("ask"), check: booleanSchema }),
   /**
    * For `forMs`, becomes the writer as soon as the external source is read-only and fully replicated. 0
    * cancels.
    */
-  fields({ do: literal("cutOver"), forMs: count }),
+  objectSchema({ do: literal("cutOver"), forMs: countSchema }),
   /** For `forMs`, requests the writer role from a remote cluster. 0 cancels. */
-  fields({ do: literal("want"), forMs: count }),
+  objectSchema({ do: literal("want"), forMs: countSchema }),
   /** Returns the remote cluster's equivalent of the response to `await`. */
-  fields({ do: literal("far"), gtids, forMs: count }),
+  objectSchema({ do: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
 ]);
-export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
+export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA>;
 
 /** The leader's report on replication between the clusters. */
-export const SITE_STATUS = fields({
+export const SITE_STATUS_SCHEMA = objectSchema({
   /**
    * - `writes`: this cluster is the writer.
    * - `closed`: writes are paused for a switchover.
@@ -133,89 +134,91 @@ export const SITE_STATUS = fields({
    * - `returns`: it was forcibly demoted and has not yet replicated the row that records this.
    * - `unconfirmed`: its data names it as the writer but may be outdated, so it is read-only.
    */
-  phase: text,
+  phase: stringSchema,
   /** The epoch of the last change of writer, or 0 if there was none. */
-  epoch: count,
+  epoch: countSchema,
   /** The writer's cluster ID. Absent if this cluster has never been paired. */
-  writer: maybe(text),
+  writer: maybe(stringSchema),
   /** The ID of a third cluster to which `writer` has since passed the writer role. */
-  successor: maybe(text),
+  successor: maybe(stringSchema),
   /** Whether the cluster is connected to its link and has applied everything received. */
-  isCurrent: maybe(flag),
+  isCurrent: maybe(booleanSchema),
   /** The replication lag behind the writer. Absent if unknown. */
-  lagMs: maybe(count),
+  lagMs: maybe(countSchema),
   /** The number of transactions received but not yet applied. */
-  backlog: maybe(count),
+  backlog: maybe(countSchema),
   /** Why replication has stopped. */
-  problem: maybe(text),
+  problem: maybe(stringSchema),
   /** The problem is a transaction that the applier cannot execute. */
-  hasApplierError: maybe(flag),
+  hasApplierError: maybe(booleanSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
-  missingGtids: maybe(gtids),
+  missingGtids: maybe(gtidSetSchema),
   /** How long this leader has observed nothing arriving through the link. */
-  silentMs: maybe(count),
+  silentMs: maybe(countSchema),
   /**
    * The cluster has everything that the source committed by this time (RFC 3339). Absent if this leader does
    * not know.
    */
-  hasUntil: maybe(text),
+  hasUntil: maybe(stringSchema),
   /** The most recent forced promotion of either cluster, and the writer that it replaced. */
-  taken: maybe(fields({ epoch: count, former: text })),
+  taken: maybe(objectSchema({ epoch: countSchema, former: stringSchema })),
   /** Describes the transactions that the cluster discarded when it rejoined. */
-  givenUp: maybe(text),
+  givenUp: maybe(stringSchema),
   /**
    * Present while replicating from the archive. The cluster has everything committed by `until` (RFC 3339),
    * if known.
    */
-  archive: maybe(fields({ until: maybe(text) })),
+  archive: maybe(objectSchema({ until: maybe(stringSchema) })),
   /** On a writer: the state of the remote cluster, or why it is unknown. */
-  far: maybe(fields({ phase: maybe(text), asks: maybe(flag), problem: maybe(text) })),
+  far: maybe(
+    objectSchema({ phase: maybe(stringSchema), asks: maybe(booleanSchema), problem: maybe(stringSchema) }),
+  ),
 });
-export type SiteStatus = MessageOf<typeof SITE_STATUS>;
+export type SiteReplicationStatus = InferMessage<typeof SITE_STATUS_SCHEMA>;
 
 /**
  * Returns a notice if the other cluster's status shows a forced promotion over this cluster, in a newer
  * epoch. Pure.
  */
-export function depositionIn(
-  { epoch, writer, taken }: SiteStatus,
+export function detectForcedDemotion(
+  { epoch, writer, taken }: SiteReplicationStatus,
   own: { readonly ids: readonly string[]; readonly epoch: number },
-): Deposed | undefined {
-  const isOfThis = taken?.epoch === epoch && own.ids.includes(taken.former);
-  return isOfThis && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
+): DemotionNotice | undefined {
+  const wasTakenFromUs = taken?.epoch === epoch && own.ids.includes(taken.former);
+  return wasTakenFromUs && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
 }
 
-export const SITE_ANSWER = fields({
-  status: SITE_STATUS,
+export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
+  status: SITE_STATUS_SCHEMA,
   /** All committed transactions. */
-  gtids,
+  gtids: gtidSetSchema,
   /** For `await`, `take` and `note`: the number of transactions still missing. */
-  missing: count,
+  missing: countSchema,
   /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
-  clusterUuids: maybe(listOf(text)),
+  clusterUuids: maybe(listSchema(stringSchema)),
   /** The transactions purged from the binary logs. */
-  purged: maybe(gtids),
+  purged: maybe(gtidSetSchema),
   /** The transactions that the cluster had at its last forced promotion. */
-  base: maybe(gtids),
+  base: maybe(gtidSetSchema),
   /**
    * For `return`: the sets that the writer must mark as executed, in order, before this cluster can
    * replicate.
    */
-  toNote: maybe(listOf(gtids)),
+  toNote: maybe(listSchema(gtidSetSchema)),
   /** For `return`: the cluster's extra transactions cannot be undone, so it must be cloned. */
-  needsCopy: maybe(flag),
+  needsCopy: maybe(booleanSchema),
   /** For `ask` and `cutOver`: the external server's state. `missing` is then relative to that server. */
-  outside: maybe(OUTSIDE_STATE),
+  outside: maybe(EXTERNAL_SERVER_STATE_SCHEMA),
   /** For `far`: the remote cluster is requesting the writer role. */
-  asks: maybe(flag),
+  asks: maybe(booleanSchema),
 });
-export type SiteAnswer = MessageOf<typeof SITE_ANSWER>;
+export type WriterRoleResponse = InferMessage<typeof WRITER_ROLE_RESPONSE_SCHEMA>;
 
 /**
  * A row of `porpoise.site`. The cluster that gives up the writer role writes it. A new replica cluster writes
  * epoch 0.
  */
-export interface SiteRow {
+export interface WriterHistoryRow {
   readonly epoch: number;
   readonly writer: string;
   /** The previous writer, or the cluster that started as a replica. */

@@ -1,8 +1,8 @@
 /** The configuration of the Jobs that open a volume created from a VolumeSnapshot. */
-import type { BackupConfig, JobConfig } from "./backups";
+import type { BackupJobConfig, CommonJobConfig } from "./backups";
 
 /** The `snapshot` command verifies a snapshot, using a volume created from it and mounted at `scratch`. */
-export interface SnapshotConfig extends BackupConfig {
+export interface SnapshotJobConfig extends BackupJobConfig {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   /**
@@ -13,7 +13,7 @@ export interface SnapshotConfig extends BackupConfig {
 }
 
 /** The `adopt` command prepares a data volume created from a user's own VolumeSnapshot of a MySQL server. */
-export interface AdoptConfig extends Omit<JobConfig, "store" | "key"> {
+export interface AdoptSnapshotConfig extends Omit<CommonJobConfig, "store" | "key"> {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   /** Where the data volume of the first instance is mounted. */

@@ -8,16 +8,16 @@ const CONSEQUENCE =
  * MD5() component is not needed before 9.6.
  */
 const HARMLESS = /Cannot open '.*ib_buffer_pool'|component_classic_hashing/;
-const LENGTH_MAX = 400;
+const MAX_LENGTH = 400;
 
 /** Returns mysqld's messages without timestamps and codes, or undefined if it logged no relevant error. */
-export function startFailure(complaints: readonly string[]): string | undefined {
-  const texts = complaints.map(textOf).filter((text) => !HARMLESS.test(text));
+export function summariseStartFailure(errorLines: readonly string[]): string | undefined {
+  const texts = errorLines.map(stripLogPrefix).filter((text) => !HARMLESS.test(text));
   const causes = texts.filter((text) => !CONSEQUENCE.test(text));
   const [first, second] = causes.length > 0 ? causes : texts;
   if (first === undefined) return undefined;
-  return [first, ...(second === undefined ? [] : [second])].join("; ").slice(0, LENGTH_MAX);
+  return [first, ...(second === undefined ? [] : [second])].join("; ").slice(0, MAX_LENGTH);
 }
 
 /** `2026-12-21T14:07:16.7Z 0 [ERROR] [MY-010119] [Server] text` */
-const textOf = (line: string): string => line.replace(/^.*?\[ERROR\] (\[[\w-]+\] )*/, "").trim();
+const stripLogPrefix = (line: string): string => line.replace(/^.*?\[ERROR\] (\[[\w-]+\] )*/, "").trim();

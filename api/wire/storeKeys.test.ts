@@ -1,8 +1,8 @@
 /** Jobs in other namespaces receive exactly the Secret keys that the store reads. */
 import { expect, test } from "vitest";
-import { readsKey } from "./storeKeys";
+import { isStoreCredential } from "./storeKeys";
 
-test.each<[Parameters<typeof readsKey>[0], string, string, boolean]>([
+test.each<[Parameters<typeof isStoreCredential>[0], string, string, boolean]>([
   ["s3", "AWS_ACCESS_KEY_ID", "AKIA", true],
   ["s3", "password", "x", true],
   ["s3", "cloud", "[default]\naws_access_key_id = AKIA\naws_secret_access_key = x", true],
@@ -16,5 +16,5 @@ test.each<[Parameters<typeof readsKey>[0], string, string, boolean]>([
   ["azure", "password", "x", false],
   ["directory", "password", "x", false],
 ])("decides whether a store of kind %s reads the Secret key %s", (kind, name, value, expected) =>
-  expect(readsKey(kind, name, value)).toBe(expected),
+  expect(isStoreCredential(kind, name, value)).toBe(expected),
 );

@@ -3,9 +3,9 @@
  * give them. Names are normalised, as in `accesskeyid`. Only these keys are copied for a Job in another
  * namespace.
  */
-import type { StoreConfig } from "./backups";
+import type { BackupStoreConfig } from "./backups";
 
-export const S3_KEYS = {
+export const S3_CREDENTIAL_KEYS = {
   accessKey: ["awsaccesskeyid", "accesskeyid", "accesskey", "s3accesskey", "rootuser", "username"],
   secretKey: [
     ...["awssecretaccesskey", "secretaccesskey", "accesssecretkey", "secretkey"],
@@ -15,7 +15,7 @@ export const S3_KEYS = {
   region: ["awsregion", "awsdefaultregion", "region"],
 } as const;
 
-export const AZURE_KEYS = {
+export const AZURE_CREDENTIAL_KEYS = {
   account: [
     ...["azurestorageaccount", "azurestorageaccountname", "azureaccountname", "azureblobaccount"],
     ...["storageaccount", "storageaccountname", "accountname", "account"],
@@ -28,30 +28,32 @@ export const AZURE_KEYS = {
   connection: ["azurestorageconnectionstring", "azureconnectionstring", "connectionstring"],
 } as const;
 
-export const plainKey = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
+export const normaliseCredentialKey = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
 
 /**
  * Matches a line of a credentials file as used by cloud CLIs and Velero: `aws_access_key_id = …`,
  * `AZURE_STORAGE_KEY=…`.
  */
-export const CREDENTIAL_LINE = /^[ \t]*(\w+)[ \t]*=[ \t]*(\S+)[ \t]*$/gm;
+export const CREDENTIAL_LINE_PATTERN = /^[ \t]*(\w+)[ \t]*=[ \t]*(\S+)[ \t]*$/gm;
 
-const NAMES: Readonly<Partial<Record<StoreConfig["kind"], ReadonlySet<string>>>> = {
-  s3: new Set(Object.values(S3_KEYS).flat()),
-  azure: new Set(Object.values(AZURE_KEYS).flat()),
+const NAMES: Readonly<Partial<Record<BackupStoreConfig["kind"], ReadonlySet<string>>>> = {
+  s3: new Set(Object.values(S3_CREDENTIAL_KEYS).flat()),
+  azure: new Set(Object.values(AZURE_CREDENTIAL_KEYS).flat()),
 };
 
 /** Returns true if the Secret entry is a credential for this kind of store, or a file that contains one. */
-export function readsKey(kind: StoreConfig["kind"], name: string, value: string): boolean {
-  if (kind === "gcs") return isCloudKey(value);
+export function isStoreCredential(kind: BackupStoreConfig["kind"], name: string, value: string): boolean {
+  if (kind === "gcs") return isGoogleCredentialFile(value);
   const known = NAMES[kind];
   if (!known) return false;
-  if (known.has(plainKey(name))) return true;
-  return [...value.matchAll(CREDENTIAL_LINE)].some(([, one = ""]) => known.has(plainKey(one)));
+  if (known.has(normaliseCredentialKey(name))) return true;
+  return [...value.matchAll(CREDENTIAL_LINE_PATTERN)].some(([, one = ""]) =>
+    known.has(normaliseCredentialKey(one)),
+  );
 }
 
 /** Google credentials are JSON files and can have any name. */
-function isCloudKey(value: string): boolean {
+function isGoogleCredentialFile(value: string): boolean {
   try {
     return typeof (JSON.parse(value) as { readonly type?: unknown } | null)?.type === "string";
   } catch {

@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 
 /** Flushes a file's content or a directory's entries to disk, so that they survive a power failure. */
-export async function syncPath(path: string): Promise<void> {
+export async function fsyncPath(path: string): Promise<void> {
   const handle = await open(path, "r");
   try {
     await handle.sync();

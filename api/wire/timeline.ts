@@ -11,10 +11,11 @@ export interface CommitStamp {
 }
 
 /** A run of segments that belong to one history. Timeline 1 is implicit: its segments name no timeline. */
-export interface Timeline {
+export interface ArchiveTimeline {
   readonly id: number;
   /** When the archiver started it, by the primary's clock. */
   readonly startedAt: string;
 }
 
-export const timelineIdOf = (piece?: { readonly timeline?: Timeline }): number => piece?.timeline?.id ?? 1;
+export const getTimelineId = (segment?: { readonly timeline?: ArchiveTimeline }): number =>
+  segment?.timeline?.id ?? 1;

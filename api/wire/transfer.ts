@@ -1,51 +1,51 @@
 /** POST /v1/transfer: requests a switchover from the leader. */
 import { pipe, transform } from "valibot";
 import {
-  fields,
-  flag,
+  objectSchema,
+  booleanSchema,
   literal,
-  mark,
+  trueOrAbsentSchema,
   maybe,
-  must,
-  name,
-  number,
-  text,
+  mustBeMessage,
+  nameSchema,
+  numberSchema,
+  stringSchema,
   variant,
-  type MessageOf,
+  type InferMessage,
 } from "./schema";
 
-const REASON_MAX = 200;
+const MAX_REASON_LENGTH = 200;
 
-export const TRANSFER = fields({
+export const SWITCHOVER_REQUEST_SCHEMA = objectSchema({
   /** The target instance. Defaults to the best candidate. */
-  to: maybe(text),
+  to: maybe(stringSchema),
   reason: pipe(
-    name,
-    transform((reason) => reason.slice(0, REASON_MAX)),
+    nameSchema,
+    transform((reason) => reason.slice(0, MAX_REASON_LENGTH)),
   ),
   /**
    * Defers the switchover for up to a minute while it would interrupt long transactions or a backup's locks.
    */
-  spare: maybe(flag),
+  spare: maybe(booleanSchema),
 });
-export type Transfer = MessageOf<typeof TRANSFER>;
+export type SwitchoverRequest = InferMessage<typeof SWITCHOVER_REQUEST_SCHEMA>;
 
-export const TRANSFER_ANSWER = variant(
+export const SWITCHOVER_RESPONSE_SCHEMA = variant(
   "accepted",
   [
-    fields({
+    objectSchema({
       accepted: literal(true),
-      term: number,
+      term: numberSchema,
       /** Describes the long transactions and locks that the switchover interrupts, if any. */
-      loses: maybe(text),
+      loses: maybe(stringSchema),
     }),
-    fields({
+    objectSchema({
       accepted: literal(false),
-      reason: text,
+      reason: stringSchema,
       /** The caller should retry. `reason` says what the leader is waiting for. */
-      waits: mark,
+      waits: trueOrAbsentSchema,
     }),
   ],
-  must("true or false"),
+  mustBeMessage("true or false"),
 );
-export type TransferAnswer = MessageOf<typeof TRANSFER_ANSWER>;
+export type SwitchoverResponse = InferMessage<typeof SWITCHOVER_RESPONSE_SCHEMA>;

@@ -2,19 +2,19 @@
  * GET /v1/gone/<series>: the features that the member's accounts and data use and that the series has
  * removed.
  */
-import { fields, listOf, maybe, text, type MessageOf } from "./schema";
+import { objectSchema, listSchema, maybe, stringSchema, type InferMessage } from "./schema";
 
-const UPGRADE_FINDING = fields({
-  message: text,
+const UPGRADE_FINDING = objectSchema({
+  message: stringSchema,
   /** The finding does not apply if the new series runs with this option ON. */
-  unlessOption: maybe(text),
+  unlessOption: maybe(stringSchema),
 });
-export type UpgradeFinding = MessageOf<typeof UPGRADE_FINDING>;
+export type UpgradeFinding = InferMessage<typeof UPGRADE_FINDING>;
 
-export const GONE_ANSWER = fields({
+export const UPGRADE_CHECK_RESPONSE_SCHEMA = objectSchema({
   /** One message for each removed feature, with the affected objects and the remedy. */
-  gone: listOf(text),
+  gone: listSchema(stringSchema),
   /** The same with details. Absent from agents before 0.4.0, whose check is incomplete. */
-  findings: maybe(listOf(UPGRADE_FINDING)),
+  findings: maybe(listSchema(UPGRADE_FINDING)),
 });
-export type GoneAnswer = MessageOf<typeof GONE_ANSWER>;
+export type UpgradeCheckResponse = InferMessage<typeof UPGRADE_CHECK_RESPONSE_SCHEMA>;

@@ -7,117 +7,128 @@
  * Privilege names cannot be quoted in SQL, so they are restricted to letters, spaces and underscores.
  */
 import { check, pipe } from "valibot";
-import { count, fields, flag, listOf, mark, matching, maybe, name, oneOf, type MessageOf } from "./schema";
-import { hashes } from "./passwords";
+import {
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  listSchema,
+  trueOrAbsentSchema,
+  patternSchema,
+  maybe,
+  nameSchema,
+  enumSchema,
+  type InferMessage,
+} from "./schema";
+import { passwordHashesSchema } from "./passwords";
 
 /**
  * An account that the agents create from one of the cluster's Secrets, sent during a password rotation. Its
  * state is reported with the users.
  */
-const WANTED_LOGIN = fields({
+const DESIRED_LOGIN = objectSchema({
   /** "Secret shop-app" */
-  owner: name,
+  owner: nameSchema,
   /** The account name in MySQL. */
-  name,
+  name: nameSchema,
   /** The password hashes, as for a user. */
-  hashes: hashes(1),
+  hashes: passwordHashesSchema(1),
 });
-export type WantedLogin = MessageOf<typeof WANTED_LOGIN>;
+export type DesiredLogin = InferMessage<typeof DESIRED_LOGIN>;
 
 /** The policy applies to declared users and to accounts created directly in MySQL. */
-const PASSWORD_POLICY = fields({
-  minLength: maybe(count),
-  history: maybe(count),
-  reuseDays: maybe(count),
-  lifetimeDays: maybe(count),
-  failedLogins: maybe(count),
-  lockDays: maybe(count),
+const PASSWORD_POLICY = objectSchema({
+  minLength: maybe(countSchema),
+  history: maybe(countSchema),
+  reuseDays: maybe(countSchema),
+  lifetimeDays: maybe(countSchema),
+  failedLogins: maybe(countSchema),
+  lockDays: maybe(countSchema),
 });
-export type PasswordPolicy = MessageOf<typeof PASSWORD_POLICY>;
+export type PasswordPolicy = InferMessage<typeof PASSWORD_POLICY>;
 
 const OWNED_OBJECT = {
   /** The resource's "namespace/name", which is recorded in MySQL as the owner. */
-  owner: name,
+  owner: nameSchema,
   /** The name in MySQL. */
-  name,
+  name: nameSchema,
   /** If false, the account or database is dropped, provided that this owner created it. */
-  present: flag,
+  present: booleanSchema,
   /** Whether to take over an existing account or database. */
-  adopt: flag,
+  adopt: booleanSchema,
 };
 
-const preset = oneOf("readOnly", "readWrite", "owner", "monitor", "cdc", "admin");
+const preset = enumSchema("readOnly", "readWrite", "owner", "monitor", "cdc", "admin");
 
-const WANTED_GRANT = fields({
+const DESIRED_GRANT = objectSchema({
   /** shop.*, shop.orders, *.* */
-  scope: matching(/^[^.]+\.[^.]+$/, "a scope such as shop.* or shop.orders"),
-  privileges: maybe(listOf(matching(/^[A-Za-z][A-Za-z_ ]*$/, "the name of a privilege"))),
+  scope: patternSchema(/^[^.]+\.[^.]+$/, "a scope such as shop.* or shop.orders"),
+  privileges: maybe(listSchema(patternSchema(/^[A-Za-z][A-Za-z_ ]*$/, "the name of a privilege"))),
   preset: maybe(preset),
-  grantOption: maybe(flag),
+  grantOption: maybe(booleanSchema),
 });
-export type WantedGrant = MessageOf<typeof WANTED_GRANT>;
-export type Preset = NonNullable<WantedGrant["preset"]>;
+export type DesiredGrant = InferMessage<typeof DESIRED_GRANT>;
+export type GrantPreset = NonNullable<DesiredGrant["preset"]>;
 
 /** 0 means no limit. */
-const ACCOUNT_LIMITS = fields({
-  connections: count,
-  queriesPerHour: count,
-  updatesPerHour: count,
-  connectionsPerHour: count,
+const ACCOUNT_LIMITS = objectSchema({
+  connections: countSchema,
+  queriesPerHour: countSchema,
+  updatesPerHour: countSchema,
+  connectionsPerHour: countSchema,
 });
-export type AccountLimits = MessageOf<typeof ACCOUNT_LIMITS>;
+export type AccountLimits = InferMessage<typeof ACCOUNT_LIMITS>;
 
-const WANTED_USER = pipe(
-  fields({
+const DESIRED_USER = pipe(
+  objectSchema({
     ...OWNED_OBJECT,
     hosts: pipe(
-      listOf(name),
+      listSchema(nameSchema),
       check((hosts) => hosts.length > 0, "must list at least one host"),
     ),
     /** The stored hashes of the password and of an optional secondary password. */
-    hashes: hashes(0),
-    require: oneOf("none", "ssl", "x509"),
+    hashes: passwordHashesSchema(0),
+    require: enumSchema("none", "ssl", "x509"),
     /**
      * With x509: the required certificate subject, "/CN=…". By default any certificate from the cluster's CA
      * is accepted.
      */
-    subject: maybe(matching(/^\/CN=[A-Za-z0-9_.$-]+$/, "a subject such as /CN=name")),
+    subject: maybe(patternSchema(/^\/CN=[A-Za-z0-9_.$-]+$/, "a subject such as /CN=name")),
     /** The password is not rotated automatically, so the policy's lifetime applies. */
-    expires: mark,
-    grants: listOf(WANTED_GRANT),
+    expires: trueOrAbsentSchema,
+    grants: listSchema(DESIRED_GRANT),
     /** Role names, all with host %. */
-    roles: listOf(name),
+    roles: listSchema(nameSchema),
     limits: ACCOUNT_LIMITS,
-    locked: flag,
+    locked: booleanSchema,
   }),
   check(
     ({ present, hashes: known }) => !present || known.length > 0,
     ({ input }) => `(${input.owner}) has no password`,
   ),
 );
-export type WantedUser = MessageOf<typeof WANTED_USER>;
+export type DesiredUser = InferMessage<typeof DESIRED_USER>;
 
-const WANTED_DATABASE = fields({
+const DESIRED_DATABASE = objectSchema({
   ...OWNED_OBJECT,
   /** If absent, a new database uses the server's default and an existing one is unchanged. */
-  charset: maybe(name),
-  collation: maybe(name),
+  charset: maybe(nameSchema),
+  collation: maybe(nameSchema),
   /** Whether new tables are encrypted. Defaults to the server's setting. */
-  encrypted: maybe(flag),
-  readOnly: flag,
+  encrypted: maybe(booleanSchema),
+  readOnly: booleanSchema,
 });
-export type WantedDatabase = MessageOf<typeof WANTED_DATABASE>;
+export type DesiredDatabase = InferMessage<typeof DESIRED_DATABASE>;
 
 /** The complete desired state. Accounts and databases that it does not list are not modified. */
-export const WANTED_ACCOUNTS = fields({
-  clusterId: name,
+export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
+  clusterId: nameSchema,
   /** Identifies this document. The report says which revision is being applied. */
-  revision: name,
-  users: listOf(WANTED_USER),
-  databases: listOf(WANTED_DATABASE),
+  revision: nameSchema,
+  users: listSchema(DESIRED_USER),
+  databases: listSchema(DESIRED_DATABASE),
   policy: maybe(PASSWORD_POLICY),
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
-  behindRouter: mark,
-  logins: maybe(listOf(WANTED_LOGIN)),
+  behindRouter: trueOrAbsentSchema,
+  logins: maybe(listSchema(DESIRED_LOGIN)),
 });
-export type WantedAccounts = MessageOf<typeof WANTED_ACCOUNTS>;
+export type DesiredAccounts = InferMessage<typeof DESIRED_ACCOUNTS_SCHEMA>;

@@ -5,64 +5,74 @@
  * not polled.
  * - POST /v1/checksum between agents checksums one chunk of a table.
  */
-import { count, fields, flag, gtids, listOf, maybe, name, text, type MessageOf } from "./schema";
+import {
+  countSchema,
+  objectSchema,
+  booleanSchema,
+  gtidSetSchema,
+  listSchema,
+  maybe,
+  nameSchema,
+  stringSchema,
+  type InferMessage,
+} from "./schema";
 
-export const VERIFY_REQUEST = fields({
+export const VERIFICATION_REQUEST_SCHEMA = objectSchema({
   /** A different ID starts a new run. */
-  id: name,
+  id: nameSchema,
   /** Defaults to all databases. */
-  databases: maybe(listOf(name)),
+  databases: maybe(listSchema(nameSchema)),
   /** Compares the leader with its external source instead of with the other members. */
-  outside: maybe(flag),
+  outside: maybe(booleanSchema),
 });
-export type VerifyRequest = MessageOf<typeof VERIFY_REQUEST>;
+export type DataVerificationRequest = InferMessage<typeof VERIFICATION_REQUEST_SCHEMA>;
 
-const FINDING = fields({
+const FINDING = objectSchema({
   /** "app.orders" */
-  table: text,
+  table: stringSchema,
   /** Describes the chunk without revealing text from its rows. */
-  part: text,
+  part: stringSchema,
   /** The problem, as a clause to print after a colon. */
-  what: text,
+  what: stringSchema,
 });
-export type VerifyFinding = MessageOf<typeof FINDING>;
+export type DataVerificationFinding = InferMessage<typeof FINDING>;
 
-export const VERIFY_REPORT = fields({
+export const VERIFICATION_REPORT_SCHEMA = objectSchema({
   /** The instances being compared, with the leader first. */
-  instances: listOf(text),
-  tables: count,
-  tablesDone: count,
-  rows: count,
+  instances: listSchema(stringSchema),
+  tables: countSchema,
+  tablesDone: countSchema,
+  rows: countSchema,
   /** The current table. */
-  at: maybe(text),
-  different: listOf(FINDING),
+  at: maybe(stringSchema),
+  different: listSchema(FINDING),
   /** What could not be compared. */
-  skipped: listOf(FINDING),
-  done: flag,
+  skipped: listSchema(FINDING),
+  done: booleanSchema,
   /** Why the run stopped early. */
-  failure: maybe(text),
+  failure: maybe(stringSchema),
 });
-export type VerifyReport = MessageOf<typeof VERIFY_REPORT>;
+export type DataVerificationReport = InferMessage<typeof VERIFICATION_REPORT_SCHEMA>;
 
-export const CHECKSUM_REQUEST = fields({
-  database: name,
-  table: name,
+export const CHECKSUM_REQUEST_SCHEMA = objectSchema({
+  database: nameSchema,
+  table: nameSchema,
   /** The primary key bounds: `after` is exclusive and `upTo` is inclusive. An absent bound is open. */
-  after: maybe(listOf(text)),
-  upTo: maybe(listOf(text)),
+  after: maybe(listSchema(stringSchema)),
+  upTo: maybe(listSchema(stringSchema)),
   /** The member computes the checksum only after it has executed these transactions. */
-  gtids,
+  gtids: gtidSetSchema,
   /** How long to wait for `gtids`. */
-  waitMs: count,
+  waitMs: countSchema,
 });
-export type ChecksumRequest = MessageOf<typeof CHECKSUM_REQUEST>;
+export type ChecksumRequest = InferMessage<typeof CHECKSUM_REQUEST_SCHEMA>;
 
-export const CHECKSUM_ANSWER = fields({
+export const CHECKSUM_RESPONSE_SCHEMA = objectSchema({
   /** The member did not execute `gtids` in time. */
-  late: maybe(flag),
+  late: maybe(booleanSchema),
   /** A digest of the columns and the key. Absent if the table does not exist. */
-  shape: maybe(text),
-  rows: maybe(text),
-  sum: maybe(text),
+  shape: maybe(stringSchema),
+  rows: maybe(stringSchema),
+  sum: maybe(stringSchema),
 });
-export type ChecksumAnswer = MessageOf<typeof CHECKSUM_ANSWER>;
+export type ChecksumResponse = InferMessage<typeof CHECKSUM_RESPONSE_SCHEMA>;

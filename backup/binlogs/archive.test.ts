@@ -3,18 +3,18 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { ArchiveConfig } from "../../api/wire/archive";
+import type { ArchiverConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
-import { keepArchive } from "./archive";
+import { runArchiver } from "./archive";
 
 test("does not release any backup for deletion before it has read the store", async () => {
   const directory = await mkdtemp(join(tmpdir(), "porpoise-archiver-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const ending = new AbortController();
   const states: ArchiveState[] = [];
-  await keepArchive({ key: join(directory, "missing"), keepMs: 0 } as ArchiveConfig, {
+  await runArchiver({ key: join(directory, "missing"), keepMs: 0 } as ArchiverConfig, {
     signal: ending.signal,
-    async tell(state) {
+    async reportState(state) {
       states.push(state);
       ending.abort();
     },

@@ -1,28 +1,28 @@
 /** Pure functions that decide where archiving starts or resumes. */
-import type { ArchivedPiece } from "../../api/wire/archive";
-import type { ForkCause } from "../../api/wire/archiveState";
-import type { CommitStamp, Timeline } from "../../api/wire/timeline";
+import type { ArchiveSegment } from "../../api/wire/archive";
+import type { TimelineForkCause } from "../../api/wire/archiveState";
+import type { CommitStamp, ArchiveTimeline } from "../../api/wire/timeline";
 import {
-  containsGtid,
-  EMPTY,
+  containsGtidSet,
+  EMPTY_GTID_SET,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidSet,
 } from "../../api/mysql/gtid";
 
 /** Returns every GTID that the archive accounts for up to and including this segment, gaps included. */
-export const knownAfter = ({ before, lost = "", gtids }: ArchivedPiece): GtidSet =>
-  [before, lost, gtids].map(parseGtidSet).reduce(unionGtid);
+export const getGtidsAfterSegment = ({ before, lost = "", gtids }: ArchiveSegment): GtidSet =>
+  [before, lost, gtids].map(parseGtidSet).reduce(unionGtidSets);
 
-export interface Primary {
+export interface PrimaryGtidState {
   /** The transactions that the primary has committed. */
   readonly gtids: GtidSet;
   /** The transactions that are no longer in its binary logs. */
   readonly purged: GtidSet;
 }
 
-export interface Beginning {
+export interface ArchiveStartPoint {
   readonly before: GtidSet;
   /** A gap after `before`, which the next segment records. */
   readonly lost: GtidSet;
@@ -33,21 +33,26 @@ export interface Beginning {
   /** No member could confirm the last archived transaction, so the gap after it must not be filled. */
   readonly isUnverified?: boolean;
   /** The next segment starts this timeline. */
-  readonly fork?: { readonly timeline: Timeline; readonly cause: ForkCause };
+  readonly fork?: { readonly timeline: ArchiveTimeline; readonly cause: TimelineForkCause };
 }
 
 /**
  * @param known the archived transactions, or undefined if the archive is empty
  * @param bases the GTID sets of the complete backups, oldest first
  */
-export function beginningOf(
+export function computeArchiveStartPoint(
   known: GtidSet | undefined,
   bases: readonly GtidSet[],
-  { gtids: executed, purged }: Primary,
-): Beginning {
+  { gtids: executed, purged }: PrimaryGtidState,
+): ArchiveStartPoint {
   if (known === undefined) {
-    const leadsOn = (base: GtidSet): boolean => containsGtid(base, purged) && containsGtid(executed, base);
-    return { before: bases.find(leadsOn) ?? executed, lost: EMPTY, undone: EMPTY };
+    const isContinuedByLogs = (base: GtidSet): boolean =>
+      containsGtidSet(base, purged) && containsGtidSet(executed, base);
+    return {
+      before: bases.find(isContinuedByLogs) ?? executed,
+      lost: EMPTY_GTID_SET,
+      undone: EMPTY_GTID_SET,
+    };
   }
-  return { before: known, lost: subtractGtid(purged, known), undone: subtractGtid(known, executed) };
+  return { before: known, lost: subtractGtidSet(purged, known), undone: subtractGtidSet(known, executed) };
 }

@@ -1,12 +1,18 @@
 /** Reads from a server's binary log when its transactions were committed (docs/adr/0044). */
-import { MAGIC } from "../../api/mysql/binlog";
-import { containsGtid, countGtid, hasGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
+import { BINLOG_MAGIC } from "../../api/mysql/binlog";
+import { containsGtidSet, countGtids, hasGtid, subtractGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { CommitStamp } from "../../api/wire/timeline";
 import { formatCount } from "../../lib/formatCount";
-import { transactionsOf } from "../replay/transactions";
-import { connect, Dump, readLogs, readServer, type Where } from "./source";
-import { timeOf } from "./spool";
-import { beforeLastLog, lastOfEach, transactionsFrom } from "./withoutEffect";
+import { readBinlogTransactions } from "../replay/transactions";
+import {
+  connectToBinlogSource,
+  BinlogStream,
+  withBinlogFileIndex,
+  readServerGtidSnapshot,
+  type BinlogSourceEndpoint,
+} from "./source";
+import { formatCommitTime } from "./spool";
+import { findGtidsBeforeLastBinlog, selectLastGtidPerSource, streamTransactionBytes } from "./withoutEffect";
 
 /** A transaction that is known by its commit time and by a GTID set that contains it. */
 export interface ExpectedCommit {
@@ -14,7 +20,7 @@ export interface ExpectedCommit {
   readonly committedAt: string;
 }
 
-export type CommitSearch =
+export type CommitSearchResult =
   | { readonly result: "found"; readonly stamp: CommitStamp }
   /** The server has used these GTIDs for other transactions. */
   | { readonly result: "different" }
@@ -22,13 +28,13 @@ export type CommitSearch =
   | { readonly result: "unavailable" };
 
 /** Checks whether a server has committed the expected transaction. @throws Error when it cannot be read */
-export async function findCommit(
-  where: Where,
+export async function findCommitInBinlog(
+  endpoint: BinlogSourceEndpoint,
   { among, committedAt }: ExpectedCommit,
-): Promise<CommitSearch> {
-  const { gtids: executed, purged } = await readServer(where);
-  const missing = subtractGtid(among, subtractGtid(executed, purged));
-  for await (const stamp of readStamps(where, executed, subtractGtid(among, missing)))
+): Promise<CommitSearchResult> {
+  const { gtids: executed, purged } = await readServerGtidSnapshot(endpoint);
+  const missing = subtractGtidSet(among, subtractGtidSet(executed, purged));
+  for await (const stamp of readStamps(endpoint, executed, subtractGtidSet(among, missing)))
     if (stamp.committedAt === committedAt) return { result: "found", stamp };
   return { result: missing.size === 0 ? "different" : "unavailable" };
 }
@@ -37,12 +43,19 @@ export async function findCommit(
  * The last transaction of a GTID set, in the order of the server's binary log.
  * @returns undefined when the binary logs do not contain it
  */
-export async function readLastCommit(where: Where, gtids: GtidSet): Promise<CommitStamp | undefined> {
-  const { gtids: executed, purged } = await readServer(where);
-  if (!containsGtid(executed, gtids) || containsGtid(purged, gtids)) return undefined;
-  const earlier = await readLogs(where, (logs) => beforeLastLog(logs, gtids));
+export async function readLastCommitStamp(
+  endpoint: BinlogSourceEndpoint,
+  gtids: GtidSet,
+): Promise<CommitStamp | undefined> {
+  const { gtids: executed, purged } = await readServerGtidSnapshot(endpoint);
+  if (!containsGtidSet(executed, gtids) || containsGtidSet(purged, gtids)) return undefined;
+  const earlier = await withBinlogFileIndex(endpoint, (logs) => findGtidsBeforeLastBinlog(logs, gtids));
   let last: CommitStamp | undefined;
-  for await (const stamp of readStamps(where, executed, lastOfEach(subtractGtid(gtids, earlier))))
+  for await (const stamp of readStamps(
+    endpoint,
+    executed,
+    selectLastGtidPerSource(subtractGtidSet(gtids, earlier)),
+  ))
     last = stamp;
   return last;
 }
@@ -51,25 +64,25 @@ export async function readLastCommit(where: Where, gtids: GtidSet): Promise<Comm
  * The last transaction of a backup, from the server that was copied. A backup is valid without it, and is
  * most needed when that server has just failed, so this never rejects.
  */
-export async function readBackupStamp(
-  where: Where,
+export async function readBackupCommitStamp(
+  endpoint: BinlogSourceEndpoint,
   gtids: GtidSet,
   begunAt: string,
 ): Promise<CommitStamp | undefined> {
   try {
-    const stamp = await readLastCommit(where, gtids);
+    const stamp = await readLastCommitStamp(endpoint, gtids);
     // A server that has restarted since the backup began may be running on other data.
-    return (await hasRunSince(where, begunAt)) ? stamp : undefined;
+    return (await hasRunSince(endpoint, begunAt)) ? stamp : undefined;
   } catch {
     return undefined;
   }
 }
 
-async function hasRunSince(where: Where, moment: string): Promise<boolean> {
-  const elapsedSeconds = Math.floor((Date.now() - Date.parse(moment)) / 1_000);
-  const session = await connect(where);
+async function hasRunSince(endpoint: BinlogSourceEndpoint, time: string): Promise<boolean> {
+  const elapsedSeconds = Math.floor((Date.now() - Date.parse(time)) / 1_000);
+  const session = await connectToBinlogSource(endpoint);
   try {
-    const { Value: uptime } = await session.ask("SHOW GLOBAL STATUS LIKE 'Uptime'");
+    const { Value: uptime } = await session.queryRow("SHOW GLOBAL STATUS LIKE 'Uptime'");
     return Number(uptime) >= elapsedSeconds;
   } finally {
     session.close();
@@ -77,18 +90,22 @@ async function hasRunSince(where: Where, moment: string): Promise<boolean> {
 }
 
 /** `wanted` must be in the server's binary logs. */
-async function* readStamps(where: Where, executed: GtidSet, wanted: GtidSet): AsyncGenerator<CommitStamp> {
-  let remaining = countGtid(wanted);
+async function* readStamps(
+  endpoint: BinlogSourceEndpoint,
+  executed: GtidSet,
+  wanted: GtidSet,
+): AsyncGenerator<CommitStamp> {
+  let remaining = countGtids(wanted);
   if (remaining === 0) return;
-  const dump = await Dump.begin(where, subtractGtid(executed, wanted));
+  const dump = await BinlogStream.begin(endpoint, subtractGtidSet(executed, wanted));
   try {
-    for await (const { gtid, committed } of transactionsOf(asBinaryLog(dump))) {
+    for await (const { gtid, committed } of readBinlogTransactions(asBinaryLog(dump))) {
       // Anything else was committed after `executed` was read, so it follows everything that is wanted.
       if (!hasGtid(wanted, gtid))
         throw new Error(
-          `${where.source.host} did not send ${formatCount(remaining, "requested transaction")} from its binary log`,
+          `${endpoint.source.host} did not send ${formatCount(remaining, "requested transaction")} from its binary log`,
         );
-      yield { gtid, committedAt: timeOf(committed) };
+      yield { gtid, committedAt: formatCommitTime(committed) };
       remaining -= 1;
       if (remaining === 0) return;
     }
@@ -97,7 +114,7 @@ async function* readStamps(where: Where, executed: GtidSet, wanted: GtidSet): As
   }
 }
 
-async function* asBinaryLog(dump: Dump): AsyncGenerator<Buffer> {
-  yield MAGIC;
-  yield* transactionsFrom(dump);
+async function* asBinaryLog(dump: BinlogStream): AsyncGenerator<Buffer> {
+  yield BINLOG_MAGIC;
+  yield* streamTransactionBytes(dump);
 }

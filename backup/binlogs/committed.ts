@@ -2,23 +2,23 @@
  * Polls the source's committed GTID set over a single connection. The connection must be closed as soon as
  * the source becomes read-only, because a stopping mysqld waits ten seconds for open sessions.
  */
-import { EMPTY, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
-import { connect, type Session, type Where } from "./source";
+import { EMPTY_GTID_SET, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { connectToBinlogSource, type BinlogSourceConnection, type BinlogSourceEndpoint } from "./source";
 
-export class Committed {
-  known: GtidSet = EMPTY;
+export class CommittedGtidPoller {
+  known: GtidSet = EMPTY_GTID_SET;
 
   private constructor(
-    private readonly session: Session,
+    private readonly session: BinlogSourceConnection,
     private readonly uuid: string,
   ) {}
 
-  static async open(where: Where): Promise<Committed> {
-    const session = await connect(where);
+  static async open(endpoint: BinlogSourceEndpoint): Promise<CommittedGtidPoller> {
+    const session = await connectToBinlogSource(endpoint);
     try {
-      const { uuid } = await session.ask("SELECT @@server_uuid uuid");
-      const committed = new Committed(session, String(uuid));
-      await committed.ask();
+      const { uuid } = await session.queryRow("SELECT @@server_uuid uuid");
+      const committed = new CommittedGtidPoller(session, String(uuid));
+      await committed.refresh();
       return committed;
     } catch (error) {
       session.socket.destroy();
@@ -27,7 +27,7 @@ export class Committed {
   }
 
   /** @throws Error if the polled server is not the one whose binary log is being read */
-  assertSame(uuid: string): void {
+  assertSameServer(uuid: string): void {
     if (uuid !== this.uuid) throw new Error("another server has become the primary");
   }
 
@@ -35,11 +35,11 @@ export class Committed {
    * @throws Error if the source is unreachable or read-only, in which case it may later discard transactions
    * that it reports
    */
-  async ask(): Promise<void> {
+  async refresh(): Promise<void> {
     // The order matters: a server that is still writable afterwards cannot have reported unacknowledged
     // transactions (see source.ts).
-    const { gtids } = await this.session.ask("SELECT @@GLOBAL.gtid_executed gtids");
-    const { closed } = await this.session.ask("SELECT @@GLOBAL.super_read_only closed");
+    const { gtids } = await this.session.queryRow("SELECT @@GLOBAL.gtid_executed gtids");
+    const { closed } = await this.session.queryRow("SELECT @@GLOBAL.super_read_only closed");
     if (Number(closed) !== 0) throw new Error("the source server is read-only, so it is not the primary");
     this.known = parseGtidSet(String(gtids));
   }

@@ -1,6 +1,6 @@
 /** Pure encoders for the binary log format: GTID sets, dump requests and segment headers. */
 import { crc32 } from "node:zlib";
-import { EVENT, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
+import { BINLOG_EVENT, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
 
 const CHECKSUM_BYTES = 4;
@@ -9,9 +9,9 @@ const CRC32 = 1;
  * The offset of the creation time in a format description event, after the format and server versions. A time
  * of 0 means that the log is not the first since the server started.
  */
-const CREATED_AT = HEADER_BYTES + 52;
+const CREATED_AT_OFFSET = EVENT_HEADER_BYTES + 52;
 
-function whole(value: number): Buffer {
+function encodeUint64(value: number): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64LE(BigInt(value));
   return bytes;
@@ -22,15 +22,15 @@ function whole(value: number): Buffer {
  */
 export function encodeGtidSet(set: GtidSet): Buffer {
   const isTagged = [...set.keys()].some((source) => source.includes(":"));
-  const count = whole(set.size);
+  const count = encodeUint64(set.size);
   const head = isTagged ? Buffer.concat([Buffer.of(1), count.subarray(0, 6), Buffer.of(1)]) : count;
   const sources = [...set].map(([source, intervals]) => {
     const [uuid = "", tag = ""] = source.split(":");
     return Buffer.concat([
       Buffer.from(uuid.replaceAll("-", ""), "hex"),
       ...(isTagged ? [Buffer.of(tag.length << 1), Buffer.from(tag, "latin1")] : []),
-      whole(intervals.length),
-      ...intervals.flatMap(([first, last]) => [whole(first), whole(last + 1)]),
+      encodeUint64(intervals.length),
+      ...intervals.flatMap(([first, last]) => [encodeUint64(first), encodeUint64(last + 1)]),
     ]);
   });
   return Buffer.concat([head, ...sources]);
@@ -39,7 +39,7 @@ export function encodeGtidSet(set: GtidSet): Buffer {
 const BINLOG_DUMP = 0x12;
 
 /** Encodes a request to stream the binary log indefinitely from a file position. */
-export function dumpCommandAt(file: string, position: number, serverId: number): Buffer {
+export function encodeBinlogDumpCommand(file: string, position: number, serverId: number): Buffer {
   const head = Buffer.alloc(11);
   head.writeUInt8(BINLOG_DUMP, 0);
   head.writeUInt32LE(position, 1);
@@ -52,14 +52,14 @@ const BINLOG_DUMP_GTID = 0x1e;
 const THROUGH_GTID = 4;
 
 /** Encodes a request to stream, indefinitely, every transaction that is not in `known`. */
-export function dumpCommand(known: GtidSet, serverId: number): Buffer {
+export function encodeBinlogDumpGtidCommand(known: GtidSet, serverId: number): Buffer {
   const set = encodeGtidSet(known);
   const head = Buffer.alloc(23);
   head.writeUInt8(BINLOG_DUMP_GTID, 0);
   head.writeUInt16LE(THROUGH_GTID, 1);
   head.writeUInt32LE(serverId, 3);
   // The file name is empty, and the position is 4, just after the magic number.
-  head.writeUInt32LE(MAGIC.length, 11);
+  head.writeUInt32LE(BINLOG_MAGIC.length, 11);
   head.writeUInt32LE(set.length, 19);
   return Buffer.concat([head, set]);
 }
@@ -68,12 +68,12 @@ export function dumpCommand(known: GtidSet, serverId: number): Buffer {
  * Checks whether two format description events have the same server version, header sizes and checksum
  * algorithm.
  */
-export function isSameFormat(one: Buffer, other: Buffer): boolean {
-  const said = (event: Buffer): Buffer[] => [
-    event.subarray(HEADER_BYTES, CREATED_AT),
-    event.subarray(CREATED_AT + 4, event.length - CHECKSUM_BYTES),
+export function isSameBinlogFormat(one: Buffer, other: Buffer): boolean {
+  const getFormatFields = (event: Buffer): Buffer[] => [
+    event.subarray(EVENT_HEADER_BYTES, CREATED_AT_OFFSET),
+    event.subarray(CREATED_AT_OFFSET + 4, event.length - CHECKSUM_BYTES),
   ];
-  return Buffer.concat(said(one)).equals(Buffer.concat(said(other)));
+  return Buffer.concat(getFormatFields(one)).equals(Buffer.concat(getFormatFields(other)));
 }
 
 /**
@@ -81,24 +81,24 @@ export function isSameFormat(one: Buffer, other: Buffer): boolean {
  * event that the server sent. Its in-use flag and server start time do not apply to a segment and are
  * cleared.
  */
-export function pieceHead(description: Buffer, previous: GtidSet): Buffer {
+export function encodeSegmentHeader(description: Buffer, previous: GtidSet): Buffer {
   const own = Buffer.from(description);
   own.writeUInt16LE(0, 17);
-  own.writeUInt32LE(0, CREATED_AT);
-  own.writeUInt32LE(MAGIC.length + own.length, 13);
+  own.writeUInt32LE(0, CREATED_AT_OFFSET);
+  own.writeUInt32LE(BINLOG_MAGIC.length + own.length, 13);
   own.writeUInt32LE(crc32(own.subarray(0, -CHECKSUM_BYTES)), own.length - CHECKSUM_BYTES);
-  return Buffer.concat([MAGIC, own, previousGtids(own, encodeGtidSet(previous))]);
+  return Buffer.concat([BINLOG_MAGIC, own, encodePreviousGtidsEvent(own, encodeGtidSet(previous))]);
 }
 
-function previousGtids(description: Buffer, set: Buffer): Buffer {
+function encodePreviousGtidsEvent(description: Buffer, set: Buffer): Buffer {
   const hasChecksum = description.readUInt8(description.length - CHECKSUM_BYTES - 1) === CRC32;
-  const length = HEADER_BYTES + set.length + (hasChecksum ? CHECKSUM_BYTES : 0);
-  const header = Buffer.alloc(HEADER_BYTES);
+  const length = EVENT_HEADER_BYTES + set.length + (hasChecksum ? CHECKSUM_BYTES : 0);
+  const header = Buffer.alloc(EVENT_HEADER_BYTES);
   description.copy(header, 0, 0, 4); // Timestamp.
-  header.writeUInt8(EVENT.previousGtids, 4);
+  header.writeUInt8(BINLOG_EVENT.previousGtids, 4);
   description.copy(header, 5, 5, 9); // Server ID.
   header.writeUInt32LE(length, 9);
-  header.writeUInt32LE(MAGIC.length + description.length + length, 13);
+  header.writeUInt32LE(BINLOG_MAGIC.length + description.length + length, 13);
   header.writeUInt16LE(IGNORABLE, 17);
   const event = Buffer.concat([header, set]);
   if (!hasChecksum) return event;

@@ -2,16 +2,16 @@
  * Parses the packets of a binary log stream into events, without I/O. An event can be a gigabyte long (a
  * large row or a compressed transaction), so it is forwarded in chunks as they arrive.
  */
-import { EVENT, eventHeader, HEADER_BYTES } from "../../api/mysql/binlog";
+import { BINLOG_EVENT, parseBinlogEventHeader, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
 
-export type Sent =
+export type BinlogEventChunk =
   /** A complete metadata event, with header, body and checksum. */
   | { readonly type: number; readonly event: Buffer }
   /** The next bytes of any other event. */
   | { readonly type?: undefined; readonly bytes: Buffer };
 
 /** The server ended the binary log stream with an error packet. */
-export class ReplicationRefused extends Error {
+export class BinlogStreamError extends Error {
   constructor(
     readonly errno: number,
     message: string,
@@ -21,27 +21,28 @@ export class ReplicationRefused extends Error {
 }
 
 /** Events that belong to no transaction: stop, rotate, heartbeat and previous GTIDs. */
-export const ABOUT_FILES: ReadonlySet<number> = new Set([
-  EVENT.stop,
-  EVENT.rotate,
-  EVENT.heartbeat,
-  EVENT.heartbeatV2,
-  EVENT.previousGtids,
+export const BINLOG_CONTROL_EVENT_TYPES: ReadonlySet<number> = new Set([
+  BINLOG_EVENT.stop,
+  BINLOG_EVENT.rotate,
+  BINLOG_EVENT.heartbeat,
+  BINLOG_EVENT.heartbeatV2,
+  BINLOG_EVENT.previousGtids,
 ]);
-const KEPT_WHOLE: ReadonlySet<number> = new Set([
-  EVENT.formatDescription,
-  EVENT.anonymous,
-  EVENT.gtid,
-  EVENT.taggedGtid,
+const BUFFERED_EVENT_TYPES: ReadonlySet<number> = new Set([
+  BINLOG_EVENT.formatDescription,
+  BINLOG_EVENT.anonymous,
+  BINLOG_EVENT.gtid,
+  BINLOG_EVENT.taggedGtid,
 ]);
 
-const isPassedOn = (type: number): boolean => !ABOUT_FILES.has(type) && !KEPT_WHOLE.has(type);
+const isStreamed = (type: number): boolean =>
+  !BINLOG_CONTROL_EVENT_TYPES.has(type) && !BUFFERED_EVENT_TYPES.has(type);
 
 /** A longer payload continues in the next packet. */
-const PACKET_MAX = 0xffffff;
+const MAX_PACKET_BYTES = 0xffffff;
 const [OK, ERROR] = [0x00, 0xff];
 
-class Gathered {
+class ByteAccumulator {
   private parts: Buffer[] = [];
   private have = 0;
 
@@ -59,23 +60,23 @@ class Gathered {
   }
 }
 
-export class EventReader {
-  private readonly packetHead = new Gathered();
+export class BinlogEventReader {
+  private readonly packetHead = new ByteAccumulator();
   private packetLeft = 0;
   private continues = false;
   /** The length of the payload's first packet. */
   private payloadBytes = 0;
-  private readonly held = new Gathered();
+  private readonly held = new ByteAccumulator();
   /** The payload's status byte, or undefined if that byte comes next. */
   private status: number | undefined;
   private event: { readonly header: Buffer; readonly type: number; left: number } | undefined;
 
   /** With `aboutFiles`, the reader also returns complete control events. */
-  constructor(private readonly wanted: { readonly aboutFiles?: boolean } = {}) {}
+  constructor(private readonly options: { readonly aboutFiles?: boolean } = {}) {}
 
   /** @throws BinlogStreamError for an error packet, or Error for any other unexpected packet */
-  read(chunk: Buffer): Sent[] {
-    const sent: Sent[] = [];
+  read(chunk: Buffer): BinlogEventChunk[] {
+    const sent: BinlogEventChunk[] = [];
     for (let rest = chunk; rest.length > 0;) {
       if (this.packetLeft === 0) {
         const { all, rest: after } = this.packetHead.take(rest, 4);
@@ -96,11 +97,11 @@ export class EventReader {
       this.status = undefined;
       this.payloadBytes = length;
     }
-    this.continues = length === PACKET_MAX;
+    this.continues = length === MAX_PACKET_BYTES;
     this.packetLeft = length;
   }
 
-  private readPayload(payload: Buffer, sent: Sent[]): void {
+  private readPayload(payload: Buffer, sent: BinlogEventChunk[]): void {
     let rest = payload;
     if (this.status === undefined) {
       this.status = rest.readUInt8(0);
@@ -112,18 +113,21 @@ export class EventReader {
       rest = this.event ? this.readBody(this.event, rest, sent) : this.readHeader(rest, sent);
   }
 
-  private readHeader(bytes: Buffer, sent: Sent[]): Buffer {
-    const { all, rest } = this.held.take(bytes, HEADER_BYTES);
+  private readHeader(bytes: Buffer, sent: BinlogEventChunk[]): Buffer {
+    const { all, rest } = this.held.take(bytes, EVENT_HEADER_BYTES);
     if (all === undefined) return rest;
-    const { type, length } = eventHeader(all);
-    this.event = { header: all, type, left: length - HEADER_BYTES };
-    if (isPassedOn(type)) sent.push({ bytes: all });
+    const { type, length } = parseBinlogEventHeader(all);
+    this.event = { header: all, type, left: length - EVENT_HEADER_BYTES };
+    if (isStreamed(type)) sent.push({ bytes: all });
     return rest;
   }
 
-  private readBody(event: NonNullable<typeof this.event>, bytes: Buffer, sent: Sent[]): Buffer {
+  private readBody(event: NonNullable<typeof this.event>, bytes: Buffer, sent: BinlogEventChunk[]): Buffer {
     const { header, type } = event;
-    if (KEPT_WHOLE.has(type) || (this.wanted.aboutFiles === true && ABOUT_FILES.has(type))) {
+    if (
+      BUFFERED_EVENT_TYPES.has(type) ||
+      (this.options.aboutFiles === true && BINLOG_CONTROL_EVENT_TYPES.has(type))
+    ) {
       const { all, rest } = this.held.take(bytes, event.left);
       if (all === undefined) return rest;
       sent.push({ type, event: Buffer.concat([header, all]) });
@@ -131,7 +135,7 @@ export class EventReader {
       return rest;
     }
     const body = bytes.subarray(0, event.left);
-    if (isPassedOn(type) && body.length > 0) sent.push({ bytes: body });
+    if (isStreamed(type) && body.length > 0) sent.push({ bytes: body });
     event.left -= body.length;
     if (event.left === 0) this.event = undefined;
     return bytes.subarray(body.length);
@@ -140,6 +144,6 @@ export class EventReader {
   /** An error packet holds the error number, `#`, a five-character SQLSTATE and the message. */
   private readError(bytes: Buffer): void {
     const { all } = this.held.take(bytes, this.payloadBytes - 1);
-    if (all) throw new ReplicationRefused(all.readUInt16LE(0), all.subarray(8).toString("utf8"));
+    if (all) throw new BinlogStreamError(all.readUInt16LE(0), all.subarray(8).toString("utf8"));
   }
 }

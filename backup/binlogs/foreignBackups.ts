@@ -3,19 +3,25 @@
  * window, nor decide which segments are deleted (docs/adr/0044).
  */
 import { hasGtid } from "../../api/mysql/gtid";
-import { beganAfter, windowOf, type Base } from "../../api/plan/retention";
-import type { History } from "../replay/history";
-import { containsCommit, isOvertaken, timelineAt, timelinesOf, type Timelines } from "../replay/timelines";
-import { NoObject, StoreError } from "../store/store";
-import { outlineOf, type ArchiveProgress } from "./archiveProgress";
-import { knownAfter } from "./beginning";
+import { backupStartedAfter, computeRecoveryWindow, type BaseBackup } from "../../api/plan/retention";
+import type { ArchiveHistory } from "../replay/history";
+import {
+  timelineContainsCommit,
+  isBackupRolledBack,
+  findTimelineAtTime,
+  splitArchiveIntoTimelines,
+  type ArchiveTimelines,
+} from "../replay/timelines";
+import { ObjectNotFoundError, StoreError } from "../store/store";
+import { buildArchiveOutline, type ArchiveProgress } from "./archiveProgress";
+import { getGtidsAfterSegment } from "./beginning";
 
 function isStoreUnavailable(error: unknown): boolean {
-  if (error instanceof StoreError) return !(error instanceof NoObject);
+  if (error instanceof StoreError) return !(error instanceof ObjectNotFoundError);
   return error instanceof Error && isStoreUnavailable(error.cause);
 }
 
-export class ForeignBackups {
+export class ForeignBackupDetector {
   /**
    * Results by backup path. A check may read a whole segment, so each backup is checked once, and only when
    * it is relied on.
@@ -24,43 +30,46 @@ export class ForeignBackups {
 
   /** Checks the backups that the window relies on. */
   async check(
-    bases: readonly Base[],
+    bases: readonly BaseBackup[],
     progress: ArchiveProgress,
     since: Date,
-    openArchive: () => Promise<History>,
+    openArchive: () => Promise<ArchiveHistory>,
   ): Promise<void> {
     const { last } = progress;
     if (last === undefined) return;
-    let timelines: Timelines | undefined;
+    let timelines: ArchiveTimelines | undefined;
     for (;;) {
       const candidates = this.exclude(bases, progress);
-      const { needs, from } = windowOf(candidates, outlineOf(progress), since);
+      const { needs, from } = computeRecoveryWindow(candidates, buildArchiveOutline(progress), since);
       const base = candidates.find(
         ({ path, endedAt, lastTransaction }) =>
           (needs.includes(path) || endedAt === from) &&
           !this.isForeign.has(path) &&
           lastTransaction !== undefined &&
-          hasGtid(knownAfter(last), lastTransaction.gtid),
+          hasGtid(getGtidsAfterSegment(last), lastTransaction.gtid),
       );
       if (base?.lastTransaction === undefined) return;
-      timelines ??= await timelinesOf(await openArchive());
-      const timeline = timelineAt(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
-      const isContained = await containsCommit(timeline, base.lastTransaction).catch((error: unknown) => {
-        if (isStoreUnavailable(error)) throw error;
-        // An old segment that is damaged or uses a previous key must not stop new segments from being
-        // archived.
-        return undefined;
-      });
+      timelines ??= await splitArchiveIntoTimelines(await openArchive());
+      const timeline = findTimelineAtTime(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
+      const isContained = await timelineContainsCommit(timeline, base.lastTransaction).catch(
+        (error: unknown) => {
+          if (isStoreUnavailable(error)) throw error;
+          // An old segment that is damaged or uses a previous key must not stop new segments from being
+          // archived.
+          return undefined;
+        },
+      );
       this.isForeign.set(base.path, isContained === false);
     }
   }
 
   /** The backups that are not known to be foreign. */
-  exclude(bases: readonly Base[], { last }: ArchiveProgress): readonly Base[] {
+  exclude(bases: readonly BaseBackup[], { last }: ArchiveProgress): readonly BaseBackup[] {
     const startedAt = last?.timeline?.startedAt;
     return bases.filter(
       (base) =>
-        this.isForeign.get(base.path) !== true && !(beganAfter(base, startedAt) && isOvertaken(last, base)),
+        this.isForeign.get(base.path) !== true &&
+        !(backupStartedAfter(base, startedAt) && isBackupRolledBack(last, base)),
     );
   }
 }

@@ -3,16 +3,20 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { pieceNumber } from "../../api/wire/archive";
+import { formatSegmentNumber } from "../../api/wire/archive";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import { windowOf } from "../../api/plan/retention";
-import { random } from "../../testkit/random";
-import { committedAt, isRestorable, story } from "../../test/samples/archived";
-import { beginningOf } from "./beginning";
-import { openStore } from "../store/open";
-import { Pieces } from "./pieces";
-import { outlineOf, readArchiveProgress, type ArchiveProgress } from "./archiveProgress";
-import { firstNeeded, goneOf, rivalsIn, tidyUp } from "./tidy";
+import { computeRecoveryWindow } from "../../api/plan/retention";
+import { createSeededRandom } from "../../testkit/random";
+import {
+  getSampleCommitTime,
+  isTransactionRestorable,
+  generateArchiveHistory,
+} from "../../test/samples/archived";
+import { computeArchiveStartPoint } from "./beginning";
+import { openBackupStore } from "../store/open";
+import { BinlogSegmentStore } from "./pieces";
+import { buildArchiveOutline, readArchiveProgress, type ArchiveProgress } from "./archiveProgress";
+import { findFirstNeededSegment, selectObjectsToPrune, findDuplicateSegmentData, pruneArchive } from "./tidy";
 
 const A = "aaaaaaaa-0000-0000-0000-000000000001";
 const B = "bbbbbbbb-0000-0000-0000-000000000002";
@@ -64,7 +68,7 @@ describe("archive start point", () => {
     },
   ];
   test.each(cases)("$name", ({ known, bases = [], executed, purged = "", expected }) => {
-    const { before, lost, undone } = beginningOf(
+    const { before, lost, undone } = computeArchiveStartPoint(
       known === undefined ? undefined : parseGtidSet(known),
       bases.map(parseGtidSet),
       { gtids: parseGtidSet(executed), purged: parseGtidSet(purged) },
@@ -76,22 +80,28 @@ describe("archive start point", () => {
 
 describe("recovery window of a generated history", () => {
   const seeds = Array.from({ length: 500 }, (_, at) => at + 1);
-  const told = (seed: number) => {
-    const next = random(seed);
-    const made = story(next);
+  const generateCase = (seed: number) => {
+    const next = createSeededRandom(seed);
+    const made = generateArchiveHistory(next);
     const { pieces, reached, count } = made;
     const standing: ArchiveProgress = { first: pieces[0], last: pieces.at(-1), reached, bytes: 0 };
-    const since = new Date(Date.parse(committedAt(Math.floor(next() * count))));
+    const since = new Date(Date.parse(getSampleCommitTime(Math.floor(next() * count))));
     const all = Array.from({ length: count }, (_, at) => at + 1);
-    return { ...made, standing, since, all, window: windowOf(made.bases, outlineOf(standing), since) };
+    return {
+      ...made,
+      standing,
+      since,
+      all,
+      window: computeRecoveryWindow(made.bases, buildArchiveOutline(standing), since),
+    };
   };
 
   test("every point in the window is restorable, and no later point is", () => {
     for (const seed of seeds) {
-      const { bases, pieces, all, window } = told(seed);
-      const can = all.filter((each) => isRestorable(each, bases, pieces)).map(committedAt);
+      const { bases, pieces, all, window } = generateCase(seed);
+      const can = all.filter((each) => isTransactionRestorable(each, bases, pieces)).map(getSampleCommitTime);
       const { from = "", to = "" } = window;
-      const named = all.map(committedAt).filter((each) => each >= from && each <= to);
+      const named = all.map(getSampleCommitTime).filter((each) => each >= from && each <= to);
       expect(can, `seed ${seed}`).toEqual(expect.arrayContaining(named));
       expect(
         can.filter((each) => each > to),
@@ -103,23 +113,25 @@ describe("recovery window of a generated history", () => {
   test("pruning keeps every point in the retention period restorable", async () => {
     let gone = 0;
     for (const seed of seeds) {
-      const { bases, pieces, all, since, standing, window } = told(seed);
+      const { bases, pieces, all, since, standing, window } = generateCase(seed);
       const kept = bases.filter(({ path }) => window.needs.includes(path));
       const oldest = kept.find(({ path }) => path === window.needs[0]);
       const read = (number: number) => Promise.resolve(pieces[number - 1]);
-      const from = oldest ? await firstNeeded(read, standing, oldest) : 0;
+      const from = oldest ? await findFirstNeededSegment(read, standing, oldest) : 0;
       const left = pieces.filter(({ number }) => number >= from);
       gone += pieces.length - left.length;
-      const recent = all.filter((each) => committedAt(each) >= since.toISOString());
+      const recent = all.filter((each) => getSampleCommitTime(each) >= since.toISOString());
       const can = (...by: [typeof bases, typeof pieces]) =>
-        recent.filter((each) => isRestorable(each, ...by));
+        recent.filter((each) => isTransactionRestorable(each, ...by));
       expect(can(kept, left), `seed ${seed}`).toEqual(can(bases, pieces));
     }
     expect(gone).toBeGreaterThan(seeds.length);
   });
 
   test("reports a gap until a backup contains the lost transactions", () => {
-    const { bases, window, standing } = told(seeds.find((seed) => told(seed).window.gap !== undefined) ?? 0);
+    const { bases, window, standing } = generateCase(
+      seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0,
+    );
     const { gap } = window;
     const later = {
       path: "later",
@@ -127,7 +139,9 @@ describe("recovery window of a generated history", () => {
       endedAt: standing.reached?.at ?? "",
     };
     expect(gap).toEqual(standing.last?.gaps?.at(-1));
-    expect(windowOf([...bases, later], outlineOf(standing), new Date()).gap).toBeUndefined();
+    expect(
+      computeRecoveryWindow([...bases, later], buildArchiveOutline(standing), new Date()).gap,
+    ).toBeUndefined();
   });
 });
 
@@ -135,30 +149,32 @@ describe("archive pruning", () => {
   test("deletes unneeded segments and the leftovers of killed archivers from a store", async () => {
     const path = mkdtempSync(join(tmpdir(), "archive-"));
     try {
-      const { pieces, bases, reached } = story(random(20));
+      const { pieces, bases, reached } = generateArchiveHistory(createSeededRandom(20));
       const folder = join(path, "id", "log");
       mkdirSync(folder, { recursive: true });
       for (const piece of pieces) {
-        const name = `${pieceNumber(piece.number)}-aa.binlog.zst`;
+        const name = `${formatSegmentNumber(piece.number)}-aa.binlog.zst`;
         const whole = { ...piece, data: name, sha256: "0".repeat(64) };
-        writeFileSync(join(folder, `${pieceNumber(piece.number)}.json`), JSON.stringify(whole));
+        writeFileSync(join(folder, `${formatSegmentNumber(piece.number)}.json`), JSON.stringify(whole));
         for (const data of [name, name.replace("-aa", "-bb")]) writeFileSync(join(folder, data), "");
       }
       writeFileSync(join(folder, "reached.json"), JSON.stringify(reached));
-      const archive = new Pieces(await openStore({ kind: "directory", path }), "id");
+      const archive = new BinlogSegmentStore(await openBackupStore({ kind: "directory", path }), "id");
       const standing = await readArchiveProgress(archive);
       const base = bases.at(-1);
-      await tidyUp(archive, standing, base);
-      const left = pieces.filter(({ number }) => existsSync(join(folder, `${pieceNumber(number)}.json`)));
+      await pruneArchive(archive, standing, base);
+      const left = pieces.filter(({ number }) =>
+        existsSync(join(folder, `${formatSegmentNumber(number)}.json`)),
+      );
       const gone = pieces.length - left.length;
       expect([gone > 2, left.length > 2]).toEqual([true, true]);
       const names = left.flatMap(({ number }) => [
-        `${pieceNumber(number)}-aa.binlog.zst`,
-        `${pieceNumber(number)}.json`,
+        `${formatSegmentNumber(number)}-aa.binlog.zst`,
+        `${formatSegmentNumber(number)}.json`,
       ]);
       expect(readdirSync(folder).sort()).toEqual([...names, "reached.json"].sort());
       expect((await readArchiveProgress(archive)).first?.number).toBe(gone + 1);
-      await tidyUp(archive, await readArchiveProgress(archive), undefined);
+      await pruneArchive(archive, await readArchiveProgress(archive), undefined);
       expect(readdirSync(folder)).toHaveLength(names.length + 1);
     } finally {
       rmSync(path, { recursive: true });
@@ -172,14 +188,14 @@ describe("archive pruning", () => {
 
   test("selects only segments before the first needed one and data without a manifest", () => {
     const there = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
-    expect(goneOf(there, 3)).toEqual({ manifests: [json(2)], data: [data(1), data(2)] });
-    expect(goneOf(there, 0)).toEqual({ manifests: [], data: [data(1)] });
-    expect(goneOf([], 3)).toEqual({ manifests: [], data: [] });
+    expect(selectObjectsToPrune(there, 3)).toEqual({ manifests: [json(2)], data: [data(1), data(2)] });
+    expect(selectObjectsToPrune(there, 0)).toEqual({ manifests: [], data: [data(1)] });
+    expect(selectObjectsToPrune([], 3)).toEqual({ manifests: [], data: [] });
   });
 
   test("finds segments that have more than one data object", () => {
     const there = objects(json(1), data(1), data(1, "bb"), json(2), data(2), data(3), data(3, "bb"));
-    expect([...rivalsIn(there, 0)]).toEqual([
+    expect([...findDuplicateSegmentData(there, 0)]).toEqual([
       [1, [data(1), data(1, "bb")]],
       [3, [data(3), data(3, "bb")]],
     ]);

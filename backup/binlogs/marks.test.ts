@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { ArchivedPiece, ArchiveReached } from "../../api/wire/archive";
-import { openStore } from "../store/open";
-import { Kept, type Store } from "../store/store";
-import { Pieces } from "./pieces";
+import type { ArchiveSegment, ArchiveCheckpoint } from "../../api/wire/archive";
+import { openBackupStore } from "../store/open";
+import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
+import { BinlogSegmentStore } from "./pieces";
 import { readArchiveProgress } from "./archiveProgress";
-import { tidyUp } from "./tidy";
+import { pruneArchive } from "./tidy";
 
 const ID = "5e0c1f7a-0000-4000-8000-000000000001";
 const OTHER = "5e0c1f7a-0000-4000-8000-000000000002";
@@ -18,114 +18,123 @@ const LOG = `${ID}/log`;
 const [KEY, FORMER] = ["a", "b"].map((digit) => Buffer.from(digit.repeat(64), "hex"));
 
 let folder: string;
-let store: Store;
+let store: BackupObjectStore;
 /** The keys of the written objects, in order. */
 let written: string[];
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "marks-"));
   written = [];
-  const directory = await openStore({ kind: "directory", path: folder });
-  store = Object.assign(Object.create(directory) as Store, {
+  const directory = await openBackupStore({ kind: "directory", path: folder });
+  store = Object.assign(Object.create(directory) as BackupObjectStore, {
     put: (key: string, body: Readable) => (written.push(key), directory.put(key, body)),
   });
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const namesOf = async (where: Store): Promise<string[]> => {
+const listNames = async (where: BackupObjectStore): Promise<string[]> => {
   const names: string[] = [];
   for await (const { key } of where.list(`${LOG}/`)) names.push(key.slice(LOG.length + 1));
   return names.sort();
 };
-const reached = (second: number, last = 1): ArchiveReached => ({
+const reached = (second: number, last = 1): ArchiveCheckpoint => ({
   format: 1,
   at: `2026-11-22T02:30:0${second}.123456Z`,
   gtids: `${SERVER}:1-${last}`,
   number: 0,
 });
 /** Stores a segment with a single transaction. */
-async function store1(pieces: Pieces, number: number): Promise<ArchivedPiece | undefined> {
+async function storeSegment(
+  segments: BinlogSegmentStore,
+  number: number,
+): Promise<ArchiveSegment | undefined> {
   const at = reached(number).at;
   const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
   const before = number === 1 ? "" : `${SERVER}:1-${number - 1}`;
   const facts = { before, gtids: `${SERVER}:${number}`, firstCommit: at, lastCommit: at };
-  return pieces.add(number, { data, facts: { ...facts, serverUuid: SERVER, version: "9.7.4" } });
+  return segments.add(number, { data, facts: { ...facts, serverUuid: SERVER, version: "9.7.4" } });
 }
 
 test("skips checkpoints while nothing is committed and stores the latest one on flush", async () => {
-  const pieces = new Pieces(store, ID);
-  for (const second of [1, 2, 3]) await pieces.marks.write(reached(second));
+  const segments = new BinlogSegmentStore(store, ID);
+  for (const second of [1, 2, 3]) await segments.marks.write(reached(second));
   expect(written).toHaveLength(1);
-  expect(await pieces.reached()).toEqual(reached(3));
-  expect(await new Pieces(store, ID).reached()).toEqual(reached(1));
-  await pieces.marks.write(reached(4, 2));
+  expect(await segments.readCheckpoint()).toEqual(reached(3));
+  expect(await new BinlogSegmentStore(store, ID).readCheckpoint()).toEqual(reached(1));
+  await segments.marks.write(reached(4, 2));
   expect(written).toHaveLength(2);
-  await pieces.marks.write(reached(5, 2));
-  await pieces.marks.settle();
-  await pieces.marks.settle();
+  await segments.marks.write(reached(5, 2));
+  await segments.marks.flush();
+  await segments.marks.flush();
   expect(written).toHaveLength(3);
-  expect(await new Pieces(store, ID).reached()).toEqual(reached(5, 2));
+  expect(await new BinlogSegmentStore(store, ID).readCheckpoint()).toEqual(reached(5, 2));
 });
 
 test("writes a new checkpoint object each time when the store forbids overwriting and deleting", async () => {
   let isKept = true;
-  const refuse = (): Promise<never> => Promise.reject(new Kept("not before tomorrow"));
-  const strict: Store = Object.assign(Object.create(store) as Store, {
+  const refuse = (): Promise<never> => Promise.reject(new RetentionPolicyError("not before tomorrow"));
+  const strict: BackupObjectStore = Object.assign(Object.create(store) as BackupObjectStore, {
     delete: (keys: readonly string[]) => (isKept && keys.length > 0 ? refuse() : store.delete(keys)),
     put: async (key: string, body: Readable) =>
-      isKept && (await namesOf(store)).includes(key.slice(LOG.length + 1)) ? refuse() : store.put(key, body),
+      isKept && (await listNames(store)).includes(key.slice(LOG.length + 1))
+        ? refuse()
+        : store.put(key, body),
   });
-  const pieces = new Pieces(strict, ID);
+  const segments = new BinlogSegmentStore(strict, ID);
   for (const number of [1, 2, 3]) {
-    await store1(pieces, number);
-    await pieces.marks.write(reached(number, number));
+    await storeSegment(segments, number);
+    await segments.marks.write(reached(number, number));
   }
   const names = ["reached-20261122T023002.123456Z.json", "reached-20261122T023003.123456Z.json"];
-  expect((await namesOf(strict)).slice(6)).toEqual([...names, "reached.json"]);
-  const standing = await readArchiveProgress(new Pieces(strict, ID));
-  expect(standing.reached).toEqual(reached(3, 3));
+  expect((await listNames(strict)).slice(6)).toEqual([...names, "reached.json"]);
+  const progress = await readArchiveProgress(new BinlogSegmentStore(strict, ID));
+  expect(progress.reached).toEqual(reached(3, 3));
   const base = { path: "b", gtids: `${SERVER}:1-2`, endedAt: reached(2).at };
-  await tidyUp(pieces, standing, base);
-  expect(await namesOf(strict)).toHaveLength(9);
+  await pruneArchive(segments, progress, base);
+  expect(await listNames(strict)).toHaveLength(9);
   isKept = false; // The retention period has expired.
-  await tidyUp(pieces, standing, base);
-  expect((await namesOf(strict)).slice(2)).toEqual([names[1], "reached.json"]);
+  await pruneArchive(segments, progress, base);
+  expect((await listNames(strict)).slice(2)).toEqual([names[1], "reached.json"]);
 });
 
 describe("encrypted archive", () => {
   const copy = async (from: string, to: string): Promise<void> => store.put(to, await store.get(from));
 
   test("ignores a checkpoint that is unsigned or copied from another cluster", async () => {
-    const pieces = new Pieces(store, ID, KEY);
-    await store1(pieces, 1);
-    await new Pieces(store, ID).marks.write(reached(9));
-    expect((await readArchiveProgress(pieces)).reached).toBeUndefined();
-    await new Pieces(store, OTHER, KEY).marks.write(reached(9));
+    const segments = new BinlogSegmentStore(store, ID, KEY);
+    await storeSegment(segments, 1);
+    await new BinlogSegmentStore(store, ID).marks.write(reached(9));
+    expect((await readArchiveProgress(segments)).reached).toBeUndefined();
+    await new BinlogSegmentStore(store, OTHER, KEY).marks.write(reached(9));
     await copy(`${OTHER}/log/reached.json`, `${LOG}/reached.json`);
-    expect((await readArchiveProgress(pieces)).reached).toBeUndefined();
-    await pieces.marks.write(reached(2));
-    expect((await readArchiveProgress(new Pieces(store, ID, KEY))).reached).toMatchObject(reached(2));
+    expect((await readArchiveProgress(segments)).reached).toBeUndefined();
+    await segments.marks.write(reached(2));
+    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toMatchObject(
+      reached(2),
+    );
   });
 
   test("trusts a checkpoint signed with the previous key until a segment uses the new key", async () => {
-    const before = new Pieces(store, ID, FORMER);
-    await store1(before, 1);
+    const before = new BinlogSegmentStore(store, ID, FORMER);
+    await storeSegment(before, 1);
     await before.marks.write(reached(1));
-    expect((await readArchiveProgress(new Pieces(store, ID, KEY))).reached).toMatchObject(reached(1));
-    await store1(new Pieces(store, ID, KEY), 2);
-    expect((await readArchiveProgress(new Pieces(store, ID, KEY))).reached).toBeUndefined();
+    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toMatchObject(
+      reached(1),
+    );
+    await storeSegment(new BinlogSegmentStore(store, ID, KEY), 2);
+    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toBeUndefined();
   });
 
   test("does not resume from a segment that was modified or belongs to another cluster", async () => {
-    const pieces = new Pieces(store, ID, KEY);
-    const piece = await store1(pieces, 1);
+    const segments = new BinlogSegmentStore(store, ID, KEY);
+    const segment = await storeSegment(segments, 1);
     const path = `${LOG}/0000000001.json`;
-    const changed = JSON.stringify({ ...piece, gtids: `${SERVER}:1-9` });
+    const changed = JSON.stringify({ ...segment, gtids: `${SERVER}:1-9` });
     await store.put(path, Readable.from([Buffer.from(changed)]));
-    await expect(readArchiveProgress(pieces)).rejects.toThrow(
+    await expect(readArchiveProgress(segments)).rejects.toThrow(
       /was modified after it was written .* Then delete \S+0000000001.json so that the segment is archived again/,
     );
-    await store1(new Pieces(store, OTHER, KEY), 1);
+    await storeSegment(new BinlogSegmentStore(store, OTHER, KEY), 1);
     await copy(`${OTHER}/log/0000000001.json`, path);
-    await expect(readArchiveProgress(pieces)).rejects.toThrow(`was stored at ${OTHER}/log/0000000001.json`);
+    await expect(readArchiveProgress(segments)).rejects.toThrow(`was stored at ${OTHER}/log/0000000001.json`);
   });
 });

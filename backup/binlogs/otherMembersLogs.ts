@@ -3,24 +3,28 @@
  * was cloned shortly before it became the primary has no binary logs from before the clone.
  */
 import { lookup } from "node:dns/promises";
-import type { ArchiveConfig } from "../../api/wire/archive";
-import { containsGtid, countGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
+import type { ArchiverConfig } from "../../api/wire/archive";
+import { containsGtidSet, countGtids, subtractGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { formatCount } from "../../lib/formatCount";
-import type { Beginning } from "./beginning";
-import { Session, type SessionOptions } from "./session";
-import { readServer, type Committed, type Where } from "./source";
-import { Spool } from "./spool";
+import type { ArchiveStartPoint } from "./beginning";
+import { ArchiveSession, type ArchiveSessionOptions } from "./session";
+import { readServerGtidSnapshot, type ServerGtidSnapshot, type BinlogSourceEndpoint } from "./source";
+import { TransactionSpool } from "./spool";
 import type { ArchiveProgress } from "./archiveProgress";
 
-export type Members = Where & Pick<ArchiveConfig, "members" | "scratch">;
+export type ArchiveMembersConfig = BinlogSourceEndpoint & Pick<ArchiverConfig, "members" | "scratch">;
 
 /** How long to wait for a member that may be restarting before a gap is recorded. */
-export const MEMBER_WAIT_MS = 300_000;
+export const ARCHIVE_MEMBER_WAIT_MS = 300_000;
 
 /** The address of every member whose name resolves. */
-export async function resolveMembers({ members = [], account, tls }: Members): Promise<readonly Where[]> {
+export async function resolveMemberEndpoints({
+  members = [],
+  account,
+  tls,
+}: ArchiveMembersConfig): Promise<readonly BinlogSourceEndpoint[]> {
   const all = members.map(async ({ host, port }) =>
-    (await lookup(host, { all: true })).map(({ address }): Where => ({
+    (await lookup(host, { all: true })).map(({ address }): BinlogSourceEndpoint => ({
       account,
       tls,
       source: { host: address, port },
@@ -29,77 +33,87 @@ export async function resolveMembers({ members = [], account, tls }: Members): P
   return (await Promise.allSettled(all)).flatMap((one) => (one.status === "fulfilled" ? one.value : []));
 }
 
-export class OtherMembersLogs {
+export class ArchiveGapFiller {
   private since: number | undefined;
 
-  constructor(private readonly members: Members) {}
+  constructor(private readonly members: ArchiveMembersConfig) {}
 
   /**
    * @returns true if segments were stored, in which case the caller must read the archive's progress again
    * @throws Error while waiting for a member that has the missing transactions
    */
   async fill(
-    options: Omit<SessionOptions, "where" | "spool">,
-    standing: ArchiveProgress,
-    beginning: Beginning,
+    options: Omit<ArchiveSessionOptions, "where" | "spool">,
+    progress: ArchiveProgress,
+    startPoint: ArchiveStartPoint,
   ): Promise<boolean> {
-    const { lost, undone } = beginning;
+    const { lost, undone } = startPoint;
     const now = performance.now();
-    const isHole = lost.size > 0 && undone.size === 0 && this.members.members !== undefined;
-    this.since = isHole ? (this.since ?? now) : undefined;
-    if (this.since === undefined || now - this.since > MEMBER_WAIT_MS) return false;
+    const isGap = lost.size > 0 && undone.size === 0 && this.members.members !== undefined;
+    this.since = isGap ? (this.since ?? now) : undefined;
+    if (this.since === undefined || now - this.since > ARCHIVE_MEMBER_WAIT_MS) return false;
     const holder = await this.find(lost);
-    if (!holder || (beginning.isUnverified === true && containsGtid(holder.has, lost)))
+    if (!holder || (startPoint.isUnverified === true && containsGtidSet(holder.has, lost)))
       throw new Error(
-        `the primary's binary logs are missing ${formatCount(countGtid(lost), "unarchived transaction")}. Waiting up to ${MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
+        `the primary's binary logs are missing ${formatCount(countGtids(lost), "unarchived transaction")}. Waiting up to ${ARCHIVE_MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
       );
-    await takeFrom(holder, { options, standing, beginning, scratch: this.members.scratch });
+    await archiveFromMember(holder, {
+      options,
+      standing: progress,
+      beginning: startPoint,
+      scratch: this.members.scratch,
+    });
     return true;
   }
 
   /** Finds the member that has the most of the missing transactions. */
-  private async find(lost: GtidSet): Promise<Holder | undefined> {
-    const places = await resolveMembers(this.members);
+  private async find(lost: GtidSet): Promise<GapSource | undefined> {
+    const endpoints = await resolveMemberEndpoints(this.members);
     // Failures are expected: a witness has no mysqld, and a member may be down.
-    const asked = await Promise.allSettled(places.map((where) => holderAt(where, lost)));
-    const [best] = asked
+    const results = await Promise.allSettled(endpoints.map((where) => inspectMember(where, lost)));
+    const [best] = results
       .flatMap((one) => (one.status === "fulfilled" ? [one.value] : []))
-      .sort((a, b) => countGtid(b.has) - countGtid(a.has));
+      .sort((a, b) => countGtids(b.has) - countGtids(a.has));
     return best && best.has.size > 0 ? best : undefined;
   }
 }
 
-interface Holder {
-  readonly where: Where;
-  readonly server: Committed;
+interface GapSource {
+  readonly where: BinlogSourceEndpoint;
+  readonly server: ServerGtidSnapshot;
   /** The part of the gap that is in this member's binary logs. */
   readonly has: GtidSet;
 }
 
-async function holderAt(where: Where, lost: GtidSet): Promise<Holder> {
-  const server = await readServer(where);
-  const held = subtractGtid(server.gtids, server.purged);
-  return { where, server, has: subtractGtid(lost, subtractGtid(lost, held)) };
+async function inspectMember(where: BinlogSourceEndpoint, lost: GtidSet): Promise<GapSource> {
+  const server = await readServerGtidSnapshot(where);
+  const held = subtractGtidSet(server.gtids, server.purged);
+  return { where, server, has: subtractGtidSet(lost, subtractGtidSet(lost, held)) };
 }
 
-interface Taking {
-  readonly options: Omit<SessionOptions, "where" | "spool">;
+interface FillRequest {
+  readonly options: Omit<ArchiveSessionOptions, "where" | "spool">;
   readonly standing: ArchiveProgress;
-  readonly beginning: Beginning;
+  readonly beginning: ArchiveStartPoint;
   readonly scratch: string;
 }
 
-async function takeFrom(
-  { where, server, has }: Holder,
-  { options, standing, beginning: { before, lost, previous }, scratch }: Taking,
+async function archiveFromMember(
+  { where, server, has }: GapSource,
+  { options, standing: progress, beginning: { before, lost, previous }, scratch }: FillRequest,
 ): Promise<void> {
-  const rest = { before, previous, lost: subtractGtid(lost, has), passed: subtractGtid(server.gtids, has) };
-  const spool = await Spool.open(scratch);
-  let session: Session | undefined;
+  const rest = {
+    before,
+    previous,
+    lost: subtractGtidSet(lost, has),
+    passed: subtractGtidSet(server.gtids, has),
+  };
+  const spool = await TransactionSpool.open(scratch);
+  let session: ArchiveSession | undefined;
   try {
-    session = await Session.begin({ ...options, where, spool }, standing, rest);
+    session = await ArchiveSession.begin({ ...options, where, spool }, progress, rest);
     // The primary has executed these transactions too, so they are committed whatever else this member has.
-    await session.take({ ...server, gtids: has });
+    await session.archiveTransactions({ ...server, gtids: has });
   } finally {
     session?.close();
     await spool.close();

@@ -2,75 +2,80 @@
 import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { ARCHIVE_FOLDER, pieceNumber, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
-import { errorText } from "../../api/kinds/errorText";
-import { assertKey, isOfKey, sealed } from "../catalog/encryption";
-import { keyOf } from "../catalog/layout";
-import { parsePiece } from "../catalog/piece";
-import { objectsIn, readText } from "../copy/storedBackups";
-import { storeParts } from "../copy/parts";
-import { compressed } from "../copy/zstd";
-import { NoObject, type Store, type StoredObject } from "../store/store";
-import { isBelieved, Marks, unlessKept } from "./marks";
+import {
+  ARCHIVE_FOLDER,
+  formatSegmentNumber,
+  type ArchiveSegment,
+  type ArchiveCheckpoint,
+} from "../../api/wire/archive";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { verifyManifestSignature, isSignedWithKey, signManifest } from "../catalog/encryption";
+import { joinObjectKey } from "../catalog/layout";
+import { parseSegmentManifest } from "../catalog/piece";
+import { listStoreObjects, readObjectText } from "../copy/storedBackups";
+import { storeBackupParts } from "../copy/parts";
+import { compressZstdStream } from "../copy/zstd";
+import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../store/store";
+import { isCheckpointTrusted, ArchiveCheckpoints, ignoreRetentionError } from "./marks";
 
 /** A segment's manifest without the fields that are filled in when it is stored. */
-export type PieceFacts = Omit<
-  ArchivedPiece,
+export type BinlogSegmentMetadata = Omit<
+  ArchiveSegment,
   "format" | "number" | "data" | "bytes" | "sha256" | "iv" | "encrypted" | "path"
 >;
 
 const MANIFEST = /^(\d{10})\.json$/;
 
-export class Pieces {
-  readonly marks: Marks;
+export class BinlogSegmentStore {
+  readonly marks: ArchiveCheckpoints;
   private readonly folder: string;
 
   /** @param key the user's encryption key. Without it, segments are stored unencrypted. */
   constructor(
-    private readonly store: Store,
+    private readonly store: BackupObjectStore,
     clusterId: string,
     private readonly key?: Buffer,
   ) {
-    this.folder = keyOf(clusterId, ARCHIVE_FOLDER);
-    this.marks = new Marks(store, this.folder, key);
+    this.folder = joinObjectKey(clusterId, ARCHIVE_FOLDER);
+    this.marks = new ArchiveCheckpoints(store, this.folder, key);
   }
 
   /** Lists the objects with keys relative to the archive's folder. */
   async list(): Promise<readonly StoredObject[]> {
-    const objects = await objectsIn(this.store, this.folder);
-    return objects.map(({ key, ...about }) => ({ ...about, key: key.slice(this.folder.length + 1) }));
+    const objects = await listStoreObjects(this.store, this.folder);
+    return objects.map(({ key, ...stored }) => ({ ...stored, key: key.slice(this.folder.length + 1) }));
   }
 
   /** @returns undefined if the segment does not exist */
-  async read(number: number): Promise<ArchivedPiece | undefined> {
-    const path = this.pathOf(number);
+  async read(number: number): Promise<ArchiveSegment | undefined> {
+    const path = this.getManifestPath(number);
     try {
-      return parsePiece(path, await readText(this.store, path));
+      return parseSegmentManifest(path, await readObjectText(this.store, path));
     } catch (error) {
-      if (error instanceof NoObject) return undefined;
+      if (error instanceof ObjectNotFoundError) return undefined;
       throw error;
     }
   }
 
   /** Returns the latest checkpoint if it can be trusted, given the last segment. */
-  async reached(last?: ArchivedPiece): Promise<ArchiveReached | undefined> {
+  async readCheckpoint(last?: ArchiveSegment): Promise<ArchiveCheckpoint | undefined> {
     const mark = await this.marks.read();
-    return mark && isBelieved(mark, last, this.key) ? mark : undefined;
+    return mark && isCheckpointTrusted(mark, last, this.key) ? mark : undefined;
   }
 
   /**
    * Reads a segment from which archiving resumes, and verifies it unless it was signed with another key.
    * @throws Error if the segment was modified
    */
-  async readProven(number: number): Promise<ArchivedPiece | undefined> {
-    const piece = await this.read(number);
-    if (piece === undefined || !isOfKey(piece, this.key)) return piece;
+  async readVerified(number: number): Promise<ArchiveSegment | undefined> {
+    const segment = await this.read(number);
+    if (segment === undefined || !isSignedWithKey(segment, this.key)) return segment;
     try {
-      assertKey(this.pathOf(number), piece, this.key);
-      return piece;
+      verifyManifestSignature(this.getManifestPath(number), segment, this.key);
+      return segment;
     } catch (error) {
       throw new Error(
-        `${errorText(error)}. Someone else has write access to the store, so rotate its credentials. Then delete ${this.pathOf(number)} so that the segment is archived again`,
+        `${getErrorMessage(error)}. Someone else has write access to the store, so rotate its credentials. Then delete ${this.getManifestPath(number)} so that the segment is archived again`,
         { cause: error },
       );
     }
@@ -82,47 +87,49 @@ export class Pieces {
    */
   async add(
     number: number,
-    { data, facts }: { readonly data: AsyncIterable<Buffer>; readonly facts: PieceFacts },
-  ): Promise<ArchivedPiece | undefined> {
+    { data, facts }: { readonly data: AsyncIterable<Buffer>; readonly facts: BinlogSegmentMetadata },
+  ): Promise<ArchiveSegment | undefined> {
     const { key } = this;
-    const name = `${pieceNumber(number)}-${randomBytes(4).toString("hex")}.binlog.zst`;
-    let about: Pick<ArchivedPiece, "bytes" | "sha256" | "iv"> | undefined;
+    const name = `${formatSegmentNumber(number)}-${randomBytes(4).toString("hex")}.binlog.zst`;
+    let stored: Pick<ArchiveSegment, "bytes" | "sha256" | "iv"> | undefined;
     await pipeline(
       Readable.from(data, { objectMode: false }),
-      (source: AsyncIterable<Buffer>) => compressed(source),
+      (source: AsyncIterable<Buffer>) => compressZstdStream(source),
       async (packed: AsyncIterable<Buffer>) => {
         const put = (_: string, body: Readable): Promise<void> =>
-          this.store.put(keyOf(this.folder, name), body);
-        const [part] = await storeParts(packed, { put, key, partBytes: Infinity });
-        about = part && {
+          this.store.put(joinObjectKey(this.folder, name), body);
+        const [part] = await storeBackupParts(packed, { put, key, partBytes: Infinity });
+        stored = part && {
           bytes: part.bytes,
           sha256: part.sha256,
           ...(part.iv !== undefined && { iv: part.iv }),
         };
       },
     );
-    if (about === undefined) throw new Error(`binary log segment ${number} has no data`);
-    const piece: ArchivedPiece = { format: 1, number, data: name, ...about, ...facts };
-    const path = this.pathOf(number);
-    const whole = key === undefined ? piece : sealed({ ...piece, path }, key);
-    const text = `${JSON.stringify(whole, undefined, 1)}\n`;
-    if (await this.store.putIfAbsent(path, Buffer.from(text))) return whole;
+    if (stored === undefined) throw new Error(`binary log segment ${number} has no data`);
+    const segment: ArchiveSegment = { format: 1, number, data: name, ...stored, ...facts };
+    const path = this.getManifestPath(number);
+    const signed = key === undefined ? segment : signManifest({ ...segment, path }, key);
+    const text = `${JSON.stringify(signed, undefined, 1)}\n`;
+    if (await this.store.putIfAbsent(path, Buffer.from(text))) return signed;
     await this.remove([name]);
     return undefined;
   }
 
   /** Objects under a retention policy stay until a later call. */
   async remove(names: readonly string[]): Promise<void> {
-    await this.store.delete(names.map((name) => keyOf(this.folder, name))).catch(unlessKept);
+    await this.store
+      .delete(names.map((name) => joinObjectKey(this.folder, name)))
+      .catch(ignoreRetentionError);
   }
 
-  private pathOf(number: number): string {
-    return keyOf(this.folder, `${pieceNumber(number)}.json`);
+  private getManifestPath(number: number): string {
+    return joinObjectKey(this.folder, `${formatSegmentNumber(number)}.json`);
   }
 }
 
 /** Returns the numbers of the segments that have a manifest, in ascending order. */
-export const numbersIn = (objects: readonly StoredObject[]): number[] =>
+export const listSegmentNumbers = (objects: readonly StoredObject[]): number[] =>
   objects
     .flatMap(({ key }) => MANIFEST.exec(key)?.[1] ?? [])
     .map(Number)

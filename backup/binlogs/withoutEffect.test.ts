@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
-import { formatGtidSet, hasGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import { transactionsOf } from "../replay/transactions";
-import { beforeLastLog, ineffectiveBefore } from "./withoutEffect";
+import { formatGtidSet, hasGtid, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { readBinlogTransactions } from "../replay/transactions";
+import { findGtidsBeforeLastBinlog, findNoOpTransactions } from "./withoutEffect";
 
 const SERVER = "d5ed638b-fe6f-11f1-9414-02fc00000001";
 const OTHER = "11111111-1111-4111-8111-111111111111";
@@ -14,7 +14,7 @@ const OTHER = "11111111-1111-4111-8111-111111111111";
  * server. The rest are DROP TABLE, USER and VIEW IF EXISTS, CREATE TABLE, DATABASE and USER IF NOT EXISTS,
  * FLUSH, ANALYZE, OPTIMIZE and a repeated GRANT.
  */
-const NAMED = "1-3:5:7:9:13-14:19:21-23";
+const RECORDED_BY_INNODB = "1-3:5:7:9:13-14:19:21-23";
 const FILE = readFileSync(join(__dirname, "testdata/ineffective.000001"));
 
 const own = (numbers: string) => parseGtidSet(`${SERVER}:${numbers}`);
@@ -22,27 +22,27 @@ const text = (set: ReturnType<typeof own>): string =>
   formatGtidSet(set).replace(SERVER, "own").replace(OTHER, "other");
 
 /** Yields what the server would send to a reader that already has `known`. */
-async function* sentBut(known: ReturnType<typeof own>, size = 50): AsyncGenerator<Buffer> {
-  for await (const { gtid, offset, end } of transactionsOf(Readable.from([FILE])))
+async function* streamExcept(known: ReturnType<typeof own>, size = 50): AsyncGenerator<Buffer> {
+  for await (const { gtid, offset, end } of readBinlogTransactions(Readable.from([FILE])))
     if (!hasGtid(known, gtid))
       for (let at = offset; at < end; at += size) yield FILE.subarray(at, Math.min(end, at + size));
 }
 
 describe("no-op transactions in a snapshot", () => {
   test.each([
-    { held: NAMED, end: "23", found: "other:1-2,own:4:6:8:10-12:15-18:20" },
+    { held: RECORDED_BY_INNODB, end: "23", found: "other:1-2,own:4:6:8:10-12:15-18:20" },
     { held: "1-3:5:7:9", end: "9", found: "own:4:6:8" },
     { held: "1-3", end: "3", found: "" },
   ])("finds $found when InnoDB recorded $held", async ({ held, end, found }) => {
     for (const size of [1, 50, 10_000]) {
-      const known = subtractGtid(own(held), own(end));
-      expect(text(await ineffectiveBefore(own(end), sentBut(known, size)))).toBe(found);
+      const known = subtractGtidSet(own(held), own(end));
+      expect(text(await findNoOpTransactions(own(end), streamExcept(known, size)))).toBe(found);
     }
   });
 
   test("rejects a snapshot that is missing a transaction with row changes", async () => {
     const known = own("1-3:7");
-    await expect(ineffectiveBefore(own("9"), sentBut(known))).rejects.toThrow(
+    await expect(findNoOpTransactions(own("9"), streamExcept(known))).rejects.toThrow(
       `the snapshot is missing transaction ${SERVER}:5,`,
     );
   });
@@ -78,11 +78,11 @@ describe("binary log file with a snapshot's last transaction", () => {
       before: "own:1-9",
     },
   ])("$what", async ({ held, all, before }) => {
-    expect(text(await beforeLastLog(all, own(held)))).toBe(before);
+    expect(text(await findGtidsBeforeLastBinlog(all, own(held)))).toBe(before);
   });
 
   test("throws when the file has been purged", async () => {
-    const gone = beforeLastLog(logs("1-20"), own("1-3:5"));
+    const gone = findGtidsBeforeLastBinlog(logs("1-20"), own("1-3:5"));
     await expect(gone).rejects.toThrow(`does not record the GTIDs ${SERVER}:4:6-20. Take another backup`);
   });
 });

@@ -1,16 +1,21 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { backupPath, type Manifest } from "../../api/wire/backups";
-import { assertKey, keyIdOf, parseKey, sealed } from "./encryption";
-import { backupsAmong, keyOf, missingOf, partName } from "./layout";
-import { formatManifest, parseManifest } from "./manifest";
-import { foreignAt } from "./place";
-import { unsuitable } from "./restorable";
+import { buildBackupPath, type BackupManifest } from "../../api/wire/backups";
+import { verifyManifestSignature, computeBackupKeyId, parseBackupKey, signManifest } from "./encryption";
+import {
+  extractBackupPaths,
+  joinObjectKey,
+  describeMissingBackupParts,
+  formatBackupPartName,
+} from "./layout";
+import { formatBackupManifest, parseBackupManifest } from "./manifest";
+import { describeBackupPathMismatch } from "./place";
+import { findRestoreIncompatibility } from "./restorable";
 
 const UUID = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const sha256 = createHash("sha256").digest("hex");
-const PATH = backupPath(UUID, new Date("2026-12-21T02:30:00.123Z"), "0f1e2d3c-aaaa");
-const MANIFEST_1: Manifest = {
+const PATH = buildBackupPath(UUID, new Date("2026-12-21T02:30:00.123Z"), "0f1e2d3c-aaaa");
+const MANIFEST_1: BackupManifest = {
   format: 1,
   clusterId: UUID,
   cluster: "shop",
@@ -25,8 +30,8 @@ const MANIFEST_1: Manifest = {
   dataBytes: 300,
   storedBytes: 30,
   parts: [
-    { name: partName(0), bytes: 20, sha256, iv: "0".repeat(32) },
-    { name: partName(1), bytes: 10, sha256, iv: "1".repeat(32) },
+    { name: formatBackupPartName(0), bytes: 20, sha256, iv: "0".repeat(32) },
+    { name: formatBackupPartName(1), bytes: 10, sha256, iv: "1".repeat(32) },
   ],
 };
 
@@ -36,19 +41,19 @@ describe("store layout", () => {
 
   test("lists only folders with a manifest as backups", () => {
     const keys = ["b/data.0000.tar.zst", "a/manifest.json", "a/data.0000.tar.zst", "c/x/manifest.json"];
-    expect(backupsAmong([...keys, "manifest.json", "d/old-manifest.json"])).toEqual(["a", "c/x"]);
+    expect(extractBackupPaths([...keys, "manifest.json", "d/old-manifest.json"])).toEqual(["a", "c/x"]);
   });
 
   test("part names sort in numerical order", () => {
-    const names = Array.from({ length: 1_200 }, (_, at) => partName(at));
+    const names = Array.from({ length: 1_200 }, (_, at) => formatBackupPartName(at));
     expect([...names].sort()).toEqual(names);
   });
 
   test("reports missing and truncated parts", () => {
     const stored = (bytes: readonly number[]) =>
-      bytes.map((each, at) => ({ key: keyOf(PATH, partName(at)), bytes: each }));
-    expect(missingOf(PATH, MANIFEST_1, stored([20, 10]))).toEqual([]);
-    expect(missingOf(PATH, MANIFEST_1, stored([19]))).toEqual([
+      bytes.map((each, at) => ({ key: joinObjectKey(PATH, formatBackupPartName(at)), bytes: each }));
+    expect(describeMissingBackupParts(PATH, MANIFEST_1, stored([20, 10]))).toEqual([]);
+    expect(describeMissingBackupParts(PATH, MANIFEST_1, stored([19]))).toEqual([
       "data.0000.tar.zst has 19 bytes instead of 20",
       "data.0001.tar.zst is missing",
     ]);
@@ -57,7 +62,7 @@ describe("store layout", () => {
 
 describe("backup manifest", () => {
   test("round-trips through formatting and parsing", () =>
-    expect(parseManifest(PATH, formatManifest(MANIFEST_1))).toEqual(MANIFEST_1));
+    expect(parseBackupManifest(PATH, formatBackupManifest(MANIFEST_1))).toEqual(MANIFEST_1));
 
   test.each<[string, object | string, RegExp]>([
     [
@@ -70,7 +75,7 @@ describe("backup manifest", () => {
     ["no format", { format: undefined }, /has format undefined/],
     ["an invalid GTID set", { gtids: "abc" }, /has "abc" in "gtids", expected a GTID set/],
     ["no parts", { parts: [] }, /has \[\] in "parts"/],
-    ["a part without a digest", { parts: [{ name: partName(0), bytes: 1 }] }, /in "parts"/],
+    ["a part without a digest", { parts: [{ name: formatBackupPartName(0), bytes: 1 }] }, /in "parts"/],
     [
       "a missing part",
       { parts: MANIFEST_1.parts.slice(1) },
@@ -85,7 +90,7 @@ describe("backup manifest", () => {
     ["an invalid time", { begunAt: "yesterday" }, /in "begunAt", expected a time/],
   ])("rejects %s and gives the reason", (_, change, reason) => {
     const text = typeof change === "string" ? change : JSON.stringify({ ...MANIFEST_1, ...change });
-    expect(() => parseManifest("x", text)).toThrow(reason);
+    expect(() => parseBackupManifest("x", text)).toThrow(reason);
   });
 
   const withOptions = (options: object) => JSON.stringify({ ...MANIFEST_1, options });
@@ -96,7 +101,7 @@ describe("backup manifest", () => {
     { innodb_data_file_path: "ibdata1:50M;more/ibdata2:1G:autoextend:max:10G" },
     { innodb_data_file_path: "ibdata1:12582912:autoextend" },
   ])("accepts the data format options %j", (options) =>
-    expect(parseManifest("x", withOptions(options)).options).toEqual(options),
+    expect(parseBackupManifest("x", withOptions(options)).options).toEqual(options),
   );
 
   test.each([
@@ -110,33 +115,35 @@ describe("backup manifest", () => {
     ["innodb_data_file_path", "ibdata1:12M;a/../../b:12M"],
     ["innodb_data_file_path", 12],
   ])("rejects the option %s=%s and names it", (name, value) =>
-    expect(() => parseManifest("x", withOptions({ [name]: value }))).toThrow(
+    expect(() => parseBackupManifest("x", withOptions({ [name]: value }))).toThrow(
       new RegExp(`mysqld option "?${name}"?.*restore another backup`),
     ),
   );
 });
 
 describe("backup encryption", () => {
-  const [key, other] = [parseKey(`${"ab".repeat(32)}\n`), parseKey("cd".repeat(32))];
-  const secret = sealed(MANIFEST_1, key);
+  const [key, other] = [parseBackupKey(`${"ab".repeat(32)}\n`), parseBackupKey("cd".repeat(32))];
+  const secret = signManifest(MANIFEST_1, key);
 
   test("rejects an invalid key without quoting it", () => {
-    expect(() => parseKey("swordfish")).toThrow("64 hexadecimal digits; got 9 characters");
-    expect(() => parseKey("swordfish")).not.toThrow(/swordfish/);
+    expect(() => parseBackupKey("swordfish")).toThrow("64 hexadecimal digits; got 9 characters");
+    expect(() => parseBackupKey("swordfish")).not.toThrow(/swordfish/);
   });
 
   test("verifies a stored manifest with the correct key", () =>
-    expect(() => assertKey(PATH, parseManifest(PATH, formatManifest(secret)), key)).not.toThrow());
+    expect(() =>
+      verifyManifestSignature(PATH, parseBackupManifest(PATH, formatBackupManifest(secret)), key),
+    ).not.toThrow());
 
   test("distinguishes a wrong key, a missing key and an unexpected key", () => {
-    expect(() => assertKey("x", secret, other)).toThrow(
-      `encrypted with key ${keyIdOf(key)}, but the supplied key is`,
+    expect(() => verifyManifestSignature("x", secret, other)).toThrow(
+      `encrypted with key ${computeBackupKeyId(key)}, but the supplied key is`,
     );
-    expect(() => assertKey("x", secret, undefined)).toThrow("no key was supplied");
-    expect(() => assertKey("x", MANIFEST_1, key)).toThrow("x is not encrypted");
+    expect(() => verifyManifestSignature("x", secret, undefined)).toThrow("no key was supplied");
+    expect(() => verifyManifestSignature("x", MANIFEST_1, key)).toThrow("x is not encrypted");
   });
 
-  test.each<[string, Partial<Manifest>]>([
+  test.each<[string, Partial<BackupManifest>]>([
     [
       "a changed part digest",
       { parts: MANIFEST_1.parts.map((part) => ({ ...part, sha256: "0".repeat(64) })) },
@@ -144,22 +151,24 @@ describe("backup encryption", () => {
     ["a removed last part", { parts: MANIFEST_1.parts.slice(0, 1) }],
     ["changed GTIDs", { gtids: "" }],
   ])("detects %s in a signed manifest", (_, change) =>
-    expect(() => assertKey("x", { ...secret, ...change }, key)).toThrow("was modified after it was written"),
+    expect(() => verifyManifestSignature("x", { ...secret, ...change }, key)).toThrow(
+      "was modified after it was written",
+    ),
   );
 
   test("detects a backup that was copied over another backup", () => {
-    const placed = sealed({ ...MANIFEST_1, path: PATH }, key);
-    const newer = backupPath(UUID, new Date("2026-12-22T02:30:00Z"), "1f1e2d3c-aaaa");
+    const placed = signManifest({ ...MANIFEST_1, path: PATH }, key);
+    const newer = buildBackupPath(UUID, new Date("2026-12-22T02:30:00Z"), "1f1e2d3c-aaaa");
     for (const prefixed of [PATH, `team/shop/${PATH}`, PATH.slice(UUID.length + 1)])
-      expect(() => assertKey(prefixed, placed, key)).not.toThrow();
-    expect(() => assertKey(newer, placed, key)).toThrow(
+      expect(() => verifyManifestSignature(prefixed, placed, key)).not.toThrow();
+    expect(() => verifyManifestSignature(newer, placed, key)).toThrow(
       `${newer} was stored at ${PATH}, so it must have been copied`,
     );
-    expect(() => assertKey(newer, { ...placed, path: newer }, key)).toThrow(
+    expect(() => verifyManifestSignature(newer, { ...placed, path: newer }, key)).toThrow(
       "was modified after it was written",
     );
     const { path: _, ...without } = placed;
-    expect(() => assertKey(newer, without, key)).toThrow("was modified after it was written");
+    expect(() => verifyManifestSignature(newer, without, key)).toThrow("was modified after it was written");
   });
 
   test.each([
@@ -182,8 +191,8 @@ describe("backup encryption", () => {
       PATH.replace("1221T", "1222T"),
       `${PATH.replace("1221T", "1222T")} contains an older backup from 2026-12-21T02:30:00Z`,
     ],
-  ])("checks the location of a backup that records no path: %s", (_, at, said) =>
-    expect(foreignAt(at, MANIFEST_1)).toBe(said),
+  ])("checks the location of a backup that records no path: %s", (_, at, problem) =>
+    expect(describeBackupPathMismatch(at, MANIFEST_1)).toBe(problem),
   );
 });
 
@@ -205,15 +214,15 @@ describe("restore compatibility", () => {
       /needs 1.06 GiB, but the volume has only 1.00 GiB free/,
     ],
   ])("checks a target server with %s", (_, server, reason) => {
-    const said = unsuitable("x", of, server);
-    if (reason === undefined) expect(said).toBeUndefined();
-    else expect(said).toMatch(reason);
+    const problem = findRestoreIncompatibility("x", of, server);
+    if (reason === undefined) expect(problem).toBeUndefined();
+    else expect(problem).toMatch(reason);
   });
 
   test("allows restoring an 8.0 backup to the next series but not beyond it", () => {
-    const said = (version: string) =>
-      unsuitable("x", { ...of, version: "8.0.33" }, { version, freeBytes: free });
-    expect(["8.0.33", "8.4.2", "9.7.4"].map(said)).toEqual([
+    const problem = (version: string) =>
+      findRestoreIncompatibility("x", { ...of, version: "8.0.33" }, { version, freeBytes: free });
+    expect(["8.0.33", "8.4.2", "9.7.4"].map(problem)).toEqual([
       undefined,
       undefined,
       "backup x is from MySQL 8.0.33, but the target runs 9.7.4, and an upgrade cannot skip a release series. Restore it into a MySQL 8.4 cluster, then upgrade that cluster",

@@ -5,77 +5,84 @@
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { sortedJson } from "../../api/kinds/sortedJson";
-import type { Manifest } from "../../api/wire/backups";
+import { toCanonicalJson } from "../../api/kinds/sortedJson";
+import type { BackupManifest } from "../../api/wire/backups";
 import { formatCount } from "../../lib/formatCount";
-import { foreignAt, type Placed } from "./place";
+import { describeBackupPathMismatch, type ManifestOrigin } from "./place";
 
 /** An object that can be signed: a backup manifest, a segment manifest or an archive checkpoint. */
-type Sealed = Pick<Manifest, "encrypted"> & Placed;
+type SignableManifest = Pick<BackupManifest, "encrypted"> & ManifestOrigin;
 
-export const CIPHER = "aes-256-ctr";
+export const BACKUP_CIPHER = "aes-256-ctr";
 
-export class BadKey extends Error {}
+export class BackupKeyError extends Error {}
 
 /** Parses the contents of a key file. @throws BackupKeyError if the key is invalid */
-export function parseKey(text: string): Buffer {
+export function parseBackupKey(text: string): Buffer {
   const digits = text.trim();
   if (!/^[0-9a-fA-F]{64}$/.test(digits))
-    throw new BadKey(
+    throw new BackupKeyError(
       `the backup encryption key must be 64 hexadecimal digits; got ${formatCount(digits.length, "character")}. Generate a key with: openssl rand -hex 32`,
     );
   return Buffer.from(digits, "hex");
 }
 
 /** Reads the Job's key file. Without a file, nothing is encrypted. @throws BackupKeyError */
-export const readKey = async (file: string | undefined): Promise<Buffer | undefined> =>
-  file === undefined ? undefined : parseKey(await readFile(file, "utf8"));
+export const readBackupKey = async (file: string | undefined): Promise<Buffer | undefined> =>
+  file === undefined ? undefined : parseBackupKey(await readFile(file, "utf8"));
 
-const code = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
+const computeHmac = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
 
 /** Identifies a key without revealing anything about it. */
-export const keyIdOf = (key: Buffer): string => code(key, "porpoise backup key").toString("hex").slice(0, 16);
+export const computeBackupKeyId = (key: Buffer): string =>
+  computeHmac(key, "porpoise backup key").toString("hex").slice(0, 16);
 
 /** Adds the key ID and MAC to a manifest, whose `path` should already be set. */
-export function sealed<T extends Sealed>(manifest: T, key: Buffer): T {
-  const encrypted = { cipher: CIPHER, keyId: keyIdOf(key) } as const;
-  return { ...manifest, encrypted: { ...encrypted, mac: macOf(manifest, key) } };
+export function signManifest<T extends SignableManifest>(manifest: T, key: Buffer): T {
+  const encrypted = { cipher: BACKUP_CIPHER, keyId: computeBackupKeyId(key) } as const;
+  return { ...manifest, encrypted: { ...encrypted, mac: computeManifestMac(manifest, key) } };
 }
 
 /**
  * Checks that the key matches the backup, or that the backup is unencrypted if there is no key.
  * @throws BackupKeyError for a wrong key or path, or Error if the manifest was modified
  */
-export function assertKey(path: string, manifest: Sealed, key: Buffer | undefined): void {
+export function verifyManifestSignature(
+  path: string,
+  manifest: SignableManifest,
+  key: Buffer | undefined,
+): void {
   const { encrypted } = manifest;
   if (encrypted === undefined) {
     if (key !== undefined)
-      throw new BadKey(
+      throw new BackupKeyError(
         `${path} is not encrypted, so its origin cannot be verified. If you trust it, restore it without an encryption key`,
       );
     return;
   }
   if (key === undefined)
-    throw new BadKey(`${path} is encrypted with key ${encrypted.keyId}, but no key was supplied`);
-  if (keyIdOf(key) !== encrypted.keyId)
-    throw new BadKey(
-      `${path} is encrypted with key ${encrypted.keyId}, but the supplied key is ${keyIdOf(key)}`,
+    throw new BackupKeyError(`${path} is encrypted with key ${encrypted.keyId}, but no key was supplied`);
+  if (computeBackupKeyId(key) !== encrypted.keyId)
+    throw new BackupKeyError(
+      `${path} is encrypted with key ${encrypted.keyId}, but the supplied key is ${computeBackupKeyId(key)}`,
     );
-  if (!timingSafeEqual(Buffer.from(encrypted.mac, "hex"), Buffer.from(macOf(manifest, key), "hex")))
+  if (
+    !timingSafeEqual(Buffer.from(encrypted.mac, "hex"), Buffer.from(computeManifestMac(manifest, key), "hex"))
+  )
     throw new Error(
       `${path} failed its integrity check: the manifest was modified after it was written (MAC mismatch)`,
     );
-  const foreign = foreignAt(path, manifest);
-  if (foreign !== undefined)
-    throw new BadKey(
-      `${foreign}, so it must have been copied to its current path. Copy it back and restore it from its original path, or restore another backup`,
+  const mismatch = describeBackupPathMismatch(path, manifest);
+  if (mismatch !== undefined)
+    throw new BackupKeyError(
+      `${mismatch}, so it must have been copied to its current path. Copy it back and restore it from its original path, or restore another backup`,
     );
 }
 
 /** Checks whether the manifest names this key. A manifest signed with another key cannot be verified. */
-export const isOfKey = ({ encrypted }: Sealed, key: Buffer | undefined): boolean =>
-  key !== undefined && encrypted?.keyId === keyIdOf(key);
+export const isSignedWithKey = ({ encrypted }: SignableManifest, key: Buffer | undefined): boolean =>
+  key !== undefined && encrypted?.keyId === computeBackupKeyId(key);
 
-function macOf({ encrypted: _, ...manifest }: Sealed, key: Buffer): string {
-  return code(key, sortedJson(manifest) ?? "").toString("hex");
+function computeManifestMac({ encrypted: _, ...manifest }: SignableManifest, key: Buffer): string {
+  return computeHmac(key, toCanonicalJson(manifest) ?? "").toString("hex");
 }

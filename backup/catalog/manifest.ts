@@ -1,65 +1,73 @@
 /** Formats, parses and validates a backup's `manifest.json`, without I/O. */
-import type { BackupPart, DumpManifest, Manifest } from "../../api/wire/backups";
-import { isGtids } from "../../api/mysql/gtid";
-import { partName } from "./layout";
-import { wrongOption } from "./options";
+import type { BackupPart, DumpManifest, BackupManifest } from "../../api/wire/backups";
+import { isGtidSetText } from "../../api/mysql/gtid";
+import { formatBackupPartName } from "./layout";
+import { validateManifestOptions } from "./options";
 
-export class BadManifest extends Error {}
+export class InvalidManifestError extends Error {}
 
-export const formatManifest = (manifest: Manifest | DumpManifest): string =>
+export const formatBackupManifest = (manifest: BackupManifest | DumpManifest): string =>
   `${JSON.stringify(manifest, undefined, 1)}\n`;
 
 /**
  * @param path the backup's path, for error messages
  * @throws InvalidManifestError
  */
-export function parseManifest(path: string, text: string): Manifest {
-  const manifest = readFields(path, text, isOfSnapshot(text) ? 3 : 1) as unknown as Manifest;
-  if (manifest.format === 3) return ofSnapshot(path, manifest);
-  const unlike = manifest.parts.findIndex(({ name }, at) => name !== partName(at));
-  if (unlike >= 0)
-    throw badManifest(path, `lists part ${manifest.parts[unlike]?.name} instead of ${partName(unlike)}`);
+export function parseBackupManifest(path: string, text: string): BackupManifest {
+  const manifest = parseCommonManifestFields(
+    path,
+    text,
+    isSnapshotManifest(text) ? 3 : 1,
+  ) as unknown as BackupManifest;
+  if (manifest.format === 3) return validateSnapshotManifest(path, manifest);
+  const mismatchIndex = manifest.parts.findIndex(({ name }, at) => name !== formatBackupPartName(at));
+  if (mismatchIndex >= 0)
+    throw createManifestError(
+      path,
+      `lists part ${manifest.parts[mismatchIndex]?.name} instead of ${formatBackupPartName(mismatchIndex)}`,
+    );
   return manifest;
 }
 
 /** A snapshot backup keeps its data in a VolumeSnapshot, not in the store. */
-function isOfSnapshot(text: string): boolean {
-  const parsed = jsonIn(text);
-  return isFields(parsed) && parsed["snapshot"] !== undefined;
+function isSnapshotManifest(text: string): boolean {
+  const parsed = tryParseJson(text);
+  return isJsonObject(parsed) && parsed["snapshot"] !== undefined;
 }
 
-function ofSnapshot(path: string, manifest: Manifest): Manifest {
-  if (!isText(manifest.snapshot)) throw badManifest(path, "does not name its VolumeSnapshot");
+function validateSnapshotManifest(path: string, manifest: BackupManifest): BackupManifest {
+  if (!isNonEmptyString(manifest.snapshot))
+    throw createManifestError(path, "does not name its VolumeSnapshot");
   if (manifest.parts.length > 0)
-    throw badManifest(path, "describes a volume snapshot but also lists parts in the store");
+    throw createManifestError(path, "describes a volume snapshot but also lists parts in the store");
   return manifest;
 }
 
-const badManifest = (path: string, what: string): BadManifest =>
-  new BadManifest(`the manifest of ${path} ${what}`);
+const createManifestError = (path: string, problem: string): InvalidManifestError =>
+  new InvalidManifestError(`the manifest of ${path} ${problem}`);
 
 /** Validates the fields that all manifest formats share. @throws InvalidManifestError */
-export function readFields(path: string, text: string, format: number): Fields {
-  const wrong = (what: string): BadManifest => badManifest(path, what);
-  const parsed = jsonIn(text);
-  if (parsed === undefined) throw wrong("is not valid JSON: it was truncated or replaced by another file");
-  if (!isFields(parsed)) throw wrong("is not a JSON object");
+export function parseCommonManifestFields(path: string, text: string, format: number): ManifestFields {
+  const invalid = (problem: string): InvalidManifestError => createManifestError(path, problem);
+  const parsed = tryParseJson(text);
+  if (parsed === undefined) throw invalid("is not valid JSON: it was truncated or replaced by another file");
+  if (!isJsonObject(parsed)) throw invalid("is not a JSON object");
   if (parsed["format"] !== format)
-    throw wrong(
+    throw invalid(
       parsed["files"] === undefined
         ? `has format ${JSON.stringify(parsed["format"])}, but this release supports format ${format}`
         : "describes a logical backup (SQL dump), but a physical backup is required",
     );
-  for (const [name, is, expected] of FIELDS)
-    if (!is(parsed[name]))
-      throw wrong(`has ${JSON.stringify(parsed[name])} in "${name}", expected ${expected}`);
-  const { encrypted, parts, options } = parsed as unknown as Manifest;
-  if (parts.length === 0 && format !== 3) throw wrong('has [] in "parts", expected at least one part');
-  const refused = wrongOption(options);
-  if (refused !== undefined)
-    throw wrong(`is invalid: ${refused}. It may have been tampered with, so restore another backup`);
+  for (const [name, isValid, expected] of FIELDS)
+    if (!isValid(parsed[name]))
+      throw invalid(`has ${JSON.stringify(parsed[name])} in "${name}", expected ${expected}`);
+  const { encrypted, parts, options } = parsed as unknown as BackupManifest;
+  if (parts.length === 0 && format !== 3) throw invalid('has [] in "parts", expected at least one part');
+  const optionProblem = validateManifestOptions(options);
+  if (optionProblem !== undefined)
+    throw invalid(`is invalid: ${optionProblem}. It may have been tampered with, so restore another backup`);
   if (encrypted !== undefined && parts.some(({ iv }) => iv === undefined))
-    throw wrong('describes an encrypted backup, but one of its parts has no "iv"');
+    throw invalid('describes an encrypted backup, but one of its parts has no "iv"');
   return parsed;
 }
 
@@ -67,7 +75,7 @@ export function readFields(path: string, text: string, format: number): Fields {
  * Returns undefined for invalid JSON. JavaScript's own error would quote the text, and so could leak a file
  * that an attacker substituted for the manifest.
  */
-export function jsonIn(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -75,61 +83,66 @@ export function jsonIn(text: string): unknown {
   }
 }
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type ManifestFields = Readonly<Record<string, unknown>>;
 
-export const isFields = (value: unknown): value is Fields =>
+export const isJsonObject = (value: unknown): value is ManifestFields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
-export const isText = (value: unknown): value is string => typeof value === "string" && value !== "";
+export const isNonEmptyString = (value: unknown): value is string =>
+  typeof value === "string" && value !== "";
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
-export const isTime = (value: unknown): boolean => isText(value) && !Number.isNaN(Date.parse(value));
-const isVersion = (value: unknown): boolean => isText(value) && /^\d+\.\d+\.\d+$/.test(value);
+export const isTimestampString = (value: unknown): boolean =>
+  isNonEmptyString(value) && !Number.isNaN(Date.parse(value));
+const isVersion = (value: unknown): boolean => isNonEmptyString(value) && /^\d+\.\d+\.\d+$/.test(value);
 
 const isHex = (value: unknown, digits: number): boolean =>
-  isText(value) && new RegExp(`^[0-9a-f]{${digits}}$`).test(value);
+  isNonEmptyString(value) && new RegExp(`^[0-9a-f]{${digits}}$`).test(value);
 
-export function isPart(value: unknown): value is BackupPart {
-  if (!isFields(value)) return false;
+export function isBackupPart(value: unknown): value is BackupPart {
+  if (!isJsonObject(value)) return false;
   const { name, bytes, sha256, iv } = value;
-  return isText(name) && isCount(bytes) && isHex(sha256, 64) && (iv === undefined || isHex(iv, 32));
+  return isNonEmptyString(name) && isCount(bytes) && isHex(sha256, 64) && (iv === undefined || isHex(iv, 32));
 }
 
-const isParts = (value: unknown): boolean => Array.isArray(value) && value.every(isPart);
+const isParts = (value: unknown): boolean => Array.isArray(value) && value.every(isBackupPart);
 
-export function isEncryption(value: unknown): boolean {
+export function isOptionalEncryptionInfo(value: unknown): boolean {
   if (value === undefined) return true;
-  if (!isFields(value)) return false;
+  if (!isJsonObject(value)) return false;
   return value["cipher"] === "aes-256-ctr" && isHex(value["keyId"], 16) && isHex(value["mac"], 64);
 }
 
-export const isPath = (value: unknown): boolean => value === undefined || isText(value);
+export const isOptionalPath = (value: unknown): boolean => value === undefined || isNonEmptyString(value);
 
-export const isCommitStamp = (value: unknown): boolean =>
+export const isOptionalCommitStamp = (value: unknown): boolean =>
   value === undefined ||
-  (isFields(value) && isText(value["gtid"]) && isGtids(value["gtid"]) && isTime(value["committedAt"]));
+  (isJsonObject(value) &&
+    isNonEmptyString(value["gtid"]) &&
+    isGtidSetText(value["gtid"]) &&
+    isTimestampString(value["committedAt"]));
 
-const isClosedBy = (value: unknown): boolean =>
-  value === undefined || (isFields(value) && isHex(value["salt"], 32) && isHex(value["keyId"], 16));
+const isOptionalKeyFingerprint = (value: unknown): boolean =>
+  value === undefined || (isJsonObject(value) && isHex(value["salt"], 32) && isHex(value["keyId"], 16));
 
 const FIELDS: readonly (readonly [
-  name: keyof Manifest,
+  name: keyof BackupManifest,
   is: (value: unknown) => boolean,
   expected: string,
 ])[] = [
-  ["clusterId", isText, "a non-empty string"],
-  ["cluster", isText, "a non-empty string"],
-  ["namespace", isText, "a non-empty string"],
-  ["backup", isText, "a non-empty string"],
-  ["gtids", isGtids, "a GTID set"],
-  ["lastTransaction", isCommitStamp, "gtid and committedAt"],
+  ["clusterId", isNonEmptyString, "a non-empty string"],
+  ["cluster", isNonEmptyString, "a non-empty string"],
+  ["namespace", isNonEmptyString, "a non-empty string"],
+  ["backup", isNonEmptyString, "a non-empty string"],
+  ["gtids", isGtidSetText, "a GTID set"],
+  ["lastTransaction", isOptionalCommitStamp, "gtid and committedAt"],
   ["version", isVersion, "a version such as 9.7.4"],
-  ["source", isText, "a non-empty string"],
-  ["begunAt", isTime, "a time"],
-  ["endedAt", isTime, "a time"],
+  ["source", isNonEmptyString, "a non-empty string"],
+  ["begunAt", isTimestampString, "a time"],
+  ["endedAt", isTimestampString, "a time"],
   ["dataBytes", isCount, "a number of bytes"],
   ["storedBytes", isCount, "a number of bytes"],
   ["parts", isParts, "a list of parts with name, bytes and sha256"],
-  ["options", isFields, "a map of mysqld options"],
-  ["encrypted", isEncryption, "cipher aes-256-ctr, keyId and mac"],
-  ["closedBy", isClosedBy, "salt and keyId"],
-  ["path", isPath, "a path"],
+  ["options", isJsonObject, "a map of mysqld options"],
+  ["encrypted", isOptionalEncryptionInfo, "cipher aes-256-ctr, keyId and mac"],
+  ["closedBy", isOptionalKeyFingerprint, "salt and keyId"],
+  ["path", isOptionalPath, "a path"],
 ];

@@ -1,52 +1,65 @@
 /** Parses an archive's segment manifests (`<number>.json`) and checkpoints (`reached.json`). */
-import { pieceNumber, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
-import { isGtids } from "../../api/mysql/gtid";
-import { isCommitStamp, isEncryption, isFields, isPart, isPath, isTime, jsonIn } from "./manifest";
+import { formatSegmentNumber, type ArchiveSegment, type ArchiveCheckpoint } from "../../api/wire/archive";
+import { isGtidSetText } from "../../api/mysql/gtid";
+import {
+  isOptionalCommitStamp,
+  isOptionalEncryptionInfo,
+  isJsonObject,
+  isBackupPart,
+  isOptionalPath,
+  isTimestampString,
+  tryParseJson,
+} from "./manifest";
 
 type Check = readonly [name: string, is: (value: unknown) => boolean];
 
-const SEAL: readonly Check[] = [
-  ["encrypted", isEncryption],
-  ["path", isPath],
+const SIGNATURE_CHECKS: readonly Check[] = [
+  ["encrypted", isOptionalEncryptionInfo],
+  ["path", isOptionalPath],
 ];
 
 const isTimeline = (value: unknown): boolean =>
-  value === undefined || (isFields(value) && Number.isSafeInteger(value["id"]) && isTime(value["startedAt"]));
+  value === undefined ||
+  (isJsonObject(value) && Number.isSafeInteger(value["id"]) && isTimestampString(value["startedAt"]));
 
 /**
  * @param name the object's name, for error messages
  * @throws Error if the manifest is invalid
  */
-export function parsePiece(name: string, text: string): ArchivedPiece {
-  const fields = read(name, text, [
-    ["number", (value) => typeof value === "number" && name.endsWith(`${pieceNumber(value)}.json`)],
-    ...["before", "gtids"].map((field): Check => [field, isGtids]),
-    ["lost", (value) => value === undefined || isGtids(value)],
-    ...["firstCommit", "lastCommit"].map((field): Check => [field, isTime]),
+export function parseSegmentManifest(name: string, text: string): ArchiveSegment {
+  const fields = parseFields(name, text, [
+    ["number", (value) => typeof value === "number" && name.endsWith(`${formatSegmentNumber(value)}.json`)],
+    ...["before", "gtids"].map((field): Check => [field, isGtidSetText]),
+    ["lost", (value) => value === undefined || isGtidSetText(value)],
+    ...["firstCommit", "lastCommit"].map((field): Check => [field, isTimestampString]),
     ["version", (value) => typeof value === "string"],
     ["timeline", isTimeline],
-    ["previous", isCommitStamp],
-    ...SEAL,
+    ["previous", isOptionalCommitStamp],
+    ...SIGNATURE_CHECKS,
   ]);
-  if (!isPart({ ...fields, name: fields["data"] }))
+  if (!isBackupPart({ ...fields, name: fields["data"] }))
     throw new Error(`${name} must have valid "data", "bytes" and "sha256" fields`);
-  return fields as unknown as ArchivedPiece;
+  return fields as unknown as ArchiveSegment;
 }
 
-export function parseReached(name: string, text: string): ArchiveReached {
-  return read(name, text, [
-    ["at", isTime],
-    ["gtids", isGtids],
+export function parseArchiveCheckpoint(name: string, text: string): ArchiveCheckpoint {
+  return parseFields(name, text, [
+    ["at", isTimestampString],
+    ["gtids", isGtidSetText],
     ["number", Number.isSafeInteger],
-    ...SEAL,
-  ]) as unknown as ArchiveReached;
+    ...SIGNATURE_CHECKS,
+  ]) as unknown as ArchiveCheckpoint;
 }
 
-function read(name: string, text: string, checks: readonly Check[]): Readonly<Record<string, unknown>> {
-  const parsed = jsonIn(text);
+function parseFields(
+  name: string,
+  text: string,
+  checks: readonly Check[],
+): Readonly<Record<string, unknown>> {
+  const parsed = tryParseJson(text);
   if (parsed === undefined)
     throw new Error(`${name} is not valid JSON: it was truncated or replaced by another file`);
-  if (!isFields(parsed)) throw new Error(`${name} is not a JSON object`);
+  if (!isJsonObject(parsed)) throw new Error(`${name} is not a JSON object`);
   const fields = parsed;
   if (fields["format"] !== 1)
     throw new Error(

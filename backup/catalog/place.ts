@@ -4,7 +4,7 @@
  */
 
 /** If the manifest has no `path`, its cluster ID and start time are compared with its location instead. */
-export interface Placed {
+export interface ManifestOrigin {
   readonly path?: string;
   readonly clusterId?: string;
   readonly begunAt?: string;
@@ -14,23 +14,28 @@ export interface Placed {
  * Matches a generated backup path (api/wire/backups.ts): the cluster ID and the time at which the controller
  * chose the path.
  */
-const OF_BACKUP = /(?:^|\/)([0-9a-f-]{36})\/(?:base|dump)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-/;
+const BACKUP_PATH_PATTERN =
+  /(?:^|\/)([0-9a-f-]{36})\/(?:base|dump)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-/;
 /** A Job starts after its path is chosen, but node clocks may differ. */
-const CLOCKS_MS = 3_600_000;
+const MAX_CLOCK_SKEW_MS = 3_600_000;
 
 /** A restore may address the store with a longer or shorter prefix. */
-const isSame = (one: string, other: string): boolean =>
+const isSamePath = (one: string, other: string): boolean =>
   `/${one}`.endsWith(`/${other}`) || `/${other}`.endsWith(`/${one}`);
 
 /** Describes why a manifest does not belong at this path, or returns undefined if it does. */
-export function foreignAt(at: string, { path, clusterId, begunAt }: Placed): string | undefined {
-  if (path !== undefined) return isSame(path, at) ? undefined : `${at} was stored at ${path}`;
-  const [, cluster, ...time] = OF_BACKUP.exec(at) ?? [];
+export function describeBackupPathMismatch(
+  actualPath: string,
+  { path, clusterId, begunAt }: ManifestOrigin,
+): string | undefined {
+  if (path !== undefined)
+    return isSamePath(path, actualPath) ? undefined : `${actualPath} was stored at ${path}`;
+  const [, cluster, ...time] = BACKUP_PATH_PATTERN.exec(actualPath) ?? [];
   if (cluster === undefined || clusterId === undefined || begunAt === undefined) return undefined;
-  if (cluster !== clusterId) return `${at} contains a backup of cluster ${clusterId}`;
+  if (cluster !== clusterId) return `${actualPath} contains a backup of cluster ${clusterId}`;
   const [year = 0, month = 1, ...rest] = time.map(Number);
   const chosenMs = Date.UTC(year, month - 1, ...rest);
-  return Date.parse(begunAt) < chosenMs - CLOCKS_MS
-    ? `${at} contains an older backup from ${begunAt}`
+  return Date.parse(begunAt) < chosenMs - MAX_CLOCK_SKEW_MS
+    ? `${actualPath} contains an older backup from ${begunAt}`
     : undefined;
 }

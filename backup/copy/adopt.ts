@@ -4,17 +4,17 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { AdoptConfig } from "../../api/wire/snapshots";
+import type { AdoptSnapshotConfig } from "../../api/wire/snapshots";
 import type { GtidText } from "../../api/mysql/gtid";
-import { entriesOf } from "./archive";
-import type { Surroundings } from "./backup";
-import { programOf, versionOf } from "./mysqld";
-import { conclude, noteOn, partialOf } from "./note";
-import { openData } from "./opened";
-import { datadirOn, recover, takeOver } from "./snapshot";
-import { targetOf } from "./target";
+import { listDataDirectory } from "./archive";
+import type { BackupJobDependencies } from "./backup";
+import { buildJobMysqldConfig, readMysqldBinaryVersion } from "./mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "./note";
+import { inspectDataDirectory } from "./opened";
+import { getVolumeDatadir, runCrashRecovery, takeOverSnapshotVolume } from "./snapshot";
+import { resolveRestoreDestination } from "./target";
 
-export interface Adopted {
+export interface AdoptedVolumeResult {
   readonly path: string;
   readonly gtids: GtidText;
   readonly version: string;
@@ -28,42 +28,42 @@ export interface Adopted {
  */
 const DICTIONARY = "mysql.ibd";
 /** Third-party images keep the data directory up to two levels deep. */
-const DEPTH = 2;
+const MAX_SEARCH_DEPTH = 2;
 
 /** Recovers the data in place, unless an earlier attempt has already done so. */
-export async function adopt(
-  config: AdoptConfig,
-  around: Pick<Surroundings, "progress" | "signal">,
-): Promise<Adopted> {
+export async function adoptSnapshotVolume(
+  config: AdoptSnapshotConfig,
+  dependencies: Pick<BackupJobDependencies, "progress" | "signal">,
+): Promise<AdoptedVolumeResult> {
   const { data, options, snapshot } = config;
-  const target = targetOf({ data });
+  const target = resolveRestoreDestination({ data });
   const path = `VolumeSnapshot ${snapshot}`;
-  const program = programOf(config, around.signal);
-  const about = { path, version: await versionOf(program) };
-  const done = await noteOn(target);
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const summary = { path, version: await readMysqldBinaryVersion(program) };
+  const done = await readRestoreMarker(target);
   if (done?.path === path)
-    return { ...about, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
-  const partial = partialOf(target);
-  const datadir = await dataOn(data);
+    return { ...summary, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
+  const partial = getPartialDatadir(target);
+  const datadir = await locateDataDirectory(data);
   if (datadir === undefined)
     throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
-  around.progress.phase("checking");
-  await takeOver(data, partial, datadir);
-  await recover(program, partial, { options });
-  const { gtids, accounts } = await openData(program, partial, options);
-  const dataBytes = (await entriesOf(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
-  await conclude(target, { path, clusterId: "", gtids, accounts });
-  return { ...about, gtids, dataBytes, accounts };
+  dependencies.progress.phase("checking");
+  await takeOverSnapshotVolume(data, partial, datadir);
+  await runCrashRecovery(program, partial, { options });
+  const { gtids, accounts } = await inspectDataDirectory(program, partial, options);
+  const dataBytes = (await listDataDirectory(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
+  await commitRestoredDatadir(target, { path, clusterId: "", gtids, accounts });
+  return { ...summary, gtids, dataBytes, accounts };
 }
 
 /** Tries the standard location first, because a Porpoise volume may also hold data that was set aside. */
-async function dataOn(volume: string): Promise<string | undefined> {
-  const own = datadirOn(volume);
+async function locateDataDirectory(volume: string): Promise<string | undefined> {
+  const own = getVolumeDatadir(volume);
   return (await findData(own, 0)) ?? findData(volume);
 }
 
 /** Finds a folder with a data dictionary, checking each folder before its subfolders. */
-async function findData(folder: string, depth = DEPTH): Promise<string | undefined> {
+async function findData(folder: string, depth = MAX_SEARCH_DEPTH): Promise<string | undefined> {
   const names = await readdir(folder).catch((): string[] => []); // A file, or a folder that only root may read.
   if (names.includes(DICTIONARY)) return folder;
   if (depth === 0) return undefined;

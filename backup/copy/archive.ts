@@ -3,25 +3,25 @@ import { createReadStream } from "node:fs";
 import { mkdir, readdir, stat } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { extract, pack, type Pack } from "tar-stream";
-import { writeFlushed } from "../store/flushed";
-import { syncPath } from "../../api/wire/syncPath";
+import { writeFileWithBackgroundSync } from "../store/flushed";
+import { fsyncPath } from "../../api/wire/syncPath";
 
 const CHUNK_BYTES = 2 ** 20;
 /** Files are synced concurrently, because a schema may have thousands of small ones. */
-const FILES_LATE = 16;
+const MAX_PENDING_SYNCS = 16;
 
 /**
  * Files that belong to one server rather than to its data, or that every start recreates. A copied `auto.cnf`
  * would give two servers the same UUID, and old doublewrite files would write stale pages into new data
  * (docs/design/mysql.md, Clone).
  */
-const OWN =
+const SERVER_LOCAL_FILES =
   /^(auto\.cnf|mysqld-auto\.cnf|.*\.pem|ib_buffer_pool|ibtmp\d+|#innodb_temp|#clone|#ib_.*dblwr|binlog\..*|relay\..*|.*\.(sock|lock|pid|err))$/;
 
 /** Checks a top-level name in the data directory. */
-export const isOfData = (name: string): boolean => !OWN.test(name);
+export const isIncludedInBackup = (name: string): boolean => !SERVER_LOCAL_FILES.test(name);
 
-export interface Entry {
+export interface DataDirectoryEntry {
   /** The slash-separated path relative to the data directory. */
   readonly name: string;
   readonly bytes: number;
@@ -29,13 +29,13 @@ export interface Entry {
 }
 
 /** Lists everything to back up, with each folder before its contents. */
-export async function entriesOf(directory: string): Promise<Entry[]> {
-  const found: Entry[] = [];
+export async function listDataDirectory(directory: string): Promise<DataDirectoryEntry[]> {
+  const found: DataDirectoryEntry[] = [];
   const walk = async (below: string): Promise<void> => {
     const all = await readdir(join(directory, below), { withFileTypes: true });
     const names = all.sort((a, b) => (a.name < b.name ? -1 : 1));
     for (const each of names) {
-      if (below === "" && !isOfData(each.name)) continue;
+      if (below === "" && !isIncludedInBackup(each.name)) continue;
       const name = below === "" ? each.name : `${below}/${each.name}`;
       if (each.isDirectory()) {
         found.push({ name, bytes: 0, isDirectory: true });
@@ -53,9 +53,12 @@ export async function entriesOf(directory: string): Promise<Entry[]> {
 }
 
 /** Streams the entries as a tar archive. The files must not change in the meantime. */
-export async function* archive(directory: string, entries: readonly Entry[]): AsyncGenerator<Buffer> {
+export async function* packDataDirectory(
+  directory: string,
+  entries: readonly DataDirectoryEntry[],
+): AsyncGenerator<Buffer> {
   const tar = pack();
-  const filling = fill(tar, directory, entries).catch((error: unknown) =>
+  const filling = writeEntries(tar, directory, entries).catch((error: unknown) =>
     tar.destroy(error instanceof Error ? error : new Error(String(error))),
   );
   try {
@@ -66,8 +69,12 @@ export async function* archive(directory: string, entries: readonly Entry[]): As
   }
 }
 
-async function fill(tar: Pack, directory: string, entries: readonly Entry[]): Promise<void> {
-  const closed = closeOf(tar);
+async function writeEntries(
+  tar: Pack,
+  directory: string,
+  entries: readonly DataDirectoryEntry[],
+): Promise<void> {
+  const closed = rejectOnClose(tar);
   for (const { name, bytes, isDirectory } of entries) {
     if (isDirectory) {
       tar.entry({ name, type: "directory", mode: 0o750 });
@@ -80,7 +87,7 @@ async function fill(tar: Pack, directory: string, entries: readonly Entry[]): Pr
     taken.catch(() => undefined);
     const file = createReadStream(join(directory, name), { highWaterMark: CHUNK_BYTES });
     for await (const chunk of file)
-      if (sink?.write(chunk) === false) await Promise.race([drained(sink), closed]);
+      if (sink?.write(chunk) === false) await Promise.race([waitForDrain(sink), closed]);
     sink?.end(null);
     await Promise.race([taken, closed]);
   }
@@ -91,11 +98,11 @@ interface Emitter {
   once(event: "drain" | "close", listener: () => void): unknown;
 }
 
-const drained = (stream: Emitter): Promise<void> =>
+const waitForDrain = (stream: Emitter): Promise<void> =>
   new Promise((resolve) => stream.once("drain", () => resolve()));
 
 /** Rejects when the stream closes, because it will never drain after that. */
-function closeOf(stream: Emitter): Promise<never> {
+function rejectOnClose(stream: Emitter): Promise<never> {
   const closed = new Promise<never>((_, reject) => {
     stream.once("close", () => reject(new Error("the tar stream was closed prematurely")));
   });
@@ -107,32 +114,34 @@ function closeOf(stream: Emitter): Promise<never> {
  * Unpacks into an empty directory and syncs everything to disk.
  * @throws Error if an entry is outside the directory or the files exceed `maxBytes` in total
  */
-export async function unpack(
+export async function unpackDataDirectory(
   source: AsyncIterable<Buffer>,
   directory: string,
-  mostBytes: number,
+  maxBytes: number,
 ): Promise<void> {
   const tar = extract();
   const feeding = feed(source, tar);
   feeding.catch((error: Error) => tar.destroy(error));
   const folders = new Set([directory]);
-  const late: Promise<void>[] = [];
+  const pendingSyncs: Promise<void>[] = [];
   let bytes = 0;
   for await (const entry of tar) {
     const { name, type, size = 0 } = entry.header;
-    const path = placeOf(directory, name);
+    const path = resolveEntryPath(directory, name);
     bytes += size;
-    if (bytes > mostBytes)
+    if (bytes > maxBytes)
       throw new Error(
-        `the backup contains more than the ${mostBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
+        `the backup contains more than the ${maxBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
       );
     if (type === "directory") {
       await mkdir(path, { recursive: true, mode: 0o750 });
       entry.resume();
     } else if (type === "file") {
       await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-      late.push((await writeFlushed(path, entry as AsyncIterable<Buffer>, 0o640)).onDisk);
-      if (late.length > FILES_LATE) await late.shift();
+      pendingSyncs.push(
+        (await writeFileWithBackgroundSync(path, entry as AsyncIterable<Buffer>, 0o640)).onDisk,
+      );
+      if (pendingSyncs.length > MAX_PENDING_SYNCS) await pendingSyncs.shift();
     } else
       throw new Error(
         `the backup contains ${name} of type ${String(type)}, but only files and directories are allowed`,
@@ -140,11 +149,11 @@ export async function unpack(
     folders.add(dirname(path));
   }
   await feeding;
-  await Promise.all(late);
-  for (const folder of folders) await syncPath(folder);
+  await Promise.all(pendingSyncs);
+  for (const folder of folders) await fsyncPath(folder);
 }
 
-function placeOf(directory: string, name: string): string {
+function resolveEntryPath(directory: string, name: string): string {
   const inside = normalize(name);
   if (inside.startsWith("/") || inside.split("/").includes(".."))
     throw new Error(`the backup contains a path outside the data directory: ${name}`);
@@ -152,7 +161,7 @@ function placeOf(directory: string, name: string): string {
 }
 
 async function feed(source: AsyncIterable<Buffer>, tar: ReturnType<typeof extract>): Promise<void> {
-  const closed = closeOf(tar);
-  for await (const chunk of source) if (!tar.write(chunk)) await Promise.race([drained(tar), closed]);
+  const closed = rejectOnClose(tar);
+  for await (const chunk of source) if (!tar.write(chunk)) await Promise.race([waitForDrain(tar), closed]);
   tar.end(null);
 }

@@ -6,67 +6,70 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { BackupConfig, BackupPart, DumpManifest, Manifest } from "../../api/wire/backups";
+import type { BackupJobConfig, BackupPart, DumpManifest, BackupManifest } from "../../api/wire/backups";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { readBackupStamp } from "../binlogs/commitStamps";
-import { readKey, sealed } from "../catalog/encryption";
-import { keyOf, MANIFEST, missingOf } from "../catalog/layout";
-import { formatManifest } from "../catalog/manifest";
-import { Kept, type Store } from "../store/store";
-import { archive, entriesOf } from "./archive";
-import { cloneInto } from "./clone";
-import { closedBy } from "./closedBy";
-import { connectDonor, readAccount, type Donor } from "./donor";
-import { deleteBackup, objectsIn, readManifest } from "./storedBackups";
-import { PASSING, programOf, type Program } from "./mysqld";
-import { paceOf } from "./pace";
-import { storeParts, type PartsOptions } from "./parts";
-import type { Progress } from "./progress";
-import { verifyCopy } from "./verify";
-import { AS_IT_IS, compressed } from "./zstd";
+import { readBackupCommitStamp } from "../binlogs/commitStamps";
+import { readBackupKey, signManifest } from "../catalog/encryption";
+import { joinObjectKey, BACKUP_MANIFEST_FILE, describeMissingBackupParts } from "../catalog/layout";
+import { formatBackupManifest } from "../catalog/manifest";
+import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
+import { packDataDirectory, listDataDirectory } from "./archive";
+import { cloneIntoDirectory } from "./clone";
+import { readDataKeyFingerprint } from "./closedBy";
+import { connectToCloneDonor, readReplicationCredentials, type CloneDonor } from "./donor";
+import { deleteStoredBackup, listStoreObjects, readBackupManifest } from "./storedBackups";
+import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqldConfig } from "./mysqld";
+import { createByteRateLimiter } from "./pace";
+import { storeBackupParts, type BackupPartWriteOptions } from "./parts";
+import type { JobProgressTracker } from "./progress";
+import { verifyCopiedData } from "./verify";
+import { ZSTD_LEVEL_UNCOMPRESSED, compressZstdStream } from "./zstd";
 
-export interface Surroundings {
-  readonly store: Store;
-  readonly progress: Progress;
+export interface BackupJobDependencies {
+  readonly store: BackupObjectStore;
+  readonly progress: JobProgressTracker;
   /** Aborts when the Job is terminated. */
   readonly signal: AbortSignal;
 }
 
 /** Limits the deletion of a failed backup's objects, because the pod may be terminating. */
-const CLEAR_MS = 5_000;
+const CLEANUP_TIMEOUT_MS = 5_000;
 
-export const backUp = (config: BackupConfig, around: Surroundings): Promise<Manifest> =>
-  madeOnce(config, around, { read: readManifest, make: copyAndStore });
+export const takePhysicalBackup = (
+  config: BackupJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<BackupManifest> =>
+  runBackupOnce(config, dependencies, { read: readBackupManifest, create: copyAndStore });
 
 /** The steps that differ between backup methods. */
-interface Kind<Of extends BackupConfig, Made> {
-  read(store: Store, path: string): Promise<Made | undefined>;
-  make(work: Work<Of>): Promise<Made>;
+interface BackupMethod<Of extends BackupJobConfig, Made> {
+  read(store: BackupObjectStore, path: string): Promise<Made | undefined>;
+  create(work: BackupAttempt<Of>): Promise<Made>;
 }
 
 /**
  * Takes the backup unless an earlier attempt completed it. After a failure, removes its data from the scratch
  * folder and the store.
  */
-export async function madeOnce<Of extends BackupConfig, Made>(
+export async function runBackupOnce<Of extends BackupJobConfig, Made>(
   config: Of,
-  around: Surroundings,
-  { read, make }: Kind<Of, Made>,
+  around: BackupJobDependencies,
+  { read, create: make }: BackupMethod<Of, Made>,
 ): Promise<Made> {
   const { store, signal } = around;
   const { path, scratch } = config;
   const done = await read(store, path);
   if (done !== undefined) return done;
-  const key = await readKey(config.key);
-  const account = await readAccount(config.account);
+  const key = await readBackupKey(config.key);
+  const account = await readReplicationCredentials(config.account);
   await assertWritable(store, path);
   const data = join(scratch, "data");
   try {
     await rm(data, { recursive: true, force: true });
     return await make({ config, around, key, account, data });
   } catch (error) {
-    const late = new Promise((resolve) => setTimeout(resolve, CLEAR_MS).unref());
-    await Promise.race([deleteBackup(store, path).catch(() => undefined), late]);
+    const timeout = new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS).unref());
+    await Promise.race([deleteStoredBackup(store, path).catch(() => undefined), timeout]);
     signal.throwIfAborted();
     throw error;
   } finally {
@@ -78,55 +81,60 @@ export async function madeOnce<Of extends BackupConfig, Made>(
  * Tests write access before any instance is contacted, and deletes the leftovers of an earlier attempt. The
  * test object stays if a retention policy forbids deleting it.
  */
-async function assertWritable(store: Store, path: string): Promise<void> {
-  const begun = keyOf(path, "begun");
-  await deleteBackup(store, path);
+async function assertWritable(store: BackupObjectStore, path: string): Promise<void> {
+  const begun = joinObjectKey(path, "begun");
+  await deleteStoredBackup(store, path);
   await store.put(begun, Readable.from([Buffer.from("")]));
   await store.delete([begun]).catch((error: unknown) => {
-    if (!(error instanceof Kept)) throw error;
+    if (!(error instanceof RetentionPolicyError)) throw error;
   });
 }
 
-export interface Work<Of extends BackupConfig = BackupConfig> {
+export interface BackupAttempt<Of extends BackupJobConfig = BackupJobConfig> {
   readonly config: Of;
-  readonly around: Surroundings;
+  readonly around: BackupJobDependencies;
   readonly key: Buffer | undefined;
-  readonly account: Awaited<ReturnType<typeof readAccount>>;
+  readonly account: Awaited<ReturnType<typeof readReplicationCredentials>>;
   readonly data: string;
 }
 
-export interface Copied extends Pick<Donor, "version" | "options"> {
+export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "options"> {
   /** The mysqld that can open the copy. */
-  readonly program: Program;
+  readonly program: JobMysqldConfig;
   readonly begunAt: string;
 }
 
 /** Clones the source instance into `data`. */
-export async function copySource({ config, around, account, data }: Work): Promise<Copied> {
+export async function cloneBackupSource({
+  config,
+  around,
+  account,
+  data,
+}: BackupAttempt): Promise<ClonedBackupSource> {
   const { progress, signal } = around;
   const begunAt = new Date().toISOString();
-  const program = programOf(config, signal);
-  const donor = await connectDonor(config, account);
+  const program = buildJobMysqldConfig(config, signal);
+  const donor = await connectToCloneDonor(config, account);
   progress.phase("copying");
-  await cloneInto(data, { program, config, account, donor, progress }).finally(() => donor.close());
+  await cloneIntoDirectory(data, { program, config, account, donor, progress }).finally(() => donor.close());
   progress.phase("checking");
   return { program, begunAt, version: donor.version, options: donor.options };
 }
 
-async function copyAndStore(work: Work): Promise<Manifest> {
+async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const { config, around, key, data } = work;
   const { progress } = around;
-  const { program, begunAt, version, options } = await copySource(work);
-  const copy = { program, datadir: data, options: { ...options, ...PASSING } };
-  const { gtids } = await verifyCopy(copy, config.source.instance);
-  const whose = await closedBy(data);
-  const entries = await entriesOf(data);
+  const { program, begunAt, version, options } = await cloneBackupSource(work);
+  const copy = { program, datadir: data, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
+  const { gtids } = await verifyCopiedData(copy, config.source.instance);
+  const keyFingerprint = await readDataKeyFingerprint(data);
+  const entries = await listDataDirectory(data);
   const dataBytes = entries.reduce((sum, { bytes }) => sum + bytes, 0);
-  const lastTransaction = await readBackupStamp(config, parseGtidSet(gtids), begunAt);
+  const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
   progress.phase("storing", dataBytes);
-  const parts = await storeStream(archive(data, entries), { config, around, key });
+  const parts = await uploadBackupStream(packDataDirectory(data, entries), { config, around, key });
   const { clusterId, cluster, namespace, backup, source } = config;
-  const manifest: Manifest = {
+  const manifest: BackupManifest = {
     format: 1,
     clusterId,
     cluster,
@@ -141,35 +149,40 @@ async function copyAndStore(work: Work): Promise<Manifest> {
     storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
     parts,
     options,
-    ...(whose && { closedBy: whose }),
+    ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };
-  return conclude(manifest, { config, around, key });
+  return storeBackupManifest(manifest, { config, around, key });
 }
 
-type Storing = Pick<Work, "config" | "around" | "key">;
+type UploadContext = Pick<BackupAttempt, "config" | "around" | "key">;
 
 /** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
-export async function conclude<Made extends Manifest | DumpManifest>(
+export async function storeBackupManifest<Made extends BackupManifest | DumpManifest>(
   manifest: Made,
-  { config: { path }, around: { store, signal }, key }: Storing,
+  { config: { path }, around: { store, signal }, key }: UploadContext,
 ): Promise<Made> {
-  const missing = missingOf(path, manifest, await objectsIn(store, path));
+  const missing = describeMissingBackupParts(path, manifest, await listStoreObjects(store, path));
   if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);
   signal.throwIfAborted();
-  const whole = key === undefined ? manifest : sealed({ ...manifest, path }, key);
-  if (!(await store.putIfAbsent(keyOf(path, MANIFEST), Buffer.from(formatManifest(whole)))))
+  const signed = key === undefined ? manifest : signManifest({ ...manifest, path }, key);
+  if (
+    !(await store.putIfAbsent(
+      joinObjectKey(path, BACKUP_MANIFEST_FILE),
+      Buffer.from(formatBackupManifest(signed)),
+    ))
+  )
     throw new Error(`another backup was stored at ${path} while this backup was running`);
-  return whole;
+  return signed;
 }
 
 /** Compresses a stream and uploads it in parts. */
-export async function storeStream(
+export async function uploadBackupStream(
   data: AsyncIterable<Buffer>,
-  { config, around, key, nameOf }: Storing & Pick<PartsOptions, "nameOf">,
+  { config, around, key, nameOf }: UploadContext & Pick<BackupPartWriteOptions, "nameOf">,
 ): Promise<readonly BackupPart[]> {
   const { store, progress, signal } = around;
-  const pace = paceOf(config.bytesPerSecond, signal);
+  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of data) {
       progress.add(chunk.length);
@@ -186,12 +199,12 @@ export async function storeStream(
   await pipeline(
     Readable.from(counted(), { objectMode: false }),
     (source: AsyncIterable<Buffer>) =>
-      compressed(source, config.compression === "none" ? { level: AS_IT_IS } : {}),
+      compressZstdStream(source, config.compression === "none" ? { level: ZSTD_LEVEL_UNCOMPRESSED } : {}),
     async (source: AsyncIterable<Buffer>) => {
-      parts = await storeParts(paced(source), {
+      parts = await storeBackupParts(paced(source), {
         key,
         nameOf,
-        put: (name, body) => store.put(keyOf(config.path, name), body),
+        put: (name, body) => store.put(joinObjectKey(config.path, name), body),
       });
     },
     { signal },

@@ -5,19 +5,24 @@
 import { rm, statfs } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatQuantity } from "../../api/kinds/quantity";
-import { containsGtid, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
-import type { CloneConfig } from "../../api/wire/clone";
-import { readCommitted } from "../binlogs/source";
-import type { Surroundings } from "./backup";
-import { cloneInto } from "./clone";
-import { connectDonor, readAccount } from "./donor";
-import { programOf } from "./mysqld";
-import { conclude, noteOn, partialOf } from "./note";
-import { openData } from "./opened";
-import type { Progress } from "./progress";
-import { assertEmpty, emptyBeside, SPARE, targetOf } from "./target";
+import { containsGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
+import type { CloneJobConfig } from "../../api/wire/clone";
+import { readPrimaryGtidSnapshot } from "../binlogs/source";
+import type { BackupJobDependencies } from "./backup";
+import { cloneIntoDirectory } from "./clone";
+import { connectToCloneDonor, readReplicationCredentials } from "./donor";
+import { buildJobMysqldConfig } from "./mysqld";
+import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "./note";
+import { inspectDataDirectory } from "./opened";
+import type { JobProgressTracker } from "./progress";
+import {
+  assertVolumeEmpty,
+  clearStagedRestore,
+  RESERVED_VOLUME_FRACTION,
+  resolveRestoreDestination,
+} from "./target";
 
-export interface Cloned {
+export interface ClusterCloneResult {
   readonly path: string;
   readonly gtids: GtidText;
   /** The user accounts, as user@host. */
@@ -26,32 +31,32 @@ export interface Cloned {
 
 /** Fills the volume unless an earlier attempt has done so. A failure leaves no data behind. */
 export async function cloneCluster(
-  config: CloneConfig,
-  around: Pick<Surroundings, "progress" | "signal">,
-): Promise<Cloned> {
+  config: CloneJobConfig,
+  dependencies: Pick<BackupJobDependencies, "progress" | "signal">,
+): Promise<ClusterCloneResult> {
   const { data, beside = false, clusterId } = config;
   const path = `cluster ${clusterId}`;
-  const target = targetOf(config);
-  if (beside) await emptyBeside(target);
-  const done = await noteOn(target);
+  const target = resolveRestoreDestination(config);
+  if (beside) await clearStagedRestore(target);
+  const done = await readRestoreMarker(target);
   if (done?.path === path) return { path, gtids: done.gtids, accounts: done.accounts ?? [] };
-  if (!beside) await assertEmpty(data);
-  const partial = partialOf(target);
+  if (!beside) await assertVolumeEmpty(data);
+  const partial = getPartialDatadir(target);
   const scratch = `${partial}.scratch`;
   const clear = () => Promise.all([partial, scratch].map((one) => rm(one, { recursive: true, force: true })));
   await clear();
   try {
-    const program = programOf(config, around.signal);
-    const account = await readAccount(config.account);
-    const progress = await withinRoom(config, around.progress);
-    const donor = await connectDonor(config, account);
+    const program = buildJobMysqldConfig(config, dependencies.signal);
+    const account = await readReplicationCredentials(config.account);
+    const progress = await withFreeSpaceCheck(config, dependencies.progress);
+    const donor = await connectToCloneDonor(config, account);
     progress.phase("copying");
     const input = { program, config: { ...config, scratch }, account, donor, progress };
-    await cloneInto(partial, input).finally(() => donor.close());
+    await cloneIntoDirectory(partial, input).finally(() => donor.close());
     progress.phase("checking");
-    const { gtids, accounts } = await openData(program, partial, donor.options);
-    await assertCommitted(config, gtids, around.signal);
-    await conclude(target, { path, clusterId, gtids, accounts });
+    const { gtids, accounts } = await inspectDataDirectory(program, partial, donor.options);
+    await assertCommitted(config, gtids, dependencies.signal);
+    await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
     return { path, gtids, accounts };
   } finally {
     await clear();
@@ -62,16 +67,19 @@ export async function cloneCluster(
  * Fails the clone if the data will not fit. The donor reports its size only after the clone starts. Space is
  * reserved for a live server on the same volume.
  */
-async function withinRoom({ data, beside }: CloneConfig, progress: Progress): Promise<Progress> {
+async function withFreeSpaceCheck(
+  { data, beside }: CloneJobConfig,
+  progress: JobProgressTracker,
+): Promise<JobProgressTracker> {
   const { bavail, blocks, bsize } = await statfs(data);
-  const room = bsize * (bavail - (beside === true ? SPARE * blocks : 0));
+  const freeBytes = bsize * (bavail - (beside === true ? RESERVED_VOLUME_FRACTION * blocks : 0));
   return {
     phase: (phase, totalBytes) => progress.phase(phase, totalBytes),
     add: (bytes) => progress.add(bytes),
     at(bytes, totalBytes = 0) {
-      if (totalBytes > room)
+      if (totalBytes > freeBytes)
         throw new Error(
-          `the donor has ${formatQuantity(totalBytes)} of data, but the volume has space for only ${formatQuantity(Math.max(0, room))}. Use a larger volume`,
+          `the donor has ${formatQuantity(totalBytes)} of data, but the volume has space for only ${formatQuantity(Math.max(0, freeBytes))}. Use a larger volume`,
         );
       progress.at(bytes, totalBytes);
     },
@@ -79,23 +87,26 @@ async function withinRoom({ data, beside }: CloneConfig, progress: Progress): Pr
 }
 
 /** Allows time for a failover in the source cluster. */
-const LOOKS = 15;
+const MAX_COMMIT_CHECKS = 15;
 
 /**
  * A replica applies transactions before they are acknowledged, and a failover may discard them. @throws Error
  * if the clone contains such a transaction
  */
-async function assertCommitted(config: CloneConfig, gtids: GtidText, signal: AbortSignal): Promise<void> {
+async function assertCommitted(config: CloneJobConfig, gtids: GtidText, signal: AbortSignal): Promise<void> {
   const { primary: source, account, tls } = config;
   if (source === undefined) return;
-  for (let look = 1; ; look += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
-      if (containsGtid((await readCommitted({ source, account, tls })).gtids, parseGtidSet(gtids))) return;
+      if (
+        containsGtidSet((await readPrimaryGtidSnapshot({ source, account, tls })).gtids, parseGtidSet(gtids))
+      )
+        return;
       throw new Error(
         `the clone of ${config.source.instance} contains transactions that its primary has not committed`,
       );
     } catch (error) {
-      if (look === LOOKS) throw error;
+      if (attempt === MAX_COMMIT_CHECKS) throw error;
     }
     await sleep(1_000, undefined, { signal });
   }

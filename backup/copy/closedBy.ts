@@ -4,33 +4,33 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { JobEncryption, Manifest } from "../../api/wire/backups";
-import { isOf, userKey } from "../../keyring/sealed";
-import { readSealed } from "../../keyring/volume";
+import type { KeyringSecretConfig, BackupManifest } from "../../api/wire/backups";
+import { isSealedWithKey, parseEncryptionKey } from "../../keyring/sealed";
+import { readSealedKeyring } from "../../keyring/volume";
 
 /** Returns the manifest's `closedBy` field, or undefined if the data is not encrypted. */
-export async function closedBy(datadir: string): Promise<Manifest["closedBy"]> {
-  const sealed = await readSealed(datadir);
+export async function readDataKeyFingerprint(datadir: string): Promise<BackupManifest["closedBy"]> {
+  const sealed = await readSealedKeyring(datadir);
   return sealed && { salt: sealed.salt, keyId: sealed.keyId };
 }
 
 /** @throws Error if neither the current nor the former key can decrypt the backup's data */
-export async function assertOpens(
+export async function assertDataKeyMatches(
   path: string,
-  { closedBy: key }: Pick<Manifest, "closedBy">,
-  encryption: JobEncryption | undefined,
+  { closedBy: key }: Pick<BackupManifest, "closedBy">,
+  encryption: KeyringSecretConfig | undefined,
 ): Promise<void> {
   if (key === undefined) return;
   if (encryption === undefined)
     throw new Error(
       `cannot restore ${path}: its data is encrypted at rest. Set spec.encryption to the key that it was encrypted with`,
     );
-  const whose = `${encryption.key} of Secret ${encryption.secretName}`;
+  const keyName = `${encryption.key} of Secret ${encryption.secretName}`;
   for (const name of ["current", "former"]) {
     const file = await readFile(join(encryption.secret, name)).catch(() => undefined);
-    if (file !== undefined && (await isOf(key, userKey(file, whose)))) return;
+    if (file !== undefined && (await isSealedWithKey(key, parseEncryptionKey(file, keyName)))) return;
   }
   throw new Error(
-    `key ${whose} cannot decrypt ${path}, which was encrypted with a different key. Add that key to the Secret as ${encryption.key}.former`,
+    `key ${keyName} cannot decrypt ${path}, which was encrypted with a different key. Add that key to the Secret as ${encryption.key}.former`,
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { diskError, withRoom } from "./disk";
+import { translateDiskError, appendDiskFullHint } from "./disk";
 
 test.each([
   [
@@ -7,10 +7,12 @@ test.each([
     /Use a larger volume$/,
   ],
   ["the donor closed the connection", /^the donor closed the connection$/],
-])("appends a remedy only if the disk is full: %s", (text, says) => expect(withRoom(text)).toMatch(says));
+])("appends a remedy only if the disk is full: %s", (text, says) =>
+  expect(appendDiskFullHint(text)).toMatch(says),
+);
 
 test("translates disk errors and ignores other errors", () => {
   const full = Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
-  expect(diskError(full)?.message).toBe("the volume is full. Use a larger volume (ENOSPC)");
-  expect(diskError(new Error("refused"))).toBeUndefined();
+  expect(translateDiskError(full)?.message).toBe("the volume is full. Use a larger volume (ENOSPC)");
+  expect(translateDiskError(new Error("refused"))).toBeUndefined();
 });

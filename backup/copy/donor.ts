@@ -3,24 +3,24 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
-import type { BackupConfig } from "../../api/wire/backups";
-import { errorText } from "../../api/kinds/errorText";
-import { patchOf } from "../../api/mysql/versions";
-import type { DataOption } from "../catalog/options";
-import type { Options } from "./mysqld";
+import type { BackupJobConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { extractPatchVersion } from "../../api/mysql/versions";
+import type { DataFormatOption } from "../catalog/options";
+import type { JobMysqldOptions } from "./mysqld";
 
-const CONNECT_MS = 10_000;
-const ASK_MS = 2_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const PING_INTERVAL_MS = 2_000;
 /** Long enough for a busy server. A failed server closes the connection or never responds. */
-const ANSWER_MS = 15_000;
+const PING_TIMEOUT_MS = 15_000;
 
-export interface Account {
+export interface ReplicationCredentials {
   readonly username: string;
   readonly password: string;
 }
 
 /** MySQL's defaults for the options that must match the donor's in order to read its data. */
-const OF_DATA: Readonly<Record<DataOption, string>> = {
+const DATA_FORMAT_DEFAULTS: Readonly<Record<DataFormatOption, string>> = {
   lower_case_table_names: "0",
   innodb_page_size: "16384",
   innodb_data_file_path: "ibdata1:12M:autoextend",
@@ -29,11 +29,11 @@ const OF_DATA: Readonly<Record<DataOption, string>> = {
 /** CLONE requires these options to match on both servers, although the data does not depend on them. */
 const COMPARED = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
 
-export interface Donor {
+export interface CloneDonor {
   readonly version: string;
-  readonly options: Options;
+  readonly options: JobMysqldOptions;
   /** Further options that the recipient must share with the donor. */
-  readonly compared: Options;
+  readonly compared: JobMysqldOptions;
   /** The donor's plugin libraries, all of which CLONE requires on the recipient. */
   readonly plugins: readonly string[];
   /** Rejects as soon as the donor becomes unavailable. */
@@ -42,16 +42,16 @@ export interface Donor {
 }
 
 /** Reads the replication account from a mounted Secret. */
-export async function readAccount(folder: string): Promise<Account> {
+export async function readReplicationCredentials(folder: string): Promise<ReplicationCredentials> {
   const read = async (key: string): Promise<string> => (await readFile(join(folder, key), "utf8")).trim();
   return { username: await read("repl-username"), password: await read("repl-password") };
 }
 
 /** @throws Error naming the instance and why it cannot be read */
-export async function connectDonor(
-  { source, tls }: Pick<BackupConfig, "source" | "tls">,
-  account: Account,
-): Promise<Donor> {
+export async function connectToCloneDonor(
+  { source, tls }: Pick<BackupJobConfig, "source" | "tls">,
+  account: ReplicationCredentials,
+): Promise<CloneDonor> {
   const { host, port, instance } = source;
   const ca = await readFile(join(tls, "ca.crt"));
   try {
@@ -61,37 +61,37 @@ export async function connectDonor(
       user: account.username,
       password: account.password,
       ssl: { ca, verifyIdentity: source.isNamed === true },
-      connectTimeout: CONNECT_MS,
+      connectTimeout: CONNECT_TIMEOUT_MS,
     });
-    const watched = watch(connection);
+    const watched = watchLiveness(connection);
     try {
-      return { ...(await Promise.race([describe(connection), watched.gone])), ...watched };
+      return { ...(await Promise.race([readDonorSettings(connection), watched.gone])), ...watched };
     } catch (error) {
       watched.close();
       throw error;
     }
   } catch (error) {
     const remedy = "Check that its pod is running. A new backup will choose another member";
-    throw new Error(`cannot read from ${instance}: ${errorText(error)}. ${remedy}`, { cause: error });
+    throw new Error(`cannot read from ${instance}: ${getErrorMessage(error)}. ${remedy}`, { cause: error });
   }
 }
 
-type About = Pick<Donor, "version" | "options" | "compared" | "plugins">;
+type DonorSettings = Pick<CloneDonor, "version" | "options" | "compared" | "plugins">;
 
-async function describe(connection: Connection): Promise<About> {
-  const names = Object.keys(OF_DATA) as DataOption[];
-  const asked = [...names, ...COMPARED].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
-  const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${asked}`);
+async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
+  const names = Object.keys(DATA_FORMAT_DEFAULTS) as DataFormatOption[];
+  const columns = [...names, ...COMPARED].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
+  const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${columns}`);
   const [plugins] = await connection.query<RowDataPacket[]>(
     "SELECT DISTINCT plugin_library file FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library IS NOT NULL",
   );
   const valueOf = (name: string): string => String(row?.[name]);
-  const said = (all: readonly string[]): Options =>
+  const toOptions = (all: readonly string[]): JobMysqldOptions =>
     Object.fromEntries(all.map((name) => [name, valueOf(name)]));
   return {
-    version: patchOf(String(row?.["version"])) ?? String(row?.["version"]),
-    options: said(names.filter((name) => valueOf(name) !== OF_DATA[name])),
-    compared: said(COMPARED),
+    version: extractPatchVersion(String(row?.["version"])) ?? String(row?.["version"]),
+    options: toOptions(names.filter((name) => valueOf(name) !== DATA_FORMAT_DEFAULTS[name])),
+    compared: toOptions(COMPARED),
     plugins: plugins.map((plugin) => String(plugin["file"])),
   };
 }
@@ -100,34 +100,34 @@ async function describe(connection: Connection): Promise<About> {
  * CLONE waits five minutes for a failed donor, and indefinitely after a network partition. A second
  * connection therefore pings the donor every two seconds.
  */
-function watch(connection: Connection): Pick<Donor, "gone" | "close"> {
-  const asking = new AbortController();
-  const { signal } = asking;
+function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" | "close"> {
+  const pinging = new AbortController();
+  const { signal } = pinging;
   const gone = new Promise<never>((_, reject) => {
-    const tell = (why: string): void => reject(new Error(`the donor became unavailable: ${why}`));
-    connection.on("error", (error) => tell(errorText(error)));
-    const ask = async (): Promise<void> => {
+    const fail = (why: string): void => reject(new Error(`the donor became unavailable: ${why}`));
+    connection.on("error", (error) => fail(getErrorMessage(error)));
+    const ping = async (): Promise<void> => {
       while (!signal.aborted) {
-        await sleep(ASK_MS, undefined, { signal });
-        const late = (async () => {
+        await sleep(PING_INTERVAL_MS, undefined, { signal });
+        const timeout = (async () => {
           // Waits twice, because a Job that was itself suspended sees the response only after the first
           // timer.
-          for (const ms of [ANSWER_MS, ASK_MS]) await sleep(ms, undefined, { signal });
-          throw new Error(`no response within ${ANSWER_MS / 1_000} s`);
+          for (const ms of [PING_TIMEOUT_MS, PING_INTERVAL_MS]) await sleep(ms, undefined, { signal });
+          throw new Error(`no response within ${PING_TIMEOUT_MS / 1_000} s`);
         })();
-        late.catch(() => undefined);
-        await Promise.race([connection.query("DO 0"), late]);
+        timeout.catch(() => undefined);
+        await Promise.race([connection.query("DO 0"), timeout]);
       }
     };
-    ask().catch((error: unknown) => {
-      if (!signal.aborted) tell(errorText(error));
+    ping().catch((error: unknown) => {
+      if (!signal.aborted) fail(getErrorMessage(error));
     });
   });
   gone.catch(() => undefined);
   return {
     gone,
     close() {
-      asking.abort();
+      pinging.abort();
       connection.destroy();
     },
   };

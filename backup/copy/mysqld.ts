@@ -10,14 +10,14 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createPool, type Connection, type Pool } from "mysql2/promise";
-import type { BackupConfig } from "../../api/wire/backups";
-import { errorText } from "../../api/kinds/errorText";
-import { startFailure } from "../../api/wire/startFailure";
-import { KeyringKeeper, type Encryption } from "../../keyring/keeper";
-import { encryptionOptions } from "../../keyring/options";
-import { isEncrypted } from "../../keyring/volume";
+import type { BackupJobConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { summariseStartFailure } from "../../api/wire/startFailure";
+import { KeyringManager, type MemberEncryptionConfig } from "../../keyring/keeper";
+import { buildEncryptionOptions } from "../../keyring/options";
+import { isDatadirEncrypted } from "../../keyring/volume";
 
-export interface Program {
+export interface JobMysqldConfig {
   /** mysqld and its leading arguments. */
   readonly command: readonly string[];
   /** Kills every mysqld started with this configuration. */
@@ -25,19 +25,19 @@ export interface Program {
   /** The account to connect as. Defaults to `root` without a password. */
   readonly account?: { readonly user: string; readonly password: string };
   /** Set for an encrypted cluster, so that no data is written in plain text. */
-  readonly encryption?: Encryption;
+  readonly encryption?: MemberEncryptionConfig;
 }
 
-export const programOf = (
-  { mysqld = ["mysqld"], encryption }: Pick<BackupConfig, "mysqld" | "encryption">,
+export const buildJobMysqldConfig = (
+  { mysqld = ["mysqld"], encryption }: Pick<BackupJobConfig, "mysqld" | "encryption">,
   signal: AbortSignal,
-): Program => ({ command: mysqld, signal, ...(encryption && { encryption }) });
+): JobMysqldConfig => ({ command: mysqld, signal, ...(encryption && { encryption }) });
 
-export type Options = Readonly<Record<string, string>>;
-export type Row = Readonly<Record<string, unknown>>;
+export type JobMysqldOptions = Readonly<Record<string, string>>;
+export type SqlResultRow = Readonly<Record<string, unknown>>;
 
 /** Keeps mysqld within the Job's total of 512 MiB. */
-const SMALL: Options = {
+const LOW_MEMORY_OPTIONS: JobMysqldOptions = {
   innodb_buffer_pool_size: "64M",
   innodb_redo_log_capacity: "32M",
   max_connections: "10",
@@ -48,7 +48,7 @@ const SMALL: Options = {
 };
 
 /** Disables features that a temporary server never needs. */
-const QUIET: Options = {
+const ISOLATION_OPTIONS: JobMysqldOptions = {
   mysqlx: "0",
   skip_networking: "ON",
   disable_log_bin: "ON",
@@ -63,19 +63,28 @@ const QUIET: Options = {
 };
 
 /** Options for opening data that came from another server. */
-export const FOREIGN_DATA: Options = { skip_grant_tables: "ON", skip_replica_start: "ON" };
+export const COPIED_DATA_MYSQLD_OPTIONS: JobMysqldOptions = {
+  skip_grant_tables: "ON",
+  skip_replica_start: "ON",
+};
 
 /** Options for scratch data, which is recreated if a power failure damages it. */
-export const PASSING: Options = { innodb_flush_method: "nosync", innodb_doublewrite: "OFF" };
+export const NON_DURABLE_MYSQLD_OPTIONS: JobMysqldOptions = {
+  innodb_flush_method: "nosync",
+  innodb_doublewrite: "OFF",
+};
 
 const POLL_MS = 50;
 const ACCESS_DENIED = 1045;
 /** Enough time to flush a small buffer pool to a busy disk. */
-const STOP_MS = 300_000;
-const COMPLAINTS_MAX = 20;
+const SHUTDOWN_TIMEOUT_MS = 300_000;
+const MAX_ERROR_LINES = 20;
 
 /** Returns the binary's version, such as "9.7.4". */
-export async function versionOf({ command: [file = "", ...leading], signal }: Program): Promise<string> {
+export async function readMysqldBinaryVersion({
+  command: [file = "", ...leading],
+  signal,
+}: JobMysqldConfig): Promise<string> {
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
   const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
   if (version === undefined)
@@ -88,66 +97,75 @@ export async function versionOf({ command: [file = "", ...leading], signal }: Pr
  * data is loaded later.
  * @throws Error if the data is encrypted and there is no key
  */
-async function frameOf(
-  { command, encryption }: Program,
+async function prepareKeyring(
+  { command, encryption }: JobMysqldConfig,
   datadir: string,
   isNew: boolean,
-): Promise<{ readonly command: readonly string[]; readonly options: Options }> {
+): Promise<{ readonly command: readonly string[]; readonly options: JobMysqldOptions }> {
   if (isNew) return { command, options: {} };
   if (encryption === undefined) {
-    if (await isEncrypted(datadir))
+    if (await isDatadirEncrypted(datadir))
       throw new Error(
         "the data is encrypted at rest. Set spec.encryption to the key that it was encrypted with",
       );
     return { command, options: {} };
   }
-  const program = await new KeyringKeeper({ datadir, command, encryption }).prepare();
-  return { command: program.command, options: { ...program.options, ...encryptionOptions(false) } };
+  const program = await new KeyringManager({ datadir, command, encryption }).prepare();
+  return { command: program.command, options: { ...program.options, ...buildEncryptionOptions(false) } };
 }
 
-export class Mysqld {
-  private readonly complaints: string[] = [];
+export class JobMysqld {
+  private readonly errorLines: string[] = [];
   /** A pool is needed because the progress of a clone is queried on a second connection. */
   private readonly sessions: Pool;
-  private readonly ended: Promise<string>;
+  private readonly exited: Promise<string>;
   private readonly signal: AbortSignal;
-  private isGone = false;
+  private hasExited = false;
 
   private constructor(
     private readonly child: ChildProcess,
     private readonly run: string,
-    { signal, account = { user: "root", password: "" } }: Program,
+    { signal, account = { user: "root", password: "" } }: JobMysqldConfig,
   ) {
     this.signal = signal;
     this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
-    this.ended = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       // Aborting a running process also emits "error", before the process has exited.
       child.on("error", (error) => (child.pid === undefined ? resolve(error.message) : undefined));
       child.once("close", (code, by) => resolve(by === null ? `code ${code}` : by));
     });
-    void this.ended.then(() => (this.isGone = true));
+    void this.exited.then(() => (this.hasExited = true));
     if (child.stderr)
       createInterface({ input: child.stderr }).on("line", (line) => {
-        if (line.includes("[ERROR]") && this.complaints.length < COMPLAINTS_MAX) this.complaints.push(line);
+        if (line.includes("[ERROR]") && this.errorLines.length < MAX_ERROR_LINES) this.errorLines.push(line);
       });
   }
 
   /** Creates an empty data directory whose `root` account has no password. */
-  static async initialise(program: Program, datadir: string, options: Options): Promise<void> {
+  static async initialise(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<void> {
     await mkdir(datadir, { recursive: true, mode: 0o750 });
-    const server = await Mysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
-    const how = await server.ended;
+    const server = await JobMysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
+    const exitStatus = await server.exited;
     await server.clear();
-    if (how !== "code 0") throw server.failure("mysqld failed to initialise its data directory", how);
+    if (exitStatus !== "code 0")
+      throw server.buildError("mysqld failed to initialise its data directory", exitStatus);
   }
 
   /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
-  static async start(program: Program, datadir: string, options: Options): Promise<Mysqld> {
-    const server = await Mysqld.spawn(program, datadir, options);
+  static async start(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<JobMysqld> {
+    const server = await JobMysqld.spawn(program, datadir, options);
     for (;;) {
-      if (server.isGone) {
+      if (server.hasExited) {
         await server.clear();
-        throw server.failure("mysqld did not start", await server.ended);
+        throw server.buildError("mysqld did not start", await server.exited);
       }
       try {
         await server.sessions.query("DO 0");
@@ -162,22 +180,38 @@ export class Mysqld {
     }
   }
 
-  private static async spawn(program: Program, datadir: string, options: Options): Promise<Mysqld> {
+  private static async spawn(
+    program: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<JobMysqld> {
     const { signal } = program;
     signal.throwIfAborted();
-    const { command, options: keyed } = await frameOf(program, datadir, "initialize_insecure" in options);
+    const { command, options: keyringOptions } = await prepareKeyring(
+      program,
+      datadir,
+      "initialize_insecure" in options,
+    );
     const [file = "", ...leading] = command;
     // The name is short because a socket path is limited to 107 characters.
-    const run = await mkdtemp(join(tmpdir(), "copy-"));
-    const all = { ...SMALL, ...QUIET, ...options, ...keyed, datadir, tmpdir: run, socket: join(run, "s") };
+    const runDirectory = await mkdtemp(join(tmpdir(), "copy-"));
+    const all = {
+      ...LOW_MEMORY_OPTIONS,
+      ...ISOLATION_OPTIONS,
+      ...options,
+      ...keyringOptions,
+      datadir,
+      tmpdir: runDirectory,
+      socket: join(runDirectory, "s"),
+    };
     const args = Object.entries(all).map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`);
-    const own = [`--pid-file=${join(run, "pid")}`, "--log-error-verbosity=1"];
+    const own = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
     const child = spawn(file, [...leading, "--no-defaults", ...args, ...own], {
       stdio: ["ignore", "ignore", "pipe"],
       signal,
       killSignal: "SIGKILL",
     });
-    return new Mysqld(child, run, program);
+    return new JobMysqld(child, runDirectory, program);
   }
 
   get socket(): string {
@@ -188,31 +222,34 @@ export class Mysqld {
    * Runs `work` on a single connection. Once a server started without grant tables loads them, it rejects new
    * connections from the Job.
    */
-  async inOneSession<T>(work: (query: Mysqld["query"]) => Promise<T>): Promise<T> {
+  async inOneSession<T>(work: (query: JobMysqld["query"]) => Promise<T>): Promise<T> {
     const session = await this.sessions.getConnection();
     try {
-      return await work((statement) => this.ask(session, statement));
+      return await work((statement) => this.runStatement(session, statement));
     } finally {
       session.destroy();
     }
   }
 
   /** @throws the server's error, or an Error with the cause if mysqld has exited */
-  query(statement: string): Promise<readonly Row[]> {
-    return this.ask(this.sessions, statement);
+  query(statement: string): Promise<readonly SqlResultRow[]> {
+    return this.runStatement(this.sessions, statement);
   }
 
-  private async ask(sessions: Pick<Connection, "query">, statement: string): Promise<readonly Row[]> {
+  private async runStatement(
+    sessions: Pick<Connection, "query">,
+    statement: string,
+  ): Promise<readonly SqlResultRow[]> {
     try {
       const [rows] = await sessions.query(statement);
-      return Array.isArray(rows) ? (rows as Row[]) : [];
+      return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
     } catch (error) {
       this.signal.throwIfAborted();
       // Server errors have a number. Any other error means that mysqld has exited.
       if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
-      throw this.failure(
+      throw this.buildError(
         "mysqld exited unexpectedly",
-        await Promise.race([this.ended, sleep(1_000, errorText(error))]),
+        await Promise.race([this.exited, sleep(1_000, getErrorMessage(error))]),
       );
     }
   }
@@ -222,22 +259,22 @@ export class Mysqld {
     await this.sessions.end().catch(() => undefined);
     this.child.kill("SIGTERM");
     const timer = new AbortController();
-    const late = sleep(STOP_MS, undefined, { signal: timer.signal }).catch(() => undefined);
-    const how = await Promise.race([this.ended, late]);
+    const timeout = sleep(SHUTDOWN_TIMEOUT_MS, undefined, { signal: timer.signal }).catch(() => undefined);
+    const exitStatus = await Promise.race([this.exited, timeout]);
     timer.abort();
     await this.kill();
     this.signal.throwIfAborted();
-    if (how !== "code 0")
-      throw this.failure(
+    if (exitStatus !== "code 0")
+      throw this.buildError(
         "mysqld did not shut down cleanly",
-        how ?? `timed out after ${STOP_MS / 60_000} minutes`,
+        exitStatus ?? `timed out after ${SHUTDOWN_TIMEOUT_MS / 60_000} minutes`,
       );
   }
 
   /** Kills mysqld and waits for it to exit. */
   async kill(): Promise<void> {
-    if (!this.isGone) this.child.kill("SIGKILL");
-    await this.ended;
+    if (!this.hasExited) this.child.kill("SIGKILL");
+    await this.exited;
     await this.clear();
   }
 
@@ -246,13 +283,13 @@ export class Mysqld {
     await rm(this.run, { recursive: true, force: true });
   }
 
-  private failure(what: string, how: string): Error {
+  private buildError(what: string, exitStatus: string): Error {
     this.signal.throwIfAborted();
     // Errors logged before a SIGKILL do not explain it.
     const why =
-      how === "SIGKILL"
+      exitStatus === "SIGKILL"
         ? "it was killed, possibly because it ran out of memory. Check the events of the Job's pod and node"
-        : (startFailure(this.complaints) ?? how);
+        : (summariseStartFailure(this.errorLines) ?? exitStatus);
     return new Error(`${what}: ${why}`);
   }
 }

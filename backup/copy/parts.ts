@@ -5,12 +5,12 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import type { BackupPart } from "../../api/wire/backups";
-import { CIPHER } from "../catalog/encryption";
-import { partName } from "../catalog/layout";
+import { BACKUP_CIPHER } from "../catalog/encryption";
+import { formatBackupPartName } from "../catalog/layout";
 
-export const PART_BYTES = 2 ** 30;
+export const BACKUP_PART_BYTES = 2 ** 30;
 
-export interface PartsOptions {
+export interface BackupPartWriteOptions {
   readonly put: (name: string, body: Readable) => Promise<void>;
   readonly key?: Buffer;
   readonly partBytes?: number;
@@ -19,9 +19,9 @@ export interface PartsOptions {
 }
 
 /** Stores the parts one after another, holding only the data in transit in memory. */
-export async function storeParts(
+export async function storeBackupParts(
   source: AsyncIterable<Buffer>,
-  { put, key, partBytes = PART_BYTES, nameOf = partName }: PartsOptions,
+  { put, key, partBytes = BACKUP_PART_BYTES, nameOf = formatBackupPartName }: BackupPartWriteOptions,
 ): Promise<BackupPart[]> {
   const chunks = source[Symbol.asyncIterator]();
   const next = async (): Promise<Buffer | undefined> => {
@@ -32,7 +32,7 @@ export async function storeParts(
   let rest = await next();
   while (rest !== undefined) {
     const iv = key && randomBytes(16);
-    const cipher = key && iv && createCipheriv(CIPHER, key, iv);
+    const cipher = key && iv && createCipheriv(BACKUP_CIPHER, key, iv);
     const hash = createHash("sha256");
     let bytes = 0;
     const body = async function* (): AsyncGenerator<Buffer> {
@@ -53,9 +53,9 @@ export async function storeParts(
 }
 
 /** A part's size or digest does not match the manifest. */
-export class BrokenPart extends Error {}
+export class CorruptBackupPartError extends Error {}
 
-export interface JoinOptions {
+export interface BackupPartReadOptions {
   readonly get: (name: string) => Promise<Readable>;
   readonly key?: Buffer;
 }
@@ -64,32 +64,37 @@ export interface JoinOptions {
  * Reassembles the stream. Each part is verified only after it has been read, so the output must not be
  * trusted until the stream ends successfully. @throws CorruptBackupPartError
  */
-export async function* joinParts(
+export async function* readBackupParts(
   parts: readonly BackupPart[],
-  { get, key }: JoinOptions,
+  { get, key }: BackupPartReadOptions,
 ): AsyncGenerator<Buffer> {
   for (const part of parts) {
     const hash = createHash("sha256");
-    const decipher = key && part.iv && createDecipheriv(CIPHER, key, Buffer.from(part.iv, "hex"));
+    const decipher = key && part.iv && createDecipheriv(BACKUP_CIPHER, key, Buffer.from(part.iv, "hex"));
     let bytes = 0;
     for await (const chunk of (await get(part.name)) as AsyncIterable<Buffer>) {
       hash.update(chunk);
       bytes += chunk.length;
       yield decipher ? decipher.update(chunk) : chunk;
     }
-    assertWhole(part, bytes, hash.digest("hex"));
+    assertPartIntact(part, bytes, hash.digest("hex"));
   }
 }
 
-function assertWhole({ name, bytes, sha256 }: BackupPart, gotBytes: number, got: string): void {
+function assertPartIntact({ name, bytes, sha256 }: BackupPart, gotBytes: number, got: string): void {
   if (gotBytes !== bytes)
-    throw new BrokenPart(`${name} is corrupt: it has ${gotBytes} bytes instead of ${bytes}`);
+    throw new CorruptBackupPartError(`${name} is corrupt: it has ${gotBytes} bytes instead of ${bytes}`);
   if (got !== sha256)
-    throw new BrokenPart(`${name} is corrupt: its sha256 is ${got}, but the manifest expects ${sha256}`);
+    throw new CorruptBackupPartError(
+      `${name} is corrupt: its sha256 is ${got}, but the manifest expects ${sha256}`,
+    );
 }
 
 /** Reads the parts only to verify them. @throws CorruptBackupPartError for the first corrupt part */
-export async function checkParts(parts: readonly BackupPart[], get: JoinOptions["get"]): Promise<void> {
-  const reading = joinParts(parts, { get });
+export async function verifyBackupParts(
+  parts: readonly BackupPart[],
+  get: BackupPartReadOptions["get"],
+): Promise<void> {
+  const reading = readBackupParts(parts, { get });
   while ((await reading.next()).done !== true);
 }

@@ -2,7 +2,7 @@
  * Lists the accounts in restored data that keep their password from the backup, unlike those for which the
  * new cluster generates one.
  */
-import type { Mysqld } from "./mysqld";
+import type { JobMysqld } from "./mysqld";
 
 /** `porpoise.account` lists the accounts that came from the source cluster's Secrets. */
 const ACCOUNTS = `SELECT CONCAT(user, '@', host) account FROM mysql.user
@@ -13,7 +13,7 @@ const ACCOUNTS = `SELECT CONCAT(user, '@', host) account FROM mysql.user
  * Returns the accounts as user@host. A failed query does not make the data invalid, so it yields an empty
  * list.
  */
-export async function peoplesAccounts(server: Pick<Mysqld, "query">): Promise<readonly string[]> {
+export async function listRestoredUserAccounts(server: Pick<JobMysqld, "query">): Promise<readonly string[]> {
   const rows = await server.query(ACCOUNTS).catch(() => []);
   return rows.map(({ account }) => String(account));
 }

@@ -4,12 +4,12 @@
 import { readFile } from "node:fs/promises";
 import { request } from "node:https";
 import { join } from "node:path";
-import { PROGRESS_ANNOTATION, type JobProgress } from "../../api/wire/jobProgress";
+import { JOB_PROGRESS_ANNOTATION, type JobProgress } from "../../api/wire/jobProgress";
 import { POD_ENV } from "../../api/wire/paths";
 
 type Phase = JobProgress["phase"];
 
-export interface Progress {
+export interface JobProgressTracker {
   /** Starts a new phase at 0 bytes. */
   phase(phase: Phase, totalBytes?: number): void;
   /** Adds to the bytes processed. */
@@ -20,33 +20,33 @@ export interface Progress {
   part?(part: string): void;
 }
 
-const EVERY_MS = 2_000;
-const ANSWER_MS = 5_000;
+const REPORT_INTERVAL_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-export class Reporter implements Progress {
-  private now: JobProgress = { phase: "starting", bytes: 0, totalBytes: 0, bytesPerSecond: 0 };
+export class JobProgressReporter implements JobProgressTracker {
+  private current: JobProgress = { phase: "starting", bytes: 0, totalBytes: 0, bytesPerSecond: 0 };
   private before = { bytes: 0, at: performance.now() };
-  private told = "";
-  private readonly timer = setInterval(() => void this.report(), EVERY_MS).unref();
+  private lastReported = "";
+  private readonly timer = setInterval(() => void this.report(), REPORT_INTERVAL_MS).unref();
 
-  constructor(private readonly tell: (progress: JobProgress) => Promise<void>) {}
+  constructor(private readonly publish: (progress: JobProgress) => Promise<void>) {}
 
   phase(phase: Phase, totalBytes = 0): void {
-    this.now = { phase, bytes: 0, totalBytes, bytesPerSecond: 0 };
+    this.current = { phase, bytes: 0, totalBytes, bytesPerSecond: 0 };
     this.before = { bytes: 0, at: performance.now() };
   }
 
   add(bytes: number): void {
-    this.at(this.now.bytes + bytes);
+    this.at(this.current.bytes + bytes);
   }
 
-  at(bytes: number, totalBytes = this.now.totalBytes): void {
-    this.now = { ...this.now, bytes, totalBytes };
+  at(bytes: number, totalBytes = this.current.totalBytes): void {
+    this.current = { ...this.current, bytes, totalBytes };
   }
 
   part(part: string): void {
-    this.now = { ...this.now, part };
+    this.current = { ...this.current, part };
   }
 
   close(): void {
@@ -55,31 +55,31 @@ export class Reporter implements Progress {
 
   /** Never rejects: a backup does not fail because its progress cannot be reported. */
   private async report(): Promise<void> {
-    const [{ bytes }, at] = [this.now, performance.now()];
+    const [{ bytes }, at] = [this.current, performance.now()];
     const seconds = (at - this.before.at) / 1_000;
     const bytesPerSecond = Math.max(0, Math.round((bytes - this.before.bytes) / seconds));
     this.before = { bytes, at };
-    this.now = { ...this.now, bytesPerSecond };
-    const text = JSON.stringify(this.now);
-    if (text === this.told) return;
-    this.told = text;
-    await this.tell(this.now).catch(() => undefined);
+    this.current = { ...this.current, bytesPerSecond };
+    const text = JSON.stringify(this.current);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    await this.publish(this.current).catch(() => undefined);
   }
 }
 
 /**
  * Returns a function that writes a value to an annotation on this pod, or to standard output outside a pod.
  */
-export function tellPod(
+export function createPodAnnotationWriter(
   env: Readonly<Record<string, string | undefined>>,
-  annotation = PROGRESS_ANNOTATION,
-): (said: object) => Promise<void> {
+  annotation = JOB_PROGRESS_ANNOTATION,
+): (value: object) => Promise<void> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   const [namespace, pod] = [env[POD_ENV.namespace], env[POD_ENV.pod]];
   if (host === undefined || namespace === undefined || pod === undefined)
-    return (said) => Promise.resolve(console.log(JSON.stringify(said)));
-  return async (said) => {
-    const annotations = { [annotation]: JSON.stringify(said) };
+    return (value) => Promise.resolve(console.log(JSON.stringify(value)));
+  return async (value) => {
+    const annotations = { [annotation]: JSON.stringify(value) };
     const [ca, token] = await Promise.all(
       ["ca.crt", "token"].map((name) => readFile(join(SERVICE_ACCOUNT, name), "utf8")),
     );
@@ -94,8 +94,8 @@ export function tellPod(
 
 function patch(options: object, body: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    const sent = request({ ...options, method: "PATCH", timeout: ANSWER_MS }, (answer) => {
-      answer
+    const sent = request({ ...options, method: "PATCH", timeout: REQUEST_TIMEOUT_MS }, (response) => {
+      response
         .resume()
         .once("end", () => resolve())
         .once("error", reject);

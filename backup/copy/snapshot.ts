@@ -8,87 +8,105 @@ import { constants } from "node:fs";
 import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import {
-  containsGtid,
+  containsGtidSet,
   formatGtidSet,
   parseGtidSet,
-  subtractGtid,
+  subtractGtidSet,
   type GtidSet,
   type GtidText,
 } from "../../api/mysql/gtid";
 import { POD_PATHS } from "../../api/wire/paths";
-import type { Manifest } from "../../api/wire/backups";
-import type { SnapshotConfig } from "../../api/wire/snapshots";
-import { readBackupStamp } from "../binlogs/commitStamps";
-import { withIneffective } from "../binlogs/withoutEffect";
-import { entriesOf, isOfData } from "./archive";
-import { conclude, madeOnce, type Surroundings, type Work } from "./backup";
-import { closedBy } from "./closedBy";
-import { connectDonor } from "./donor";
-import { FOREIGN_DATA, Mysqld, PASSING, programOf, type Options, type Program } from "./mysqld";
-import { removeFrom } from "./opened";
-import { verifyCopy } from "./verify";
-import type { Progress } from "./progress";
-import { readManifest } from "./storedBackups";
+import type { BackupManifest } from "../../api/wire/backups";
+import type { SnapshotJobConfig } from "../../api/wire/snapshots";
+import { readBackupCommitStamp } from "../binlogs/commitStamps";
+import { addNoOpTransactionGtids } from "../binlogs/withoutEffect";
+import { listDataDirectory, isIncludedInBackup } from "./archive";
+import { storeBackupManifest, runBackupOnce, type BackupJobDependencies, type BackupAttempt } from "./backup";
+import { readDataKeyFingerprint } from "./closedBy";
+import { connectToCloneDonor } from "./donor";
+import {
+  COPIED_DATA_MYSQLD_OPTIONS,
+  JobMysqld,
+  NON_DURABLE_MYSQLD_OPTIONS,
+  buildJobMysqldConfig,
+  type JobMysqldOptions,
+  type JobMysqldConfig,
+} from "./mysqld";
+import { removeDatadirEntries } from "./opened";
+import { verifyCopiedData } from "./verify";
+import type { JobProgressTracker } from "./progress";
+import { readBackupManifest } from "./storedBackups";
 
 /** InnoDB uses these files to repair torn pages. */
 const DOUBLEWRITE = /^#ib_.*dblwr$/;
 
 /** Returns the data directory on a Porpoise volume. */
-export const datadirOn = (volume: string): string => join(volume, basename(POD_PATHS.datadir));
+export const getVolumeDatadir = (volume: string): string => join(volume, basename(POD_PATHS.datadir));
 
 /**
  * Runs crash recovery and shuts down cleanly. `gtids` is the data's complete GTID set, including transactions
  * that InnoDB does not record.
  * @throws Error if mysqld fails or the data contains other transactions
  */
-export async function recover(
-  program: Program,
+export async function runCrashRecovery(
+  program: JobMysqldConfig,
   datadir: string,
-  { options, gtids }: { readonly options: Options; readonly gtids?: GtidText },
+  { options, gtids }: { readonly options: JobMysqldOptions; readonly gtids?: GtidText },
 ): Promise<void> {
-  await removeFrom(datadir, (name) => !isOfData(name) && !DOUBLEWRITE.test(name));
-  const server = await Mysqld.start(program, datadir, { ...options, ...FOREIGN_DATA });
+  await removeDatadirEntries(datadir, (name) => !isIncludedInBackup(name) && !DOUBLEWRITE.test(name));
+  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS });
   try {
-    if (gtids !== undefined) await complete(server, parseGtidSet(gtids));
+    if (gtids !== undefined) await addMissingGtids(server, parseGtidSet(gtids));
     await server.stop();
   } finally {
     await server.kill();
   }
 }
 
-async function complete(server: Mysqld, gtids: GtidSet): Promise<void> {
+async function addMissingGtids(server: JobMysqld, gtids: GtidSet): Promise<void> {
   const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
   const held = parseGtidSet(String(row?.["gtids"]));
-  if (!containsGtid(gtids, held))
+  if (!containsGtidSet(gtids, held))
     throw new Error(
-      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtid(held, gtids))}`,
+      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtidSet(held, gtids))}`,
     );
-  const rest = subtractGtid(gtids, held);
+  const rest = subtractGtidSet(gtids, held);
   if (rest.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(rest)}'`);
 }
 
 /** Verifies a snapshot and records it as a backup. Only the manifest is written to the store. */
-export const proveSnapshot = (config: SnapshotConfig, around: Surroundings): Promise<Manifest> =>
-  madeOnce(config, around, { read: readManifest, make: prove });
+export const verifySnapshotBackup = (
+  config: SnapshotJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<BackupManifest> =>
+  runBackupOnce(config, dependencies, { read: readBackupManifest, create: verifyAndRecord });
 
-async function prove({ config, around, account, key }: Work<SnapshotConfig>): Promise<Manifest> {
+async function verifyAndRecord({
+  config,
+  around,
+  account,
+  key,
+}: BackupAttempt<SnapshotJobConfig>): Promise<BackupManifest> {
   const { progress, signal } = around;
   const begunAt = new Date().toISOString();
   // Only the version and data format options are needed, and they are the same on every member.
-  const donor = await connectDonor(config, account);
+  const donor = await connectToCloneDonor(config, account);
   donor.close();
   const { version, options } = donor;
   progress.phase("checking");
-  const program = programOf(config, signal);
-  const datadir = datadirOn(config.scratch);
-  await recover(program, datadir, { options });
-  const opened = await verifyCopy({ program, datadir, options: { ...options, ...PASSING } }, config.takenOf);
-  const gtids = formatGtidSet(await withIneffective(config, parseGtidSet(opened.gtids)));
-  const whose = await closedBy(datadir);
-  const dataBytes = (await entriesOf(datadir)).reduce((sum, { bytes }) => sum + bytes, 0);
-  const lastTransaction = await readBackupStamp(config, parseGtidSet(gtids), begunAt);
+  const program = buildJobMysqldConfig(config, signal);
+  const datadir = getVolumeDatadir(config.scratch);
+  await runCrashRecovery(program, datadir, { options });
+  const opened = await verifyCopiedData(
+    { program, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } },
+    config.takenOf,
+  );
+  const gtids = formatGtidSet(await addNoOpTransactionGtids(config, parseGtidSet(opened.gtids)));
+  const keyFingerprint = await readDataKeyFingerprint(datadir);
+  const dataBytes = (await listDataDirectory(datadir)).reduce((sum, { bytes }) => sum + bytes, 0);
+  const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
   const { clusterId, cluster, namespace, backup, snapshot, takenOf } = config;
-  const manifest: Manifest = {
+  const manifest: BackupManifest = {
     format: 3,
     snapshot,
     clusterId,
@@ -104,10 +122,10 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
     storedBytes: 0,
     parts: [],
     options,
-    ...(whose && { closedBy: whose }),
+    ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };
-  return conclude(manifest, { config, around, key });
+  return storeBackupManifest(manifest, { config, around, key });
 }
 
 /**
@@ -115,13 +133,17 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
  * instance.
  * @throws Error if an earlier attempt has used the volume
  */
-export async function takeOver(volume: string, partial: string, datadir = datadirOn(volume)): Promise<void> {
+export async function takeOverSnapshotVolume(
+  volume: string,
+  partial: string,
+  datadir = getVolumeDatadir(volume),
+): Promise<void> {
   const names = await readdir(volume);
   if (names.includes(basename(partial)))
     throw new Error(
       "an interrupted restore has already modified this volume. The next attempt will recreate it from the snapshot",
     );
-  const others = names.filter((name) => name !== LOST);
+  const others = names.filter((name) => name !== LOST_AND_FOUND_DIRECTORY);
   if (datadir === volume) {
     await mkdir(partial, { mode: 0o750 });
     for (const name of others) await rename(join(volume, name), join(partial, name));
@@ -132,26 +154,26 @@ export async function takeOver(volume: string, partial: string, datadir = datadi
 }
 
 /** Belongs to the file system and is readable only by root. */
-export const LOST = "lost+found";
+export const LOST_AND_FOUND_DIRECTORY = "lost+found";
 
 /** Moves a snapshot's data to `partial` if both are on the same volume, and copies it otherwise. */
-export async function bringSnapshot(
+export async function restoreSnapshotData(
   partial: string,
   { data, snapshot }: { readonly data: string; readonly snapshot: string },
   work: {
-    readonly program: Program;
-    readonly manifest: Pick<Manifest, "options" | "gtids">;
-    readonly progress: Progress;
+    readonly program: JobMysqldConfig;
+    readonly manifest: Pick<BackupManifest, "options" | "gtids">;
+    readonly progress: JobProgressTracker;
   },
 ): Promise<void> {
   const { program, manifest, progress } = work;
   if (snapshot === data) {
-    await takeOver(data, partial);
-    return recover(program, partial, manifest);
+    await takeOverSnapshotVolume(data, partial);
+    return runCrashRecovery(program, partial, manifest);
   }
-  const datadir = datadirOn(snapshot);
-  await recover(program, datadir, manifest);
-  const entries = await entriesOf(datadir);
+  const datadir = getVolumeDatadir(snapshot);
+  await runCrashRecovery(program, datadir, manifest);
+  const entries = await listDataDirectory(datadir);
   progress.phase(
     "copying",
     entries.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { assertEmpty, emptyBeside, targetOf } from "./target";
+import { assertVolumeEmpty, clearStagedRestore, resolveRestoreDestination } from "./target";
 
 let data: string;
 beforeEach(() => {
@@ -19,20 +19,23 @@ const write = (name: string): string => {
 };
 
 test("clearing a staged restore removes only what an earlier restore left", async () => {
-  const target = targetOf({ data, beside: true });
+  const target = resolveRestoreDestination({ data, beside: true });
   expect(target.datadir).toBe(join(data, "restore/prepared"));
   const kept = ["mysql/mysql.ibd", "restore/former/mysql.ibd", "agent/state.json"].map(write);
   const left = ["restore/prepared/mysql.ibd", "restore/prepared.json", "restore/prepared.json.tmp"].map(
     write,
   );
-  await emptyBeside(target);
+  await clearStagedRestore(target);
   expect(left.filter(existsSync)).toEqual([]);
   expect(kept.filter(existsSync)).toEqual(kept);
 });
 
 test("accepts an empty volume and rejects one with a member's state", async () => {
-  expect(targetOf({ data })).toEqual({ datadir: join(data, "mysql"), note: join(data, "restored.json") });
-  await assertEmpty(data);
+  expect(resolveRestoreDestination({ data })).toEqual({
+    datadir: join(data, "mysql"),
+    note: join(data, "restored.json"),
+  });
+  await assertVolumeEmpty(data);
   write("agent/state.json");
-  await expect(assertEmpty(data)).rejects.toThrow(/agent already contains data/);
+  await expect(assertVolumeEmpty(data)).rejects.toThrow(/agent already contains data/);
 });

@@ -1,12 +1,12 @@
 /** Verifies a copy before it becomes a backup: mysqld opens it, and every InnoDB page passes its checksum. */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { errorText } from "../../api/kinds/errorText";
-import { KeyringKeeper } from "../../keyring/keeper";
-import { checkTablespace, type CorruptPage, type MasterKeys } from "../pages/tablespace";
-import { entriesOf } from "./archive";
-import { FOREIGN_DATA, Mysqld, type Options, type Program } from "./mysqld";
-import { openData, type Opened } from "./opened";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { KeyringManager } from "../../keyring/keeper";
+import { checkTablespace, type CorruptPage, type MasterKeyLookup } from "../pages/tablespace";
+import { listDataDirectory } from "./archive";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld, type JobMysqldOptions, type JobMysqldConfig } from "./mysqld";
+import { inspectDataDirectory, type DataDirectorySummary } from "./opened";
 
 const CHUNK_BYTES = 2 ** 20;
 const TABLESPACE_FILE = /\.ib[du]$|^undo_\d+$/;
@@ -20,10 +20,10 @@ const FAULTS: Readonly<Record<CorruptPage["fault"], string>> = {
   key: "is marked as encrypted, but the keyring has no key for it",
 };
 
-export interface Copy {
-  readonly program: Program;
+export interface CopiedDataDirectory {
+  readonly program: JobMysqldConfig;
   readonly datadir: string;
-  readonly options: Options;
+  readonly options: JobMysqldOptions;
 }
 
 type Corruption = CorruptPage & { readonly file: string };
@@ -32,31 +32,40 @@ type Corruption = CorruptPage & { readonly file: string };
  * Pages are checked after recovery and a clean shutdown, when none can be half written.
  * @param instance the instance that was copied. @throws Error naming the table and page, or mysqld's reason
  */
-export async function verifyCopy(copy: Copy, instance: string): Promise<Opened> {
-  const opened = await openData(copy.program, copy.datadir, copy.options).catch(async (cause: unknown) => {
-    // mysqld aborts when it reads a corrupt page, and does not name the table.
-    const found = await findCorruptPage(copy).catch(() => undefined);
-    if (found === undefined) throw cause;
-    throw new Error(
-      `mysqld cannot open the copy of ${instance}, in which ${describe(found)}: ${errorText(cause)}`,
-      {
-        cause,
-      },
-    );
-  });
+export async function verifyCopiedData(
+  copy: CopiedDataDirectory,
+  instance: string,
+): Promise<DataDirectorySummary> {
+  const opened = await inspectDataDirectory(copy.program, copy.datadir, copy.options).catch(
+    async (cause: unknown) => {
+      // mysqld aborts when it reads a corrupt page, and does not name the table.
+      const found = await findCorruptPage(copy).catch(() => undefined);
+      if (found === undefined) throw cause;
+      throw new Error(
+        `mysqld cannot open the copy of ${instance}, in which ${describeCorruption(found)}: ${getErrorMessage(cause)}`,
+        {
+          cause,
+        },
+      );
+    },
+  );
   const found = await findCorruptPage(copy);
   if (found === undefined) return opened;
   const table = await lookUpTable(copy, found).catch(() => undefined);
   throw new Error(
-    `the copy of ${instance} is corrupt: ${describe(found, table)}. Take a backup of another instance, and rebuild ${instance} if that one succeeds`,
+    `the copy of ${instance} is corrupt: ${describeCorruption(found, table)}. Take a backup of another instance, and rebuild ${instance} if that one succeeds`,
   );
 }
 
 /** Returns the first corrupt page of the data directory. No mysqld may be running on it. */
-export async function findCorruptPage({ program, datadir, options }: Copy): Promise<Corruption | undefined> {
+export async function findCorruptPage({
+  program,
+  datadir,
+  options,
+}: CopiedDataDirectory): Promise<Corruption | undefined> {
   const { command, encryption, signal } = program;
-  const keys: MasterKeys = encryption
-    ? await new KeyringKeeper({ datadir, command, encryption }).logKeys()
+  const keys: MasterKeyLookup = encryption
+    ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
     : () => undefined;
   async function* read(files: readonly string[]): AsyncGenerator<Buffer> {
     for (const file of files)
@@ -66,7 +75,7 @@ export async function findCorruptPage({ program, datadir, options }: Copy): Prom
   const system = (options["innodb_data_file_path"] ?? "ibdata1")
     .split(";")
     .map((one) => one.replace(/:.*/, ""));
-  const others = (await entriesOf(datadir)).filter(
+  const others = (await listDataDirectory(datadir)).filter(
     (one) => !one.isDirectory && TABLESPACE_FILE.test(one.name),
   );
   for (const files of [system, ...others.map(({ name }) => [name])]) {
@@ -77,9 +86,15 @@ export async function findCorruptPage({ program, datadir, options }: Copy): Prom
 }
 
 /** A shared tablespace holds many tables, and only the data dictionary knows which one owns an index. */
-async function lookUpTable(copy: Copy, { file, indexId }: Corruption): Promise<string | undefined> {
+async function lookUpTable(
+  copy: CopiedDataDirectory,
+  { file, indexId }: Corruption,
+): Promise<string | undefined> {
   if (indexId === undefined || file.includes("/")) return undefined;
-  const server = await Mysqld.start(copy.program, copy.datadir, { ...copy.options, ...FOREIGN_DATA });
+  const server = await JobMysqld.start(copy.program, copy.datadir, {
+    ...copy.options,
+    ...COPIED_DATA_MYSQLD_OPTIONS,
+  });
   try {
     const [row] = await server.query(
       `SELECT t.name name FROM information_schema.innodb_indexes i JOIN information_schema.innodb_tables t USING (table_id) WHERE i.index_id = ${indexId}`,
@@ -91,7 +106,7 @@ async function lookUpTable(copy: Copy, { file, indexId }: Corruption): Promise<s
 }
 
 /** @param innodbName "database/table", as InnoDB writes it in file names */
-function describe({ file, page, fault }: Corruption, innodbName = file): string {
+function describeCorruption({ file, page, fault }: Corruption, innodbName = file): string {
   const [, database, table] = /^([^/]+)\/([^/#.]+)/.exec(innodbName) ?? [];
   const decoded = `${database}.${table}`.replace(/@([0-9a-f]{4})/g, (_, code: string) =>
     String.fromCharCode(Number.parseInt(code, 16)),

@@ -2,11 +2,11 @@ import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { zstdDecompressSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { compressed, decompressor } from "./zstd";
+import { compressZstdStream, createZstdDecompressor } from "./zstd";
 
 const MIB = 2 ** 20;
 
-async function all(source: AsyncIterable<Buffer>): Promise<Buffer> {
+async function readAll(source: AsyncIterable<Buffer>): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of source) chunks.push(chunk);
   return Buffer.concat(chunks);
@@ -18,8 +18,8 @@ test.each([
   ["several concurrently compressed frames", [3 * MIB, 3 * MIB, 1, 9 * MIB, 4 * MIB, MIB]],
 ])("zstd round-trips %s as a single stream", async (_, sizes) => {
   const chunks = sizes.map((size) => randomBytes(size));
-  const packed = await all(compressed(Readable.from(chunks)));
+  const packed = await readAll(compressZstdStream(Readable.from(chunks)));
   const whole = Buffer.concat(chunks);
-  expect((await all(Readable.from([packed]).pipe(decompressor()))).equals(whole)).toBe(true);
+  expect((await readAll(Readable.from([packed]).pipe(createZstdDecompressor()))).equals(whole)).toBe(true);
   expect(zstdDecompressSync(packed).equals(whole)).toBe(true);
 });

@@ -23,43 +23,46 @@ const LEVEL = 100;
 /** The uncompressed size of a frame. Larger frames compress no better. */
 const FRAME_BYTES = 4 * 2 ** 20;
 /** Large enough for an incompressible frame, so that each frame is compressed in one pass. */
-const PACKED_BYTES = FRAME_BYTES + 2 ** 18;
+const OUTPUT_BUFFER_BYTES = FRAME_BYTES + 2 ** 18;
 /** Matches the size of libuv's thread pool. */
-const AT_ONCE = 4;
+const MAX_CONCURRENT_FRAMES = 4;
 /** The size of decompressed chunks. With the default of 16 KiB, the overhead exceeds the work itself. */
 const CHUNK_BYTES = 2 ** 18;
 
-const missing = (): never => {
+const throwUnsupported = (): never => {
   throw new Error(`Node.js ${process.versions.node} does not support zstd. Use Node.js 24`);
 };
 
 /** Higher levels take twice as long and did not make InnoDB files smaller. */
-const FAST = 1;
+const DEFAULT_LEVEL = 1;
 /** The lowest level, which stores the bytes uncompressed in zstd frames. */
-export const AS_IT_IS = -131_072;
+export const ZSTD_LEVEL_UNCOMPRESSED = -131_072;
 
-const pack = (bytes: Buffer, level: number): Promise<Buffer> =>
-  promisify(zstdCompress ?? missing)(bytes, { chunkSize: PACKED_BYTES, params: { [LEVEL]: level } });
+const compressFrame = (bytes: Buffer, level: number): Promise<Buffer> =>
+  promisify(zstdCompress ?? throwUnsupported)(bytes, {
+    chunkSize: OUTPUT_BUFFER_BYTES,
+    params: { [LEVEL]: level },
+  });
 
 /**
  * A pipeline stage that compresses several frames concurrently. Any zstd decoder reads them as one stream.
  */
-export async function* compressed(
+export async function* compressZstdStream(
   source: AsyncIterable<Buffer>,
-  { level = FAST }: { readonly level?: number } = {},
+  { level = DEFAULT_LEVEL }: { readonly level?: number } = {},
 ): AsyncGenerator<Buffer> {
-  const underWay: Promise<Buffer>[] = [];
-  for await (const frame of framesOf(source)) {
-    const packed = pack(frame, level);
+  const pending: Promise<Buffer>[] = [];
+  for await (const frame of splitIntoFrames(source)) {
+    const packed = compressFrame(frame, level);
     packed.catch(() => undefined); // The error is thrown where the promise is awaited.
-    underWay.push(packed);
-    if (underWay.length >= AT_ONCE) yield (await underWay.shift()) as Buffer;
+    pending.push(packed);
+    if (pending.length >= MAX_CONCURRENT_FRAMES) yield (await pending.shift()) as Buffer;
   }
-  yield* underWay;
+  yield* pending;
 }
 
 /** Yields at least one frame, even for an empty stream. */
-async function* framesOf(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* splitIntoFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let [parts, bytes]: [Buffer[], number] = [[], 0];
   for await (const chunk of source) {
     parts.push(chunk);
@@ -71,4 +74,5 @@ async function* framesOf(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
   yield Buffer.concat(parts);
 }
 
-export const decompressor = (): Transform => createZstdDecompress?.({ chunkSize: CHUNK_BYTES }) ?? missing();
+export const createZstdDecompressor = (): Transform =>
+  createZstdDecompress?.({ chunkSize: CHUNK_BYTES }) ?? throwUnsupported();

@@ -3,107 +3,137 @@
  * backup is restored on a scratch volume, and the selected databases are then loaded under staging names.
  * Clients see no change until the databases are swapped (swap.ts).
  */
-import type { DatabasesConfig } from "../../api/wire/backups";
-import { asideName } from "../../api/wire/setAside";
-import type { Surroundings } from "../copy/backup";
-import { PASSING, programOf, type Mysqld } from "../copy/mysqld";
-import { serveCopy } from "../copy/opened";
-import { paceOf } from "../copy/pace";
-import { restore, type Restored } from "../copy/restore";
-import { targetOf } from "../copy/target";
-import { choose, DATABASES, peoplesDatabases, type Database } from "../dump/databases";
-import { load } from "../dump/load";
-import { dumpOf } from "../dump/read";
-import { findDump, restoreDump } from "../dump/restore";
-import { assertClosed, assertOurs, assertRoom, assertWritable } from "./checks";
-import { discard } from "./exchange";
-import { isOfFailover, onPrimary, readLogin, type Address, type Ask } from "./primary";
-import { beginRecord, readRecord } from "./record";
-import { setApart } from "./setApart";
+import type { DatabaseRestoreConfig } from "../../api/wire/backups";
+import { buildStagingDatabaseName } from "../../api/wire/setAside";
+import type { BackupJobDependencies } from "../copy/backup";
+import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../copy/mysqld";
+import { startMysqldOnCopy } from "../copy/opened";
+import { createByteRateLimiter } from "../copy/pace";
+import { restorePhysicalBackup, type PhysicalRestoreResult } from "../copy/restore";
+import { resolveRestoreDestination } from "../copy/target";
+import {
+  selectDatabases,
+  DATABASE_SIZES_QUERY,
+  filterUserDatabases,
+  type DatabaseSize,
+} from "../dump/databases";
+import { loadSqlStream } from "../dump/load";
+import { streamDatabaseDump } from "../dump/read";
+import { findLogicalBackup, restoreLogicalBackup } from "../dump/restore";
+import {
+  assertNoExternalForeignKeys,
+  assertNoSystemUserDefiners,
+  assertSpaceForDatabases,
+  assertDatabasesWritable,
+} from "./checks";
+import { dropSetAsideDatabases } from "./exchange";
+import {
+  isFailoverError,
+  withPrimarySession,
+  readPrimaryLogin,
+  type PrimaryLogin,
+  type SqlQueryFunction,
+} from "./primary";
+import { createDatabaseRestoreRecord, readDatabaseRestoreRecord } from "./record";
+import { renameDatabasesForStaging } from "./setApart";
 
 /** A failover interrupts a load, which then starts again. */
-const TRIES = 5;
+const MAX_LOAD_ATTEMPTS = 5;
 
-type Brought = Pick<Restored, "path" | "gtids" | "restoredTo"> & Pick<Restored, "manifest">;
+type RestoredSource = Pick<PhysicalRestoreResult, "path" | "gtids" | "restoredTo"> &
+  Pick<PhysicalRestoreResult, "manifest">;
 
 /** Loads the databases unless an earlier attempt has done so. A failure leaves no staged databases behind. */
-export async function bringDatabases(config: DatabasesConfig, around: Surroundings): Promise<Brought> {
+export async function stageRestoredDatabases(
+  config: DatabaseRestoreConfig,
+  dependencies: BackupJobDependencies,
+): Promise<RestoredSource> {
   const { id, databases } = config;
-  const address = await readLogin(config.login, { signal: around.signal, clients: config.clients });
-  const loaded = await onPrimary(address, async (ask) => {
-    await assertWritable(ask, databases);
-    await assertClosed(ask, databases);
-    await assertOurs(ask, databases);
-    const found = await readRecord(ask, id);
+  const address = await readPrimaryLogin(config.login, {
+    signal: dependencies.signal,
+    clients: config.clients,
+  });
+  const loaded = await withPrimarySession(address, async (query) => {
+    await assertDatabasesWritable(query, databases);
+    await assertNoExternalForeignKeys(query, databases);
+    await assertNoSystemUserDefiners(query, databases);
+    const found = await readDatabaseRestoreRecord(query, id);
     // A killed Job may have loaded tables of an older backup or position, which this load would not replace.
-    if (!found) await discard(ask, id);
+    if (!found) await dropSetAsideDatabases(query, id);
     return found?.record;
   });
-  const brought = await restoreWhole(config, around);
+  const restored = await restoreEntireBackup(config, dependencies);
   // The newest backup or position may have moved on since an earlier Job loaded the databases.
-  if (loaded) return { ...(loaded.origin ?? brought), manifest: brought.manifest };
-  const program = programOf(config, around.signal);
-  const options = { ...brought.manifest.options, ...PASSING, max_allowed_packet: "1G" };
-  const { server } = await serveCopy(program, targetOf(config).datadir, options);
+  if (loaded) return { ...(loaded.origin ?? restored), manifest: restored.manifest };
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const { server } = await startMysqldOnCopy(program, resolveRestoreDestination(config).datadir, options);
   try {
-    await loadBeside(server, address, { config, around, brought });
+    await loadStagedDatabases(server, address, { config, around: dependencies, brought: restored });
   } finally {
     await server.kill();
   }
-  return brought;
+  return restored;
 }
 
 /** A logical backup is also restored in full, because its views may depend on other databases. */
-async function restoreWhole(config: DatabasesConfig, around: Surroundings): Promise<Brought> {
-  const found = await findDump(config, around);
-  if (!found) return restore(config, around);
-  const { gtids } = await restoreDump(found, config, around);
+async function restoreEntireBackup(
+  config: DatabaseRestoreConfig,
+  dependencies: BackupJobDependencies,
+): Promise<RestoredSource> {
+  const found = await findLogicalBackup(config, dependencies);
+  if (!found) return restorePhysicalBackup(config, dependencies);
+  const { gtids } = await restoreLogicalBackup(found, config, dependencies);
   return { path: found.path, gtids, manifest: { ...found.manifest, format: 1 } };
 }
 
-interface Loading {
-  readonly config: DatabasesConfig;
-  readonly around: Surroundings;
-  readonly brought: Brought;
+interface LoadContext {
+  readonly config: DatabaseRestoreConfig;
+  readonly around: BackupJobDependencies;
+  readonly brought: RestoredSource;
 }
 
-async function loadBeside(
-  server: Mysqld,
-  address: Address,
-  { config, around, brought }: Loading,
+async function loadStagedDatabases(
+  server: JobMysqld,
+  address: PrimaryLogin,
+  { config, around: dependencies, brought: restored }: LoadContext,
 ): Promise<void> {
   const { id, room, bytesPerSecond, clients } = config;
-  const { progress, signal } = around;
-  const chosen = await chosenOf(server, config.databases);
+  const { progress, signal } = dependencies;
+  const chosen = await resolveDatabases(server, config.databases);
   const names = chosen.map(({ name }) => name);
   const bytes = chosen.reduce((sum, one) => sum + one.bytes, 0);
-  assertRoom(bytes, room);
-  const objects = await server.inOneSession((ask) => setApart(ask, id, names));
-  const { path, gtids, restoredTo } = brought;
+  assertSpaceForDatabases(bytes, room);
+  const objects = await server.inOneSession((query) => renameDatabasesForStaging(query, id, names));
+  const { path, gtids, restoredTo } = restored;
   const record = { ...objects, origin: { path, gtids, restoredTo } };
-  const beside = names.map((name) => asideName(id, "restored", name));
-  const pace = paceOf(bytesPerSecond, signal);
+  const stagedNames = names.map((name) => buildStagingDatabaseName(id, "restored", name));
+  const pace = createByteRateLimiter(bytesPerSecond, signal);
   const statements = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of dumpOf({ server, signal, clients }, beside)) {
+    for await (const chunk of streamDatabaseDump({ server, signal, clients }, stagedNames)) {
       await pace(chunk.length);
       progress.add(chunk.length);
       yield chunk;
     }
   };
-  const isRecorded = async (ask: Ask): Promise<boolean> => (await readRecord(ask, id)) !== undefined;
+  const isRecorded = async (query: SqlQueryFunction): Promise<boolean> =>
+    (await readDatabaseRestoreRecord(query, id)) !== undefined;
   for (let tries = 1; ; tries += 1) {
     progress.phase("loading", bytes);
     try {
       // This waits for a primary, so that a failover does not use up all attempts immediately. The record
       // shows that the load is complete, so nothing may be loaded again or dropped once it exists.
-      if (await onPrimary(address, isRecorded)) return;
-      await load(address, statements());
-      return await onPrimary(address, (ask) => beginRecord(ask, id, record));
+      if (await withPrimarySession(address, isRecorded)) return;
+      await loadSqlStream(address, statements());
+      return await withPrimarySession(address, (query) => createDatabaseRestoreRecord(query, id, record));
     } catch (error) {
-      if (!signal.aborted && tries < TRIES && isOfFailover(error)) continue;
-      await onPrimary({ ...address, signal: AbortSignal.timeout(CLEAR_MS) }, async (ask) => {
-        if (!(await isRecorded(ask))) await discard(ask, id);
-      }).catch(() => undefined);
+      if (!signal.aborted && tries < MAX_LOAD_ATTEMPTS && isFailoverError(error)) continue;
+      await withPrimarySession(
+        { ...address, signal: AbortSignal.timeout(CLEANUP_TIMEOUT_MS) },
+        async (query) => {
+          if (!(await isRecorded(query))) await dropSetAsideDatabases(query, id);
+        },
+      ).catch(() => undefined);
       signal.throwIfAborted();
       throw error;
     }
@@ -111,13 +141,13 @@ async function loadBeside(
 }
 
 /** Limits the removal of a failed load, because the pod may be terminating. */
-const CLEAR_MS = 8_000;
+const CLEANUP_TIMEOUT_MS = 8_000;
 
-async function chosenOf(
-  server: Pick<Mysqld, "query">,
+async function resolveDatabases(
+  server: Pick<JobMysqld, "query">,
   wanted: readonly string[],
-): Promise<readonly Database[]> {
+): Promise<readonly DatabaseSize[]> {
   const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
-  const all = peoplesDatabases(await server.query(DATABASES));
-  return choose(all, wanted, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
+  return selectDatabases(all, wanted, { ignoresCase: Number(row?.["ignored"]) === 1 });
 }

@@ -1,15 +1,18 @@
 /** Checks that the databases can be swapped on their own, before anything is changed. */
-import type { DatabasesConfig } from "../../api/wire/backups";
+import type { DatabaseRestoreConfig } from "../../api/wire/backups";
 import { formatQuantity } from "../../api/kinds/quantity";
-import type { Ask } from "./primary";
-import { listed } from "./programs";
+import type { SqlQueryFunction } from "./primary";
+import { formatSqlStringList } from "./programs";
 
 /** @throws Error listing the foreign keys between these databases and others, in either direction */
-export async function assertClosed(ask: Ask, databases: readonly string[]): Promise<void> {
+export async function assertNoExternalForeignKeys(
+  query: SqlQueryFunction,
+  databases: readonly string[],
+): Promise<void> {
   const [own, other] = ["constraint_schema", "unique_constraint_schema"].map(
-    (column) => `(${column} IN (${listed(databases)}))`,
+    (column) => `(${column} IN (${formatSqlStringList(databases)}))`,
   );
-  const keys = await ask(
+  const keys = await query(
     `SELECT constraint_schema db, table_name name, constraint_name fk, unique_constraint_schema other_db, referenced_table_name other
      FROM information_schema.referential_constraints WHERE ${own} <> ${other} ORDER BY 1, 2, 3 LIMIT 5`,
   );
@@ -24,9 +27,12 @@ export async function assertClosed(ask: Ask, databases: readonly string[]): Prom
 }
 
 /** @throws Error listing the read-only databases */
-export async function assertWritable(ask: Ask, databases: readonly string[]): Promise<void> {
-  const rows = await ask(
-    `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${listed(databases)})`,
+export async function assertDatabasesWritable(
+  query: SqlQueryFunction,
+  databases: readonly string[],
+): Promise<void> {
+  const rows = await query(
+    `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${formatSqlStringList(databases)})`,
   );
   if (rows.length === 0) return;
   const names = rows.map(({ name }) => String(name)).join(", ");
@@ -39,7 +45,7 @@ export async function assertWritable(ask: Ask, databases: readonly string[]): Pr
  * Lists objects with a definer. If the definer has SYSTEM_USER, MySQL lets no ordinary account replace the
  * object.
  */
-const PROTECTED = ["views:table", "routines:routine", "triggers:trigger", "events:event"]
+const DEFINED_OBJECTS_QUERY = ["views:table", "routines:routine", "triggers:trigger", "events:event"]
   .map((each) => each.split(":"))
   .map(
     ([table, what]) =>
@@ -48,10 +54,13 @@ const PROTECTED = ["views:table", "routines:routine", "triggers:trigger", "event
   .join(" UNION ALL ");
 
 /** @throws Error naming a view or stored program whose definer has SYSTEM_USER */
-export async function assertOurs(ask: Ask, databases: readonly string[]): Promise<void> {
-  const [found] = await ask(
-    `SELECT p.db db, p.name name, p.definer definer FROM (${PROTECTED}) p JOIN mysql.global_grants g
-     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${listed(databases)}) LIMIT 1`,
+export async function assertNoSystemUserDefiners(
+  query: SqlQueryFunction,
+  databases: readonly string[],
+): Promise<void> {
+  const [found] = await query(
+    `SELECT p.db db, p.name name, p.definer definer FROM (${DEFINED_OBJECTS_QUERY}) p JOIN mysql.global_grants g
+     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${formatSqlStringList(databases)}) LIMIT 1`,
   );
   if (found)
     throw new Error(
@@ -63,7 +72,7 @@ export async function assertOurs(ask: Ask, databases: readonly string[]): Promis
 const COPIES = 2;
 
 /** @throws Error when a volume would be full */
-export function assertRoom(bytes: number, room: DatabasesConfig["room"]): void {
+export function assertSpaceForDatabases(bytes: number, room: DatabaseRestoreConfig["room"]): void {
   const needed = COPIES * bytes;
   if (room === undefined || room.freeBytes > needed) return;
   throw new Error(

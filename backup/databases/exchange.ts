@@ -4,84 +4,108 @@
  * finishes its work.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { asideName, type Aside } from "../../api/wire/setAside";
-import { assertClosed } from "./checks";
-import { movesOf, otherOf, tablesIn, type Exchange } from "./moves";
-import type { Ask } from "./primary";
+import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/setAside";
+import { assertNoExternalForeignKeys } from "./checks";
 import {
-  isRefusal,
-  isServerError,
-  listed,
-  makePrograms,
-  named,
-  programsIn,
-  removalOf,
-  SESSION,
-  type Program,
+  planTableRenames,
+  getOppositeDatabaseSet,
+  buildSwapTablesQuery,
+  type DatabaseSwapRequest,
+} from "./moves";
+import type { SqlQueryFunction } from "./primary";
+import {
+  isPermanentStatementError,
+  isMysqlServerError,
+  formatSqlStringList,
+  createStoredObjects,
+  quoteSqlIdentifier,
+  buildStoredObjectsQuery,
+  buildDropObjectStatement,
+  SWAP_SESSION_SETUP_SQL,
+  type StoredObjectDefinition,
 } from "./programs";
 import {
-  readRecord,
-  recordTable,
-  writeRecord,
-  type FoundRecord,
+  readDatabaseRestoreRecord,
+  getRestoreRecordTable,
+  writeDatabaseRestoreRecord,
+  type DatabaseRestoreState,
   type SchemaObjects,
-  type ExchangeState,
+  type DatabaseSwapState,
 } from "./record";
-import { optionsText, schemaObjectsOf } from "./schemaObjects";
+import { formatCharsetClause, readSchemaObjects } from "./schemaObjects";
 
 /** Kept short because client statements queue behind a waiting lock. */
-const LOCK_S = 3;
-const PAUSE_MS = 5_000;
-const TRIES = 12;
+const LOCK_TIMEOUT_SECONDS = 3;
+const RETRY_DELAY_MS = 5_000;
+const MAX_ATTEMPTS = 12;
 const LOCK_WAIT_TIMEOUT = 1205;
 
 /**
  * Swaps in the restored or the previous databases, resuming an interrupted swap if there is one.
  * @returns a message for each view or stored program that MySQL refuses to recreate
  */
-export async function exchange(ask: Ask, wanted: Exchange): Promise<readonly string[]> {
+export async function swapDatabases(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+): Promise<readonly string[]> {
   const { id, take } = wanted;
-  await ask(SESSION);
-  const to: ExchangeState = take === "restored" ? "served" : "ready";
-  const found = await recordOf(ask, id);
-  if (found.standing !== to) await moveWhenFree(ask, wanted, found.record.names);
-  const now = await recordOf(ask, id);
-  return now.record.unsettled ? settle(ask, wanted, now, otherOf(take)) : (now.record.refused ?? []);
+  await query(SWAP_SESSION_SETUP_SQL);
+  const to: DatabaseSwapState = take === "restored" ? "served" : "ready";
+  const found = await requireRecord(query, id);
+  if (found.standing !== to) await moveTablesWithRetries(query, wanted, found.record.names);
+  const now = await requireRecord(query, id);
+  return now.record.unsettled
+    ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(take))
+    : (now.record.refused ?? []);
 }
 
 /** Repairs the live databases after a swap that was interrupted before their tables moved. */
-export async function abandonExchange(ask: Ask, id: string, found: FoundRecord): Promise<void> {
-  await ask(SESSION);
-  await settle(ask, { id, take: "former" }, found, "former");
+export async function abandonDatabaseSwap(
+  query: SqlQueryFunction,
+  id: string,
+  found: DatabaseRestoreState,
+): Promise<void> {
+  await query(SWAP_SESSION_SETUP_SQL);
+  await recreateSchemaObjects(query, { id, take: "former" }, found, "former");
 }
 
-async function recordOf(ask: Ask, id: string): Promise<FoundRecord> {
-  const found = await readRecord(ask, id);
+async function requireRecord(query: SqlQueryFunction, id: string): Promise<DatabaseRestoreState> {
+  const found = await readDatabaseRestoreRecord(query, id);
   if (!found)
     throw new Error("the restored databases no longer exist: they were deleted outside this restore");
   return found;
 }
 
-async function moveWhenFree(ask: Ask, wanted: Exchange, names: readonly string[]): Promise<void> {
+async function moveTablesWithRetries(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+  names: readonly string[],
+): Promise<void> {
   // The record is read for each attempt, because an interrupted attempt saves the original schema objects in
   // it.
-  for (let tries = 1; !(await move(ask, wanted, await recordOf(ask, wanted.id))); tries += 1) {
-    if (tries === TRIES)
-      throw new Error(`cannot swap the tables of ${names.join(", ")}: ${await whoHolds(ask, names)}`);
-    await sleep(PAUSE_MS);
+  for (
+    let tries = 1;
+    !(await tryMoveTables(query, wanted, await requireRecord(query, wanted.id)));
+    tries += 1
+  ) {
+    if (tries === MAX_ATTEMPTS)
+      throw new Error(
+        `cannot swap the tables of ${names.join(", ")}: ${await describeLockHolders(query, names)}`,
+      );
+    await sleep(RETRY_DELAY_MS);
   }
 }
 
-const holders = (databases: readonly string[]): string =>
+const buildLockHoldersQuery = (databases: readonly string[]): string =>
   `SELECT t.processlist_id id, t.processlist_user user, t.processlist_host host, MIN(CONCAT(m.object_schema, '.', m.object_name)) what
    FROM performance_schema.metadata_locks m JOIN performance_schema.threads t ON t.thread_id = m.owner_thread_id
    WHERE m.object_type = 'TABLE' AND m.lock_status = 'GRANTED' AND t.processlist_id <> CONNECTION_ID()
-     AND m.object_schema IN (${listed(databases)})
+     AND m.object_schema IN (${formatSqlStringList(databases)})
    GROUP BY 1, 2, 3 ORDER BY 1 LIMIT 3`;
 
 /** Returns a clause that explains why the tables could not be locked. */
-async function whoHolds(ask: Ask, databases: readonly string[]): Promise<string> {
-  const found = await ask(holders(databases));
+async function describeLockHolders(query: SqlQueryFunction, databases: readonly string[]): Promise<string> {
+  const found = await query(buildLockHoldersQuery(databases));
   if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
   const all = found.map(
     ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,
@@ -90,133 +114,155 @@ async function whoHolds(ask: Ask, databases: readonly string[]): Promise<string>
 }
 
 /** @returns false if another session holds a lock on the tables or changed the schema concurrently */
-async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecord): Promise<boolean> {
+async function tryMoveTables(
+  query: SqlQueryFunction,
+  wanted: DatabaseSwapRequest,
+  { standing, record }: DatabaseRestoreState,
+): Promise<boolean> {
   const { id, take } = wanted;
   const { names } = record;
   // A foreign key added since the last check would follow its table and break when that table is dropped.
-  await assertClosed(ask, names);
-  const rows = await ask(programsIn(names));
-  const current = await schemaObjectsOf(ask, names, rows);
-  await makeRoom(ask, wanted, { names, taken: record[take] });
-  const tables = await ask(tablesIn(wanted, names));
-  const { locks, renames } = movesOf(tables, wanted, names);
+  await assertNoExternalForeignKeys(query, names);
+  const rows = await query(buildStoredObjectsQuery(names));
+  const current = await readSchemaObjects(query, names, rows);
+  await createDatabases(query, wanted, { names, taken: record[take] });
+  const tables = await query(buildSwapTablesQuery(wanted, names));
+  const { locks, renames } = planTableRenames(tables, wanted, names);
   const [own, other] = [
-    recordTable(id, standing),
-    recordTable(id, standing === "ready" ? "served" : "ready"),
+    getRestoreRecordTable(id, standing),
+    getRestoreRecordTable(id, standing === "ready" ? "served" : "ready"),
   ];
   const triggers = current.programs.filter(isTrigger);
   let areDropped = false;
   let areMoved = false;
   try {
-    await ask(`SET SESSION lock_wait_timeout=${LOCK_S}`);
-    await ask(`LOCK TABLES ${[...locks, own].map((at) => `${at} WRITE`).join(", ")}`);
-    const now = [await ask(tablesIn(wanted, names)), await ask(programsIn(names))];
+    await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
+    await query(`LOCK TABLES ${[...locks, own].map((at) => `${at} WRITE`).join(", ")}`);
+    const now = [
+      await query(buildSwapTablesQuery(wanted, names)),
+      await query(buildStoredObjectsQuery(names)),
+    ];
     if (JSON.stringify(now) !== JSON.stringify([tables, rows])) return false;
     // An interrupted attempt has already saved the schema objects, from when they were still complete.
-    const noted = record.unsettled
+    const updated = record.unsettled
       ? record
-      : { ...record, [otherOf(take)]: current, unsettled: true as const };
-    await writeRecord(ask, id, { standing, record: noted });
+      : { ...record, [getOppositeDatabaseSet(take)]: current, unsettled: true as const };
+    await writeDatabaseRestoreRecord(query, id, { standing, record: updated });
     areDropped = true;
-    for (const program of triggers) await ask(removalOf(program));
-    await ask(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
+    for (const program of triggers) await query(buildDropObjectStatement(program));
+    await query(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
     areMoved = true;
-    await makePrograms(ask, record[take]?.programs.filter(isTrigger) ?? []);
+    await createStoredObjects(query, record[take]?.programs.filter(isTrigger) ?? []);
     return true;
   } catch (error) {
-    if (areMoved || !isServerError(error)) throw error;
+    if (areMoved || !isMysqlServerError(error)) throw error;
     // Clients continue to use the current tables, which need their triggers back.
-    if (areDropped) await makePrograms(ask, triggers);
+    if (areDropped) await createStoredObjects(query, triggers);
     if (error.errno === LOCK_WAIT_TIMEOUT) return false;
     throw error;
   } finally {
-    await ask("UNLOCK TABLES").catch(() => undefined);
+    await query("UNLOCK TABLES").catch(() => undefined);
   }
 }
 
-const isTrigger = ({ kind }: Program): boolean => kind === "TRIGGER";
+const isTrigger = ({ kind }: StoredObjectDefinition): boolean => kind === "TRIGGER";
 
-interface Room {
+interface SwapScope {
   readonly names: readonly string[];
   readonly taken: SchemaObjects | undefined;
 }
 
 /** Creates the databases that the swap needs, including a live database that has been dropped. */
-async function makeRoom(ask: Ask, { id, take }: Exchange, { names, taken }: Room): Promise<void> {
+async function createDatabases(
+  query: SqlQueryFunction,
+  { id, take }: DatabaseSwapRequest,
+  { names, taken }: SwapScope,
+): Promise<void> {
   for (const name of names) {
     const options = taken?.databases.find((one) => one.name === name);
-    await ask(`CREATE DATABASE IF NOT EXISTS ${named(name)}${optionsText(options)}`);
-    for (const aside of [take, otherOf(take)])
-      await ask(`CREATE DATABASE IF NOT EXISTS ${named(asideName(id, aside, name))}`);
+    await query(`CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(name)}${formatCharsetClause(options)}`);
+    for (const aside of [take, getOppositeDatabaseSet(take)])
+      await query(
+        `CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(buildStagingDatabaseName(id, aside, name))}`,
+      );
   }
 }
 
 /** Recreates views and stored programs once the tables are in place. Privileges on routines are preserved. */
-async function settle(
-  ask: Ask,
-  { id, take }: Exchange,
-  { standing, record }: FoundRecord,
-  lastInUse: Aside,
+async function recreateSchemaObjects(
+  query: SqlQueryFunction,
+  { id, take }: DatabaseSwapRequest,
+  { standing, record }: DatabaseRestoreState,
+  lastInUse: StagingDatabaseRole,
 ): Promise<string[]> {
   const { names } = record;
   const wanted = record[take] ?? { programs: [], grants: [], databases: [] };
-  const there = await ask(programsIn(names));
-  const triggers = there.filter(({ kind }) => kind === "TRIGGER").map(({ db, name }) => `${db}.${name}`);
-  for (const { kind, db, name } of there)
+  const existing = await query(buildStoredObjectsQuery(names));
+  const triggers = existing.filter(({ kind }) => kind === "TRIGGER").map(({ db, name }) => `${db}.${name}`);
+  for (const { kind, db, name } of existing)
     if (kind !== "TRIGGER")
       // An object that cannot be dropped blocks its replacement, and that failure is reported below.
-      await unlessRefused(
-        ask(removalOf({ kind: kind as Program["kind"], db: String(db), name: String(name) })),
+      await ignoreRejection(
+        query(
+          buildDropObjectStatement({
+            kind: kind as StoredObjectDefinition["kind"],
+            db: String(db),
+            name: String(name),
+          }),
+        ),
       );
   for (const options of wanted.databases)
-    await ask(`ALTER DATABASE ${named(options.name)}${optionsText(options)}`);
+    await query(`ALTER DATABASE ${quoteSqlIdentifier(options.name)}${formatCharsetClause(options)}`);
   const missing = wanted.programs.filter(
     (one) => !isTrigger(one) || !triggers.includes(`${one.db}.${one.name}`),
   );
-  const refused = await makePrograms(ask, missing);
+  const refused = await createStoredObjects(query, missing);
   // A grant may refer to a routine or account that no longer exists.
-  for (const grant of record[lastInUse]?.grants ?? []) await unlessRefused(ask(grant));
+  for (const grant of record[lastInUse]?.grants ?? []) await ignoreRejection(query(grant));
   await dropEmpty(
-    ask,
+    query,
     names.filter((name) => !wanted.databases.some((one) => one.name === name)),
   );
   const { unsettled: _, ...settled } = record;
-  await writeRecord(ask, id, { standing, record: { ...settled, refused } });
+  await writeDatabaseRestoreRecord(query, id, { standing, record: { ...settled, refused } });
   return refused;
 }
 
-async function unlessRefused(asked: Promise<unknown>): Promise<void> {
-  await asked.catch((error: unknown) => {
-    if (!isRefusal(error)) throw error;
+async function ignoreRejection(pending: Promise<unknown>): Promise<void> {
+  await pending.catch((error: unknown) => {
+    if (!isPermanentStatementError(error)) throw error;
   });
 }
 
 /** Drops databases that did not exist before the restore, if they are empty. */
-async function dropEmpty(ask: Ask, names: readonly string[]): Promise<void> {
+async function dropEmpty(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
   for (const name of names)
-    if ((await ask(`SHOW TABLES FROM ${named(name)}`)).length === 0)
-      await ask(`DROP DATABASE ${named(name)}`);
+    if ((await query(`SHOW TABLES FROM ${quoteSqlIdentifier(name)}`)).length === 0)
+      await query(`DROP DATABASE ${quoteSqlIdentifier(name)}`);
 }
 
-const namesLike = (prefix: string): string =>
+const buildPrefixQuery = (prefix: string): string =>
   `SELECT schema_name name FROM information_schema.schemata WHERE schema_name LIKE '${prefix.replace(/_/g, "\\\\_")}%'`;
 
 /**
  * Drops the staged and previous databases. The record goes last, so that a retry can still find them.
  * @throws Error if a swap is unfinished, or if previous databases exist without a record
  */
-export async function discard(ask: Ask, id: string): Promise<void> {
-  await ask(SESSION);
-  const found = await readRecord(ask, id);
+export async function dropSetAsideDatabases(query: SqlQueryFunction, id: string): Promise<void> {
+  await query(SWAP_SESSION_SETUP_SQL);
+  const found = await readDatabaseRestoreRecord(query, id);
   if (found?.record.unsettled)
     throw new Error("the database swap is still in progress and must finish first");
-  const former = await ask(namesLike(asideName(id, "former", "")));
+  const former = await query(buildPrefixQuery(buildStagingDatabaseName(id, "former", "")));
   if (!found && former.length > 0)
     throw new Error(
       `table porpoise.restore_${id}_served, which tracks this restore, has been deleted. The data from before the restore is in ${former.map(({ name }) => String(name)).join(", ")}`,
     );
-  for (const { name } of [...former, ...(await ask(namesLike(asideName(id, "restored", ""))))])
-    await ask(`DROP DATABASE IF EXISTS ${named(String(name))}`);
+  for (const { name } of [
+    ...former,
+    ...(await query(buildPrefixQuery(buildStagingDatabaseName(id, "restored", "")))),
+  ])
+    await query(`DROP DATABASE IF EXISTS ${quoteSqlIdentifier(String(name))}`);
   for (const standing of ["ready", "served"] as const)
-    await ask(`DROP TABLE IF EXISTS ${recordTable(id, standing)}`);
+    await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, standing)}`);
 }

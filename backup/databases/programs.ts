@@ -3,13 +3,13 @@
  * table with triggers, to another database, so they are saved as statements and recreated after the move.
  */
 import { escape, escapeId } from "mysql2";
-import { errorText } from "../../api/kinds/errorText";
-import type { Row } from "../copy/mysqld";
-import type { Ask } from "./primary";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { SqlResultRow } from "../copy/mysqld";
+import type { SqlQueryFunction } from "./primary";
 
 const KINDS = ["TRIGGER", "FUNCTION", "PROCEDURE", "VIEW", "EVENT"] as const;
 
-export interface Program {
+export interface StoredObjectDefinition {
   readonly kind: (typeof KINDS)[number];
   readonly db: string;
   readonly name: string;
@@ -18,35 +18,48 @@ export interface Program {
   readonly settings: Readonly<Record<string, string>>;
 }
 
-export const named = (name: string): string => escapeId(name, true);
-export const listed = (names: readonly string[]): string => names.map((name) => escape(name)).join(", ");
+export const quoteSqlIdentifier = (name: string): string => escapeId(name, true);
+export const formatSqlStringList = (names: readonly string[]): string =>
+  names.map((name) => escape(name)).join(", ");
 
 /** Builds a query that lists stored objects in creation order. `altered` changes whenever an object does. */
-export const programsIn = (databases: readonly string[]): string =>
+export const buildStoredObjectsQuery = (databases: readonly string[]): string =>
   [
-    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${listed(databases)})`,
-    `SELECT routine_type, routine_schema, routine_name, CAST(last_altered AS CHAR), 0 FROM information_schema.routines WHERE routine_schema IN (${listed(databases)})`,
-    `SELECT 'VIEW', table_schema, table_name, SHA2(CONCAT(view_definition, definer, security_type), 256), 0 FROM information_schema.views WHERE table_schema IN (${listed(databases)})`,
-    `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${listed(databases)})`,
+    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT routine_type, routine_schema, routine_name, CAST(last_altered AS CHAR), 0 FROM information_schema.routines WHERE routine_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT 'VIEW', table_schema, table_name, SHA2(CONCAT(view_definition, definer, security_type), 256), 0 FROM information_schema.views WHERE table_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${formatSqlStringList(databases)})`,
   ].join(" UNION ALL ") + " ORDER BY kind, db, n, name";
 
 /** Prepares a session for a swap. These settings also determine how view definitions are printed. */
-export const SESSION = "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4";
+export const SWAP_SESSION_SETUP_SQL =
+  "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4";
 
 /** @param rows the result of `buildStoredObjectsQuery` */
-export async function readPrograms(ask: Ask, rows: readonly Row[]): Promise<Program[]> {
-  const programs: Program[] = [];
+export async function readStoredObjectDefinitions(
+  query: SqlQueryFunction,
+  rows: readonly SqlResultRow[],
+): Promise<StoredObjectDefinition[]> {
+  const programs: StoredObjectDefinition[] = [];
   for (const { kind, db, name } of rows) {
-    const at = `${named(String(db))}.${named(String(name))}`;
-    const [row = {}] = await ask(`SHOW CREATE ${String(kind)} ${at}`);
-    programs.push(programOf({ kind: kind as Program["kind"], db: String(db), name: String(name) }, row));
+    const qualifiedName = `${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
+    const [row = {}] = await query(`SHOW CREATE ${String(kind)} ${qualifiedName}`);
+    programs.push(
+      parseDefinition(
+        { kind: kind as StoredObjectDefinition["kind"], db: String(db), name: String(name) },
+        row,
+      ),
+    );
   }
   return programs;
 }
 
 const SETTINGS = ["sql_mode", "collation_connection", "time_zone"];
 
-function programOf(what: Pick<Program, "kind" | "db" | "name">, row: Row): Program {
+function parseDefinition(
+  what: Pick<StoredObjectDefinition, "kind" | "db" | "name">,
+  row: SqlResultRow,
+): StoredObjectDefinition {
   const [, sql] =
     Object.entries(row).find(([column]) => /^(Create |SQL Original Statement$)/.test(column)) ?? [];
   if (typeof sql !== "string")
@@ -58,8 +71,12 @@ function programOf(what: Pick<Program, "kind" | "db" | "name">, row: Row): Progr
 }
 
 /** The statements must run in this order in one session. */
-export const makingOf = ({ db, sql, settings }: Program): readonly string[] => [
-  `USE ${named(db)}`,
+export const buildCreateObjectStatements = ({
+  db,
+  sql,
+  settings,
+}: StoredObjectDefinition): readonly string[] => [
+  `USE ${quoteSqlIdentifier(db)}`,
   `SET SESSION ${Object.entries(settings)
     .map(([name, value]) => `${name}=${escape(value)}`)
     .join(", ")}`,
@@ -70,13 +87,16 @@ export const makingOf = ({ db, sql, settings }: Program): readonly string[] => [
  * @returns MySQL's reason for rejecting the object, or undefined on success
  * @throws an error that a retry may overcome
  */
-async function make(ask: Ask, program: Program): Promise<string | undefined> {
+async function tryCreate(
+  query: SqlQueryFunction,
+  program: StoredObjectDefinition,
+): Promise<string | undefined> {
   try {
-    for (const statement of makingOf(program)) await ask(statement);
+    for (const statement of buildCreateObjectStatements(program)) await query(statement);
     return undefined;
   } catch (error) {
-    if (!isRefusal(error)) throw error;
-    return `${program.kind.toLowerCase()} ${program.db}.${program.name}: ${errorText(error)}`;
+    if (!isPermanentStatementError(error)) throw error;
+    return `${program.kind.toLowerCase()} ${program.db}.${program.name}: ${getErrorMessage(error)}`;
   }
 }
 
@@ -84,21 +104,24 @@ async function make(ask: Ask, program: Program): Promise<string | undefined> {
  * Creates the objects in repeated passes, because views may depend on each other.
  * @returns a message for each rejected object. A view that was already broken must not fail the restore.
  */
-export async function makePrograms(ask: Ask, programs: readonly Program[]): Promise<string[]> {
-  let open = KINDS.flatMap((kind) => programs.filter((one) => one.kind === kind));
+export async function createStoredObjects(
+  query: SqlQueryFunction,
+  programs: readonly StoredObjectDefinition[],
+): Promise<string[]> {
+  let remaining = KINDS.flatMap((kind) => programs.filter((one) => one.kind === kind));
   for (;;) {
-    const refused: (readonly [Program, string])[] = [];
-    for (const program of open) {
-      const why = await make(ask, program);
+    const refused: (readonly [StoredObjectDefinition, string])[] = [];
+    for (const program of remaining) {
+      const why = await tryCreate(query, program);
       if (why !== undefined) refused.push([program, why]);
     }
-    if (refused.length === 0 || refused.length === open.length) return refused.map(([, why]) => why);
-    open = refused.map(([program]) => program);
+    if (refused.length === 0 || refused.length === remaining.length) return refused.map(([, why]) => why);
+    remaining = refused.map(([program]) => program);
   }
 }
 
 /** Distinguishes an error returned by the server from a connection failure. */
-export const isServerError = (error: unknown): error is Error & { readonly errno: number } =>
+export const isMysqlServerError = (error: unknown): error is Error & { readonly errno: number } =>
   error instanceof Error && "errno" in error && Number(error.errno) > 0 && "sqlState" in error;
 
 /** Errors that describe the server's state at that moment, not the statement. A retry may succeed. */
@@ -123,22 +146,26 @@ const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
 ]);
 
 /** Whether MySQL rejects the statement itself, so that the restore has to continue without it. */
-export const isRefusal = (error: unknown): boolean =>
-  isServerError(error) && !TRANSIENT_ERRORS.has(error.errno);
+export const isPermanentStatementError = (error: unknown): boolean =>
+  isMysqlServerError(error) && !TRANSIENT_ERRORS.has(error.errno);
 
-export const removalOf = ({ kind, db, name }: Pick<Program, "kind" | "db" | "name">): string =>
-  `DROP ${kind} IF EXISTS ${named(db)}.${named(name)}`;
+export const buildDropObjectStatement = ({
+  kind,
+  db,
+  name,
+}: Pick<StoredObjectDefinition, "kind" | "db" | "name">): string =>
+  `DROP ${kind} IF EXISTS ${quoteSqlIdentifier(db)}.${quoteSqlIdentifier(name)}`;
 
 /** Privileges on routines must be saved, because MySQL revokes them when a routine is dropped. */
-export const routineGrantsIn = (databases: readonly string[]): string =>
-  `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${listed(databases)})`;
+export const buildRoutineGrantsQuery = (databases: readonly string[]): string =>
+  `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${formatSqlStringList(databases)})`;
 
 const GRANTABLE = ["Execute", "Alter Routine"];
 
-export function grantOf({ db, name, kind, user, host, rights }: Row): string {
+export function buildRoutineGrantStatement({ db, name, kind, user, host, rights }: SqlResultRow): string {
   const all = String(rights).split(",");
   const own = all.filter((one) => GRANTABLE.includes(one)).join(", ") || "USAGE";
   const option = all.includes("Grant") ? " WITH GRANT OPTION" : "";
-  const on = `${String(kind)} ${named(String(db))}.${named(String(name))}`;
+  const on = `${String(kind)} ${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
   return `GRANT ${own} ON ${on} TO ${escape(String(user))}@${escape(String(host))}${option}`;
 }

@@ -4,34 +4,34 @@
  * (swap.ts).
  */
 import { escape, escapeId } from "mysql2";
-import type { RestoredData } from "../../api/wire/backups";
-import type { Program } from "./programs";
-import type { Ask } from "./primary";
+import type { RestoredDataMarker } from "../../api/wire/backups";
+import type { StoredObjectDefinition } from "./programs";
+import type { SqlQueryFunction } from "./primary";
 
 /** The restored databases are either staged ("ready") or live ("served"). */
-export type ExchangeState = "ready" | "served";
+export type DatabaseSwapState = "ready" | "served";
 
 /** Everything in the databases other than their tables. */
 export interface SchemaObjects {
-  readonly programs: readonly Program[];
+  readonly programs: readonly StoredObjectDefinition[];
   /** The GRANT statements for routines. */
   readonly grants: readonly string[];
   /** The databases that exist. */
-  readonly databases: readonly DatabaseOptions[];
+  readonly databases: readonly DatabaseCharsetOptions[];
 }
 
-export interface DatabaseOptions {
+export interface DatabaseCharsetOptions {
   readonly name: string;
   readonly charset: string;
   readonly collation: string;
 }
 
-export interface BroughtDatabases {
+export interface DatabaseRestoreRecord {
   /** The database names as the server spells them. */
   readonly names: readonly string[];
   readonly restored: SchemaObjects;
   /** The backup and position that were loaded. Absent in records of releases before 0.4.0. */
-  readonly origin?: Pick<RestoredData, "path" | "gtids" | "restoredTo">;
+  readonly origin?: Pick<RestoredDataMarker, "path" | "gtids" | "restoredTo">;
   /** The objects of the previous databases, saved during the swap. */
   readonly former?: SchemaObjects;
   /** Set while the stored objects of the live databases are being recreated. */
@@ -40,38 +40,49 @@ export interface BroughtDatabases {
   readonly refused?: readonly string[];
 }
 
-export interface FoundRecord {
-  readonly standing: ExchangeState;
-  readonly record: BroughtDatabases;
+export interface DatabaseRestoreState {
+  readonly standing: DatabaseSwapState;
+  readonly record: DatabaseRestoreRecord;
 }
 
 /** The table is in the `porpoise` database, which users do not write to. */
-export const recordTable = (id: string, standing: ExchangeState): string =>
-  `porpoise.${escapeId(`restore_${id}_${standing}`, true)}`;
+export const getRestoreRecordTable = (id: string, state: DatabaseSwapState): string =>
+  `porpoise.${escapeId(`restore_${id}_${state}`, true)}`;
 
 /** @returns undefined if no databases have been staged yet */
-export async function readRecord(ask: Ask, id: string): Promise<FoundRecord | undefined> {
-  const names = (["ready", "served"] as const).map((standing) => `restore_${id}_${standing}`);
-  const rows = await ask(
+export async function readDatabaseRestoreRecord(
+  query: SqlQueryFunction,
+  id: string,
+): Promise<DatabaseRestoreState | undefined> {
+  const names = (["ready", "served"] as const).map((state) => `restore_${id}_${state}`);
+  const rows = await query(
     `SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name IN (${names.map((name) => escape(name)).join(", ")})`,
   );
   const name = rows.map((row) => String(row["name"]))[0];
   if (name === undefined) return undefined;
-  const standing = name === names[0] ? "ready" : "served";
-  const [row] = await ask(`SELECT text text FROM ${recordTable(id, standing)}`);
+  const state = name === names[0] ? "ready" : "served";
+  const [row] = await query(`SELECT text text FROM ${getRestoreRecordTable(id, state)}`);
   // The table is empty if a Job was killed between creating and writing it.
-  return row && { standing, record: JSON.parse(String(row["text"])) as BroughtDatabases };
+  return row && { standing: state, record: JSON.parse(String(row["text"])) as DatabaseRestoreRecord };
 }
 
-export async function writeRecord(ask: Ask, id: string, { standing, record }: FoundRecord): Promise<void> {
-  const table = recordTable(id, standing);
-  await ask(`REPLACE INTO ${table} (id, text) VALUES (1, ${escape(JSON.stringify(record))})`);
+export async function writeDatabaseRestoreRecord(
+  query: SqlQueryFunction,
+  id: string,
+  { standing: state, record }: DatabaseRestoreState,
+): Promise<void> {
+  const table = getRestoreRecordTable(id, state);
+  await query(`REPLACE INTO ${table} (id, text) VALUES (1, ${escape(JSON.stringify(record))})`);
 }
 
 /** Writes the first record, which marks the staged databases as complete. */
-export async function beginRecord(ask: Ask, id: string, record: BroughtDatabases): Promise<void> {
-  await ask(
-    `CREATE TABLE IF NOT EXISTS ${recordTable(id, "ready")} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,
+export async function createDatabaseRestoreRecord(
+  query: SqlQueryFunction,
+  id: string,
+  record: DatabaseRestoreRecord,
+): Promise<void> {
+  await query(
+    `CREATE TABLE IF NOT EXISTS ${getRestoreRecordTable(id, "ready")} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,
   );
-  await writeRecord(ask, id, { standing: "ready", record });
+  await writeDatabaseRestoreRecord(query, id, { standing: "ready", record });
 }

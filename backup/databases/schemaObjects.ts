@@ -1,22 +1,27 @@
 /** Reads the stored objects, routine privileges and options of databases. */
-import type { Row } from "../copy/mysqld";
-import type { Ask } from "./primary";
-import { grantOf, listed, readPrograms, routineGrantsIn } from "./programs";
-import type { DatabaseOptions, SchemaObjects } from "./record";
+import type { SqlResultRow } from "../copy/mysqld";
+import type { SqlQueryFunction } from "./primary";
+import {
+  buildRoutineGrantStatement,
+  formatSqlStringList,
+  readStoredObjectDefinitions,
+  buildRoutineGrantsQuery,
+} from "./programs";
+import type { DatabaseCharsetOptions, SchemaObjects } from "./record";
 
-const optionsIn = (databases: readonly string[]): string =>
-  `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${listed(databases)}) ORDER BY 1`;
+const buildOptionsQuery = (databases: readonly string[]): string =>
+  `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${formatSqlStringList(databases)}) ORDER BY 1`;
 
 /** @param rows the result of `buildStoredObjectsQuery` */
-export async function schemaObjectsOf(
-  ask: Ask,
+export async function readSchemaObjects(
+  query: SqlQueryFunction,
   databases: readonly string[],
-  rows: readonly Row[],
+  rows: readonly SqlResultRow[],
 ): Promise<SchemaObjects> {
-  const options = await ask(optionsIn(databases));
+  const options = await query(buildOptionsQuery(databases));
   return {
-    programs: await readPrograms(ask, rows),
-    grants: (await ask(routineGrantsIn(databases))).map(grantOf),
+    programs: await readStoredObjectDefinitions(query, rows),
+    grants: (await query(buildRoutineGrantsQuery(databases))).map(buildRoutineGrantStatement),
     databases: options.map(({ name, charset, collation }) => ({
       name: String(name),
       charset: String(charset),
@@ -25,5 +30,5 @@ export async function schemaObjectsOf(
   };
 }
 
-export const optionsText = (options: DatabaseOptions | undefined): string =>
+export const formatCharsetClause = (options: DatabaseCharsetOptions | undefined): string =>
   options === undefined ? "" : ` CHARACTER SET ${options.charset} COLLATE ${options.collation}`;

@@ -4,12 +4,12 @@
  * keeps its password.
  */
 import { escape } from "mysql2";
-import { IS_REMOTE_ROOT } from "../../api/mysql/ownData";
+import { IS_REMOTE_ROOT_SQL } from "../../api/mysql/ownData";
 import { DEFINER_PRIVILEGES } from "../../api/mysql/series";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
-import type { Mysqld, Row } from "../copy/mysqld";
-import { definersBut } from "./definers";
-import { revokeLost } from "./lostRights";
+import type { JobMysqld, SqlResultRow } from "../copy/mysqld";
+import { findMissingDefiners } from "./definers";
+import { revokeOrphanedGrants } from "./lostRights";
 
 /**
  * `kind` is the account's type in `porpoise.account`, or null if a user created it. The account for remote
@@ -18,10 +18,10 @@ import { revokeLost } from "./lostRights";
 const ACCOUNTS = `SELECT u.user, u.host, MIN(SUBSTRING_INDEX(a.name, ':', 1)) kind
   FROM mysql.user u LEFT JOIN porpoise.account a ON SUBSTRING(a.name, LOCATE(':', a.name) + 1) = CONVERT(u.user USING utf8mb4)
     AND SUBSTRING_INDEX(a.name, ':', 1) IN ('root', 'app', 'system')
-  WHERE NOT (${IS_REMOTE_ROOT}) GROUP BY u.user, u.host ORDER BY u.user, u.host`;
+  WHERE NOT (${IS_REMOTE_ROOT_SQL}) GROUP BY u.user, u.host ORDER BY u.user, u.host`;
 const ROLES = "SELECT from_user role, from_host role_host, to_user user, to_host host FROM mysql.role_edges";
 
-export interface Accounts {
+export interface AccountsDump {
   readonly accounts: string;
   /** The grants on tables and routines. */
   readonly grants: string;
@@ -30,9 +30,9 @@ export interface Accounts {
   readonly lostDefiners: readonly string[];
 }
 
-type Ask = Mysqld["query"];
+type QueryFunction = JobMysqld["query"];
 
-export interface GrantScope {
+export interface AccountsDumpOptions {
   /** The databases whose table and routine grants are included. */
   readonly databases: readonly string[];
   /**
@@ -41,51 +41,56 @@ export interface GrantScope {
   readonly isBare: boolean;
 }
 
-export async function accountsOf(ask: Ask, { databases, isBare }: GrantScope): Promise<Accounts> {
+export async function dumpAccounts(
+  query: QueryFunction,
+  { databases, isBare }: AccountsDumpOptions,
+): Promise<AccountsDump> {
   if (isBare) {
-    await ask("FLUSH PRIVILEGES");
-    await revokeLost(ask);
+    await query("FLUSH PRIVILEGES");
+    await revokeOrphanedGrants(query);
   }
   // A password hash may contain arbitrary bytes.
-  await ask("SET SESSION print_identified_with_as_hex=ON, SESSION sql_mode=''");
-  const accounts = inOrder((await ask(ACCOUNTS)).filter(isPeoples), await ask(ROLES));
-  const made: string[] = [];
+  await query("SET SESSION print_identified_with_as_hex=ON, SESSION sql_mode=''");
+  const accounts = sortRolesBeforeMembers((await query(ACCOUNTS)).filter(isUserAccount), await query(ROLES));
+  const createStatements: string[] = [];
   const granted: string[] = [];
   for (const account of accounts) {
-    const who = `${escape(String(account["user"]))}@${escape(String(account["host"]))}`;
-    const [create] = await ask(`SHOW CREATE USER ${who}`);
+    const accountName = `${escape(String(account["user"]))}@${escape(String(account["host"]))}`;
+    const [create] = await query(`SHOW CREATE USER ${accountName}`);
     const statement = String(Object.values(create ?? {})[0]);
-    made.push(statement.replace(/^CREATE USER /, "CREATE USER IF NOT EXISTS "));
-    const grants = await ask(`SHOW GRANTS FOR ${who}`);
+    createStatements.push(statement.replace(/^CREATE USER /, "CREATE USER IF NOT EXISTS "));
+    const grants = await query(`SHOW GRANTS FOR ${accountName}`);
     granted.push(...grants.map((row) => String(Object.values(row)[0])));
   }
   const administrators = accounts.filter(({ kind }) => kind === "root").map(({ user }) => String(user));
   const text = (statements: readonly string[]): string => [HEAD, ...statements, ""].join(";\n");
   return {
     accounts: text([
-      ...made,
-      ...granted.filter((grant) => objectDatabase(grant) === undefined).map(forAnySeries),
+      ...createStatements,
+      ...granted.filter((grant) => getObjectGrantDatabase(grant) === undefined).map(makeGrantPortable),
     ]),
-    grants: text(granted.filter((grant) => databases.includes(objectDatabase(grant) ?? ""))),
+    grants: text(granted.filter((grant) => databases.includes(getObjectGrantDatabase(grant) ?? ""))),
     administrators: [...new Set(administrators)],
-    lostDefiners: await definersBut(ask, accounts),
+    lostDefiners: await findMissingDefiners(query, accounts),
   };
 }
 
 const HEAD = "SET NAMES utf8mb4";
 
 /** Matches a global grant up to the definer privilege of MySQL 8.0. */
-const FORMER = new RegExp(`^(GRANT (?:\\w+,)*)${DEFINER_PRIVILEGES.before}(?=(?:,\\w+)* ON \\*\\.\\* TO )`);
+const LEGACY_DEFINER_GRANT = new RegExp(
+  `^(GRANT (?:\\w+,)*)${DEFINER_PRIVILEGES.before}(?=(?:,\\w+)* ON \\*\\.\\* TO )`,
+);
 
 /**
  * An account granted ALL on 8.0 has a privilege whose name later series reject. The result lets the server
  * that loads the dump choose the right statement.
  */
-export function forAnySeries(grant: string): string {
-  if (!FORMER.test(grant)) return grant;
+export function makeGrantPortable(grant: string): string {
+  if (!LEGACY_DEFINER_GRANT.test(grant)) return grant;
   const { since, now } = DEFINER_PRIVILEGES;
   // A hexadecimal literal means the same under every sql_mode.
-  const [later, own] = [grant.replace(FORMER, `$1${now.join(",")}`), grant].map(
+  const [later, own] = [grant.replace(LEGACY_DEFINER_GRANT, `$1${now.join(",")}`), grant].map(
     (one) => `_utf8mb4 ${escape(Buffer.from(one))}`,
   );
   return [
@@ -96,19 +101,22 @@ export function forAnySeries(grant: string): string {
 }
 
 /** Returns the database of a table or routine grant, which can only be loaded once the object exists. */
-export const objectDatabase = (grant: string): string | undefined =>
+export const getObjectGrantDatabase = (grant: string): string | undefined =>
   / ON (?:[A-Z]+ )?`((?:[^`]|``)*)`\.`/.exec(grant)?.[1]?.replaceAll("``", "`");
 
-function isPeoples({ user, kind }: Row): boolean {
+function isUserAccount({ user, kind }: SqlResultRow): boolean {
   if (kind === "system" || String(user).startsWith("mysql.")) return false;
   return kind === "root" || String(user) === "root" || !isReservedAccount(String(user));
 }
 
 /** Roles must precede their members, because CREATE USER names an account's default roles. */
-export function inOrder(accounts: readonly Row[], roles: readonly Row[]): Row[] {
+export function sortRolesBeforeMembers(
+  accounts: readonly SqlResultRow[],
+  roles: readonly SqlResultRow[],
+): SqlResultRow[] {
   const keyOf = (user: unknown, host: unknown): string => JSON.stringify([user, host]);
   const byKey = new Map(accounts.map((one) => [keyOf(one["user"], one["host"]), one]));
-  const ordered = new Set<Row>();
+  const ordered = new Set<SqlResultRow>();
   const add = (key: string): void => {
     const account = byKey.get(key);
     if (account === undefined || !byKey.delete(key)) return;

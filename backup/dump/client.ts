@@ -1,7 +1,7 @@
 /** Runs mysql and mysqldump against the Job's own server or the cluster's primary. */
 import { spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
-import type { BackupConfig } from "../../api/wire/backups";
+import type { BackupJobConfig } from "../../api/wire/backups";
 
 /** A Unix socket, or a network address that requires TLS with a certificate signed by the given CA. */
 type ServerAddress =
@@ -9,7 +9,7 @@ type ServerAddress =
   | { readonly host: string; readonly port: number; /** A PEM file. */ readonly ca: string };
 
 /** A server address, the credentials, and the client commands to use. */
-export type Reached = ServerAddress & Login;
+export type MysqlClientConfig = ServerAddress & Login;
 
 interface Login {
   readonly user: string;
@@ -17,10 +17,10 @@ interface Login {
   readonly password?: string;
   /** Kills the client process. */
   readonly signal: AbortSignal;
-  readonly clients?: BackupConfig["clients"];
+  readonly clients?: BackupJobConfig["clients"];
 }
 
-export interface Client {
+export interface MysqlClientProcess {
   readonly stdin: Writable;
   readonly stdout: Readable;
   /**
@@ -33,25 +33,29 @@ export interface Client {
 
 /** MySQL's maximum, which a single row can reach. */
 const PACKET = "--max-allowed-packet=1G";
-const COMPLAINTS_MAX = 64 * 1024;
+const MAX_STDERR_LENGTH = 64 * 1024;
 
-const placeOf = (place: ServerAddress): string[] =>
-  "socket" in place
-    ? [`--socket=${place.socket}`]
+const buildAddressFlags = (address: ServerAddress): string[] =>
+  "socket" in address
+    ? [`--socket=${address.socket}`]
     : [
-        ...[`--host=${place.host}`, `--port=${place.port}`, "--protocol=TCP"],
-        ...["--ssl-mode=VERIFY_CA", `--ssl-ca=${place.ca}`],
+        ...[`--host=${address.host}`, `--port=${address.port}`, "--protocol=TCP"],
+        ...["--ssl-mode=VERIFY_CA", `--ssl-ca=${address.ca}`],
       ];
 
-export function startClient(server: Reached, name: "mysql" | "mysqldump", more: readonly string[]): Client {
+export function spawnMysqlClient(
+  server: MysqlClientConfig,
+  name: "mysql" | "mysqldump",
+  extraArgs: readonly string[],
+): MysqlClientProcess {
   const { user, password, signal, clients } = server;
   signal.throwIfAborted();
   const [file = "", ...leading] = clients?.[name] ?? [name];
-  const login = [...placeOf(server), `--user=${user}`, "--default-character-set=utf8mb4", PACKET];
+  const login = [...buildAddressFlags(server), `--user=${user}`, "--default-character-set=utf8mb4", PACKET];
   const { MYSQL_PWD: _, ...others } = process.env;
   // A process's environment is visible only to its user, whereas anyone can read its command line.
   const env = { ...others, ...(password !== undefined && { MYSQL_PWD: password }) };
-  const child = spawn(file, [...leading, "--no-defaults", ...login, ...more], {
+  const child = spawn(file, [...leading, "--no-defaults", ...login, ...extraArgs], {
     env,
     signal,
     killSignal: "SIGKILL",
@@ -59,15 +63,15 @@ export function startClient(server: Reached, name: "mysql" | "mysqldump", more: 
   });
   let complaints = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    if (complaints.length < COMPLAINTS_MAX) complaints += text;
+    if (complaints.length < MAX_STDERR_LENGTH) complaints += text;
   });
   // If the client stops reading, its exit status explains why.
   child.stdin.on("error", () => undefined);
-  const ended = new Promise<Awaited<Client["ended"]>>((resolve, reject) => {
+  const ended = new Promise<Awaited<MysqlClientProcess["ended"]>>((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const isMissing = error.code === "ENOENT";
-      const lacks = `the image does not contain ${name}. Use an image that includes the MySQL client programs`;
-      reject(isMissing ? new Error(lacks) : signal.aborted ? (signal.reason as Error) : error);
+      const message = `the image does not contain ${name}. Use an image that includes the MySQL client programs`;
+      reject(isMissing ? new Error(message) : signal.aborted ? (signal.reason as Error) : error);
     });
     child.once("close", (code) => resolve({ code, complaints: complaints.trim() }));
   });

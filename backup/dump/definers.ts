@@ -4,20 +4,21 @@
  * No user can log in during that time.
  */
 import { escape } from "mysql2";
-import type { Mysqld, Row } from "../copy/mysqld";
+import type { JobMysqld, SqlResultRow } from "../copy/mysqld";
 
 const ACCOUNTS =
   "SELECT user user, host host FROM mysql.user WHERE user NOT LIKE 'mysql.%' AND super_priv = 'N'";
 /** The privileges that a view, routine, trigger or event may need. */
-const ALL =
+const DEFINER_GRANTS =
   "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, EXECUTE, SHOW VIEW, TRIGGER, EVENT";
 
-const accountOf = ({ user, host }: Row): string => `${escape(String(user))}@${escape(String(host))}`;
+const quoteAccount = ({ user, host }: SqlResultRow): string =>
+  `${escape(String(user))}@${escape(String(host))}`;
 
 /** Quotes a `user@host` from information_schema. The user name may itself contain an @. */
-function definerOf(text: string): string {
+function quoteDefiner(text: string): string {
   const at = text.lastIndexOf("@");
-  return accountOf({ user: text.slice(0, at), host: text.slice(at + 1) });
+  return quoteAccount({ user: text.slice(0, at), host: text.slice(at + 1) });
 }
 
 /** Lists the definers of views and stored programs. */
@@ -26,23 +27,27 @@ const DEFINERS = ["views", "routines", "triggers", "events"]
   .join(" UNION ");
 
 /** Returns the definers that are not among these accounts, as user@host. */
-export async function definersBut(ask: Mysqld["query"], accounts: readonly Row[]): Promise<string[]> {
-  const there = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
-  return (await ask(DEFINERS)).map(({ definer }) => String(definer)).filter((one) => !there.has(one));
+export async function findMissingDefiners(
+  query: JobMysqld["query"],
+  accounts: readonly SqlResultRow[],
+): Promise<string[]> {
+  const existing = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
+  return (await query(DEFINERS)).map(({ definer }) => String(definer)).filter((one) => !existing.has(one));
 }
 
 /** Runs `load` with the broad privileges, and with temporary accounts for definers that no longer exist. */
-export async function withDefiners(
-  server: Pick<Mysqld, "query">,
-  lost: readonly string[],
+export async function withTemporaryDefinerPrivileges(
+  server: Pick<JobMysqld, "query">,
+  missingDefiners: readonly string[],
   load: () => Promise<void>,
 ): Promise<void> {
-  const gone = lost.map(definerOf);
-  for (const who of gone) await server.query(`CREATE USER IF NOT EXISTS ${who} ACCOUNT LOCK`);
-  const accounts = (await server.query(ACCOUNTS)).map(accountOf);
-  for (const who of accounts) await server.query(`GRANT ${ALL} ON *.* TO ${who}`);
+  const temporaryAccounts = missingDefiners.map(quoteDefiner);
+  for (const account of temporaryAccounts)
+    await server.query(`CREATE USER IF NOT EXISTS ${account} ACCOUNT LOCK`);
+  const accounts = (await server.query(ACCOUNTS)).map(quoteAccount);
+  for (const account of accounts) await server.query(`GRANT ${DEFINER_GRANTS} ON *.* TO ${account}`);
   await load();
   // Everything can be revoked, because the dump contains the accounts' real privileges.
-  for (const who of accounts) await server.query(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${who}`);
-  for (const who of gone) await server.query(`DROP USER ${who}`);
+  for (const account of accounts) await server.query(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${account}`);
+  for (const account of temporaryAccounts) await server.query(`DROP USER ${account}`);
 }

@@ -2,20 +2,20 @@ import { Readable } from "node:stream";
 /** Tests the manifest of a logical backup and how its contents are read from a server. */
 import { describe, expect, test } from "vitest";
 import type { DumpManifest } from "../../api/wire/backups";
-import { dumpPartName, parseDump, partsOf } from "../catalog/dump";
-import { formatManifest, parseManifest } from "../catalog/manifest";
-import { accountsOf, forAnySeries, inOrder, objectDatabase } from "./accounts";
-import { choose, peoplesDatabases } from "./databases";
-import { eventStatements } from "./events";
-import { filled, type Inside } from "./frame";
-import { portable } from "./portable";
-import { partAt } from "./proof";
-import { inStatements } from "./rows";
+import { formatDumpPartName, parseDumpManifest, getDumpFileParts } from "../catalog/dump";
+import { formatBackupManifest, parseBackupManifest } from "../catalog/manifest";
+import { dumpAccounts, makeGrantPortable, sortRolesBeforeMembers, getObjectGrantDatabase } from "./accounts";
+import { selectDatabases, filterUserDatabases } from "./databases";
+import { buildEventStatusStatements } from "./events";
+import { fillDumpSkeleton, type DumpTableReader } from "./frame";
+import { stripServerSpecificClauses } from "./portable";
+import { findDumpObjectAtLine } from "./proof";
+import { groupRowsIntoInserts } from "./rows";
 
 const sha256 = "0".repeat(64);
-const SHOP = dumpPartName({ holds: "database", database: "shop" }, 0);
-const MORE = dumpPartName({ holds: "database", database: "shop" }, 1);
-const ACCOUNTS = dumpPartName({ holds: "accounts" }, 0);
+const SHOP = formatDumpPartName({ holds: "database", database: "shop" }, 0);
+const MORE = formatDumpPartName({ holds: "database", database: "shop" }, 1);
+const ACCOUNTS = formatDumpPartName({ holds: "accounts" }, 0);
 const MANIFEST: DumpManifest = {
   format: 2,
   clusterId: "5e0c",
@@ -41,16 +41,16 @@ const MANIFEST: DumpManifest = {
 
 describe("logical backup manifest", () => {
   test("round-trips and lists the parts of each file", () => {
-    const manifest = parseDump("x", formatManifest(MANIFEST));
+    const manifest = parseDumpManifest("x", formatBackupManifest(MANIFEST));
     expect(manifest).toEqual(MANIFEST);
-    expect(manifest.files.map((file) => partsOf(manifest, file).map(({ name }) => name))).toEqual([
+    expect(manifest.files.map((file) => getDumpFileParts(manifest, file).map(({ name }) => name))).toEqual([
       [ACCOUNTS],
       [SHOP, MORE],
     ]);
   });
 
   test("is rejected as a logical backup where a physical backup is required", () =>
-    expect(() => parseManifest("x", formatManifest(MANIFEST))).toThrow(
+    expect(() => parseBackupManifest("x", formatBackupManifest(MANIFEST))).toThrow(
       "the manifest of x describes a logical backup (SQL dump), but a physical backup is required",
     ));
 
@@ -63,12 +63,12 @@ describe("logical backup manifest", () => {
     ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /no valid "files" list/],
     ["no list of administrators", { administrators: undefined }, /no valid "administrators"/],
   ])("is rejected when it has %s", (_, change, says) =>
-    expect(() => parseDump("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(says),
+    expect(() => parseDumpManifest("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(says),
   );
 });
 
 test("dump part names use only safe characters, sort in order and are unique", () => {
-  const name = (database: string, number = 0) => dumpPartName({ holds: "database", database }, number);
+  const name = (database: string, number = 0) => formatDumpPartName({ holds: "database", database }, number);
   expect(name("shop_2-b", 12)).toBe("databases/shop_2-b.0012.sql.zst");
   const odd = ["a b", "a.b", "a/b", "../b", "äb", "a'b", "a_b"].map((each) => name(each));
   expect(new Set(odd).size).toBe(odd.length);
@@ -76,7 +76,7 @@ test("dump part names use only safe characters, sort in order and are unique", (
 });
 
 describe("database selection", () => {
-  const all = peoplesDatabases(
+  const all = filterUserDatabases(
     ["app", "mysql", "porpoise", "Shop", "sys"].map((name) => ({ name, bytes: "10" })),
   );
 
@@ -84,9 +84,9 @@ describe("database selection", () => {
     expect(all.map(({ name }) => name)).toEqual(["app", "Shop"]));
 
   test("selects databases by name, ignoring case only if the server does", () => {
-    expect(choose(all, undefined, { ignoresCase: false })).toEqual(all);
-    expect(choose(all, ["shop"], { ignoresCase: true })).toEqual([{ name: "Shop", bytes: 10 }]);
-    expect(() => choose(all, ["shop", "app"], { ignoresCase: false })).toThrow(
+    expect(selectDatabases(all, undefined, { ignoresCase: false })).toEqual(all);
+    expect(selectDatabases(all, ["shop"], { ignoresCase: true })).toEqual([{ name: "Shop", bytes: 10 }]);
+    expect(() => selectDatabases(all, ["shop", "app"], { ignoresCase: false })).toThrow(
       "database shop does not exist. Available databases: app, Shop",
     );
   });
@@ -98,7 +98,12 @@ describe("account dump", () => {
     const edge = (role: string, user: string) => ({ role, role_host: "%", user, host: "%" });
     const all = ["ann", "boss", "reader", "writer"].map(account);
     const roles = [edge("writer", "boss"), edge("reader", "writer"), edge("gone", "ann")];
-    expect(inOrder(all, roles).map(({ user }) => user)).toEqual(["ann", "reader", "writer", "boss"]);
+    expect(sortRolesBeforeMembers(all, roles).map(({ user }) => user)).toEqual([
+      "ann",
+      "reader",
+      "writer",
+      "boss",
+    ]);
   });
 
   test.each([
@@ -108,7 +113,7 @@ describe("account dump", () => {
     ["GRANT SELECT (`id`), INSERT ON `a``b`.`t` TO `ann`@`%`", "a`b"],
     ["GRANT EXECUTE ON PROCEDURE `shop`.`spent` TO `ann`@`%`", "shop"],
   ])("returns a database only for a table or routine grant: %s", (grant, database) =>
-    expect(objectDatabase(grant)).toBe(database),
+    expect(getObjectGrantDatabase(grant)).toBe(database),
   );
 
   test("includes users and administrators with their grants on dumped databases, but no system accounts", async () => {
@@ -133,7 +138,7 @@ describe("account dump", () => {
       const all = [named("admin", "root"), named("ann"), named("mysql.sys"), named("agent", "system")];
       return Promise.resolve([...all, named("porpoise_repl", "system")]);
     };
-    expect(await accountsOf(ask, { databases: ["shop"], isBare: true })).toEqual({
+    expect(await dumpAccounts(ask, { databases: ["shop"], isBare: true })).toEqual({
       accounts: [
         "SET NAMES utf8mb4;",
         "CREATE USER IF NOT EXISTS `admin`@`%`;",
@@ -163,7 +168,9 @@ test("enables a replica's events if they are enabled on the primary, except one-
   });
   const notes = ["on", "once", "altered"].map((name) => ({ db: "shop", name, altered: 5 }));
   const events = [event("on"), event("off"), event("once", { gone: 1 }), event("altered", { altered: 6 })];
-  const alters = eventStatements(events, notes).filter((statement) => statement.startsWith("ALTER"));
+  const alters = buildEventStatusStatements(events, notes).filter((statement) =>
+    statement.startsWith("ALTER"),
+  );
   expect(alters).toEqual([
     "ALTER DEFINER='ann@x'@'%' EVENT `shop`.`on` ENABLE",
     "ALTER DEFINER='ann@x'@'%' EVENT `shop`.`off` DISABLE",
@@ -171,7 +178,7 @@ test("enables a replica's events if they are enabled on the primary, except one-
     "ALTER DEFINER='ann@x'@'%' EVENT `shop`.`altered` DISABLE",
   ]);
   // In gbk, the bytes of this name could break the quoting.
-  expect(eventStatements([event("größe", { charset: "gbk" })], notes)).toEqual([]);
+  expect(buildEventStatusStatements([event("größe", { charset: "gbk" })], notes)).toEqual([]);
 });
 
 test("strips encryption and tablespace clauses from definitions, but not from comments", () => {
@@ -184,25 +191,25 @@ test("strips encryption and tablespace clauses from definitions, but not from co
       " /*!50100 TABLESPACE `a``b` */",
       " /*!50100 TABLESPACE `innodb_system` STORAGE DISK */",
     ])
-      expect(portable(table(own, shared))).toBe(table("", ""));
-  expect(portable("CREATE DATABASE `a` /*!40100 X */ /*!80016 DEFAULT ENCRYPTION='N' */;")).toBe(
-    "CREATE DATABASE `a` /*!40100 X */;",
-  );
+      expect(stripServerSpecificClauses(table(own, shared))).toBe(table("", ""));
+  expect(
+    stripServerSpecificClauses("CREATE DATABASE `a` /*!40100 X */ /*!80016 DEFAULT ENCRYPTION='N' */;"),
+  ).toBe("CREATE DATABASE `a` /*!40100 X */;");
 });
 
 /** Runs `fillDumpSkeleton` on the text, split into chunks of the given size. */
-async function frameOf(text: string, size: number): Promise<string> {
+async function fillSkeleton(text: string, size: number): Promise<string> {
   const chunks = async function* (): AsyncGenerator<Buffer> {
     for (let at = 0; at < text.length; at += size) yield Buffer.from(text.slice(at, at + size), "latin1");
   };
   const made: Buffer[] = [];
-  const inside: Inside = {
+  const inside: DumpTableReader = {
     table: (db, name) => Promise.resolve({ definition: `TABLE ${db} ${name}`, columns: [] }),
     async *rows(db, name) {
       yield Buffer.from(`ROWS ${db} ${name}\n`);
     },
   };
-  for await (const chunk of filled(chunks(), inside)) made.push(chunk);
+  for await (const chunk of fillDumpSkeleton(chunks(), inside)) made.push(chunk);
   return Buffer.concat(made).toString("latin1");
 }
 
@@ -212,26 +219,28 @@ test("inserts tables and rows into mysqldump's skeleton and leaves stored progra
     "DELIMITER ;;\nUSE `c`;\r\nCREATE TABLE `a` (\n\xe4;\n /*!80016 ENCRYPTION='Y' */;;\nDELIMITER ;\n";
   const frame = `USE \`s\`;\nCREATE TABLE \`a\`\`b\` (\n  \`x;\` int\n) ENGINE=X;\n-- WHERE:  FALSE\n${key}${program}end`;
   for (const size of [1, 7, 1_000])
-    expect(await frameOf(frame, size)).toBe(`USE \`s\`;\nTABLE s a\`b;\n${key}ROWS s a\`b\n${program}end\n`);
+    expect(await fillSkeleton(frame, size)).toBe(
+      `USE \`s\`;\nTABLE s a\`b;\n${key}ROWS s a\`b\n${program}end\n`,
+    );
 });
 
 /** Builds statements from server output that arrives in chunks of the given size. */
-async function statementsOf(written: string, size: number): Promise<string> {
+async function buildStatements(written: string, size: number): Promise<string> {
   let at = 0;
   const read = (): Promise<Buffer> => Promise.resolve(Buffer.from(written.slice(at, (at += size))));
   const made: Buffer[] = [];
-  for await (const chunk of inStatements("INSERT ", read)) made.push(chunk);
+  for await (const chunk of groupRowsIntoInserts("INSERT ", read)) made.push(chunk);
   return Buffer.concat(made).toString();
 }
 
 test("splits rows into statements of about 1 MiB regardless of chunk boundaries", async () => {
   const row = `('${"x".repeat(300_000)}')`;
   for (const size of [1 + 1, 65_536, 10_000_000]) {
-    expect(await statementsOf(";\n", size)).toBe("");
-    expect(await statementsOf(",(1)\n,(2)\n;\n", size)).toBe("INSERT (1)\n,(2)\n;\n");
-    await expect(statementsOf(",(1)\nNULL\n;\n", size)).rejects.toThrow("a row is longer than");
+    expect(await buildStatements(";\n", size)).toBe("");
+    expect(await buildStatements(",(1)\n,(2)\n;\n", size)).toBe("INSERT (1)\n,(2)\n;\n");
+    await expect(buildStatements(",(1)\nNULL\n;\n", size)).rejects.toThrow("a row is longer than");
   }
-  const long = await statementsOf(`${`,${row}\n`.repeat(10)};\n`, 65_536);
+  const long = await buildStatements(`${`,${row}\n`.repeat(10)};\n`, 65_536);
   const statements = long.split(";\n").slice(0, -1);
   expect(statements.length).toBeGreaterThan(1);
   expect(
@@ -247,7 +256,7 @@ test("splits rows into statements of about 1 MiB regardless of chunk boundaries"
 test("names the object that a rejected line of a dump belongs to", async () => {
   const text =
     "USE `shop`;\n--\n-- Table structure for table `a`\n--\nCREATE\n--\n-- Dumping routines for database 'shop'\n--\nX\n";
-  const at = (line: number) => partAt(Readable.from([Buffer.from(text)]), line);
+  const at = (line: number) => findDumpObjectAtLine(Readable.from([Buffer.from(text)]), line);
   expect([await at(1), await at(5), await at(9)]).toEqual([
     undefined,
     "table shop.a",
@@ -257,7 +266,7 @@ test("names the object that a rejected line of a dump belongs to", async () => {
 
 test("rewrites an 8.0 grant of SET_USER_ID to work on later series and leaves other grants unchanged", () => {
   const grant = (rights: string): string => `GRANT ${rights} ON *.* TO \`ann\`@\`%\` WITH GRANT OPTION`;
-  const written = forAnySeries(grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"));
+  const written = makeGrantPortable(grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"));
   const choices = [...written.matchAll(/X'(\w+)'/g)].map(([, hex = ""]) =>
     Buffer.from(hex, "hex").toString(),
   );
@@ -267,5 +276,5 @@ test("rewrites an 8.0 grant of SET_USER_ID to work on later series and leaves ot
     grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"),
   ]);
   const others = [grant("SHOW_ROUTINE"), "GRANT SELECT ON `SET_USER_ID`.* TO `SET_USER_ID`@`%`"];
-  expect(others.map(forAnySeries)).toEqual(others);
+  expect(others.map(makeGrantPortable)).toEqual(others);
 });

@@ -4,48 +4,61 @@
  * puts no more load on the instance than a physical backup.
  */
 import { rm } from "node:fs/promises";
-import type { BackupPart, DumpConfig, DumpFile, DumpManifest } from "../../api/wire/backups";
-import { dumpPartName, parseDump } from "../catalog/dump";
+import type { BackupPart, DumpJobConfig, DumpFile, DumpManifest } from "../../api/wire/backups";
+import { formatDumpPartName, parseDumpManifest } from "../catalog/dump";
 import {
-  conclude,
-  copySource,
-  madeOnce,
-  storeStream,
-  type Copied,
-  type Surroundings,
-  type Work,
+  storeBackupManifest,
+  cloneBackupSource,
+  runBackupOnce,
+  uploadBackupStream,
+  type ClonedBackupSource,
+  type BackupJobDependencies,
+  type BackupAttempt,
 } from "../copy/backup";
-import { manifestText } from "../copy/storedBackups";
-import { PASSING, type Mysqld } from "../copy/mysqld";
-import { serveCopy } from "../copy/opened";
-import type { Store } from "../store/store";
-import { accountsOf } from "./accounts";
-import { choose, DATABASES, peoplesDatabases } from "./databases";
-import { settleEvents } from "./events";
-import { keep, prove, type Script } from "./proof";
-import { dumpOf, type Source } from "./read";
+import { readManifestText } from "../copy/storedBackups";
+import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld } from "../copy/mysqld";
+import { startMysqldOnCopy } from "../copy/opened";
+import type { BackupObjectStore } from "../store/store";
+import { dumpAccounts } from "./accounts";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
+import { restoreEventStatuses } from "./events";
+import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./proof";
+import { streamDatabaseDump, type DumpSourceServer } from "./read";
 
 /** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
-export const dump = (config: DumpConfig, around: Surroundings): Promise<DumpManifest> =>
-  madeOnce(config, around, { read: readDump, make: copyAndDump });
+export const takeLogicalBackup = (
+  config: DumpJobConfig,
+  dependencies: BackupJobDependencies,
+): Promise<DumpManifest> =>
+  runBackupOnce(config, dependencies, { read: readDumpManifest, create: copyAndDump });
 
 /**
  * @returns undefined if there is no backup at the path
  * @throws InvalidManifestError
  */
-export async function readDump(store: Store, path: string): Promise<DumpManifest | undefined> {
-  const text = await manifestText(store, path);
-  return text === undefined ? undefined : parseDump(path, text);
+export async function readDumpManifest(
+  store: BackupObjectStore,
+  path: string,
+): Promise<DumpManifest | undefined> {
+  const text = await readManifestText(store, path);
+  return text === undefined ? undefined : parseDumpManifest(path, text);
 }
 
-async function copyAndDump(work: Work<DumpConfig>): Promise<DumpManifest> {
+async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, around, data } = work;
-  const { program, begunAt, version, options } = await copySource(work);
+  const { program, begunAt, version, options } = await cloneBackupSource(work);
   const { gtids, scripts, files, administrators, lostDefiners } = await dumpCopy(work, { program, options });
   around.progress.phase("checking");
   const { scratch, clients } = config;
   await rm(data, { recursive: true, force: true });
-  await prove(scripts, { program, options, scratch, lostDefiners, clients, signal: around.signal });
+  await verifyDumpSchema(scripts, {
+    program,
+    options,
+    scratch,
+    lostDefiners,
+    clients,
+    signal: around.signal,
+  });
   const parts = files.flatMap((file) => file.parts);
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: DumpManifest = {
@@ -67,15 +80,15 @@ async function copyAndDump(work: Work<DumpConfig>): Promise<DumpManifest> {
     lostDefiners,
     files: files.map(({ what, parts: own }) => ({ ...what, parts: own.map(({ name }) => name) })),
   };
-  return conclude(manifest, work);
+  return storeBackupManifest(manifest, work);
 }
 
 async function dumpCopy(
-  work: Work<DumpConfig>,
-  { program, options }: Pick<Copied, "program" | "options">,
+  work: BackupAttempt<DumpJobConfig>,
+  { program, options }: Pick<ClonedBackupSource, "program" | "options">,
 ): Promise<Contents & Pick<DumpManifest, "gtids">> {
-  const serving = { ...options, ...PASSING, max_allowed_packet: "1G" };
-  const { server, gtids } = await serveCopy(program, work.data, serving);
+  const serving = { ...options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const { server, gtids } = await startMysqldOnCopy(program, work.data, serving);
   try {
     return { gtids, ...(await storeFiles(server, work)) };
   } finally {
@@ -83,70 +96,77 @@ async function dumpCopy(
   }
 }
 
-type What = Omit<DumpFile, "parts">;
+type DumpFileIdentity = Omit<DumpFile, "parts">;
 
-interface Stored {
-  readonly what: What;
+interface StoredDumpFile {
+  readonly what: DumpFileIdentity;
   readonly parts: readonly BackupPart[];
   /** The uncompressed size. */
   readonly bytes: number;
 }
 
 interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
-  readonly files: readonly Stored[];
+  readonly files: readonly StoredDumpFile[];
   /** The same files without rows, for verification. */
-  readonly scripts: readonly Script[];
+  readonly scripts: readonly CompressedSchemaScript[];
 }
 
 /** Returns the files in the order in which they must be loaded. */
-async function storeFiles(server: Mysqld, work: Work<DumpConfig>): Promise<Contents> {
+async function storeFiles(server: JobMysqld, work: BackupAttempt<DumpJobConfig>): Promise<Contents> {
   const { config, around } = work;
   const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
-  const all = peoplesDatabases(await server.query(DATABASES));
-  const wanted = choose(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
-  await server.inOneSession(settleEvents);
-  const source: Source = { server, signal: around.signal, clients: config.clients };
+  const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
+  const wanted = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  await server.inOneSession(restoreEventStatuses);
+  const source: DumpSourceServer = { server, signal: around.signal, clients: config.clients };
   const total = wanted.reduce((sum, { bytes }) => sum + bytes, 0);
   around.progress.phase("storing", total);
-  const files: Stored[] = [];
-  const scripts: Script[] = [];
-  const store = async ({ what, read, readBare = read }: Piece): Promise<void> => {
+  const files: StoredDumpFile[] = [];
+  const scripts: CompressedSchemaScript[] = [];
+  const store = async ({ what, read, readBare = read }: PendingFile): Promise<void> => {
     files.push(await storeFile(what, read(), work));
-    scripts.push(await keep(what, readBare()));
+    scripts.push(await compressSchemaScript(what, readBare()));
   };
   const names = wanted.map(({ name }) => name);
-  for (const piece of piecesOf(source, names)) await store(piece);
+  for (const pendingFile of planFiles(source, names)) await store(pendingFile);
   // Accounts are dumped last, because the server accepts no new connections afterwards.
-  const { accounts, grants, ...named } = await server.inOneSession((ask) =>
-    accountsOf(ask, { databases: names, isBare: true }),
+  const { accounts, grants, ...named } = await server.inOneSession((query) =>
+    dumpAccounts(query, { databases: names, isBare: true }),
   );
-  await store({ what: { holds: "grants" }, read: () => once(grants) });
-  await store({ what: { holds: "accounts" }, read: () => once(accounts) });
+  await store({ what: { holds: "grants" }, read: () => streamText(grants) });
+  await store({ what: { holds: "accounts" }, read: () => streamText(accounts) });
   return { files: [...files.slice(-1), ...files.slice(0, -1)], scripts, ...named };
 }
 
-interface Piece {
-  readonly what: What;
+interface PendingFile {
+  readonly what: DumpFileIdentity;
   read(): AsyncIterable<Buffer>;
   /** Reads the file without its rows, if it has any. */
   readBare?(): AsyncIterable<Buffer>;
 }
 
-function piecesOf(source: Source, names: readonly string[]): Piece[] {
+function planFiles(source: DumpSourceServer, names: readonly string[]): PendingFile[] {
   if (names.length === 0) return [];
   const databases = names.map((name) => ({
     what: { holds: "database", database: name } as const,
-    read: () => dumpOf(source, [name]),
-    readBare: () => dumpOf(source, [name], "frame"),
+    read: () => streamDatabaseDump(source, [name]),
+    readBare: () => streamDatabaseDump(source, [name], "frame"),
   }));
-  return [{ what: { holds: "structure" }, read: () => dumpOf(source, names, "structure") }, ...databases];
+  return [
+    { what: { holds: "structure" }, read: () => streamDatabaseDump(source, names, "structure") },
+    ...databases,
+  ];
 }
 
-async function* once(text: string): AsyncGenerator<Buffer> {
+async function* streamText(text: string): AsyncGenerator<Buffer> {
   yield Buffer.from(text);
 }
 
-async function storeFile(what: What, data: AsyncIterable<Buffer>, work: Work<DumpConfig>): Promise<Stored> {
+async function storeFile(
+  what: DumpFileIdentity,
+  data: AsyncIterable<Buffer>,
+  work: BackupAttempt<DumpJobConfig>,
+): Promise<StoredDumpFile> {
   let bytes = 0;
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of data) {
@@ -154,6 +174,9 @@ async function storeFile(what: What, data: AsyncIterable<Buffer>, work: Work<Dum
       yield chunk;
     }
   };
-  const parts = await storeStream(counted(), { ...work, nameOf: (number) => dumpPartName(what, number) });
+  const parts = await uploadBackupStream(counted(), {
+    ...work,
+    nameOf: (number) => formatDumpPartName(what, number),
+  });
   return { what, parts, bytes };
 }

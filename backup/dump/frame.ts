@@ -3,14 +3,14 @@
  * so it writes a skeleton without rows. Table definitions and rows are read directly from the server and
  * inserted into it.
  */
-import { lines } from "./lines";
-import { portable } from "./portable";
-import type { Table } from "./table";
+import { splitByteLines } from "./lines";
+import { stripServerSpecificClauses } from "./portable";
+import type { DumpedTable } from "./table";
 
-export interface Inside {
+export interface DumpTableReader {
   /** @throws Error naming the table */
-  table(db: string, name: string): Promise<Table>;
-  rows(db: string, name: string, table: Table): AsyncIterable<Buffer>;
+  table(db: string, name: string): Promise<DumpedTable>;
+  rows(db: string, name: string, table: DumpedTable): AsyncIterable<Buffer>;
 }
 
 const NAME = "`((?:[^`]|``)+)`";
@@ -24,11 +24,14 @@ const MODE = /^(\/\*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE
 const CONDITION = "-- WHERE:  FALSE";
 
 /** @param skeleton mysqldump's output without rows */
-export async function* filled(frame: AsyncIterable<Buffer>, inside: Inside): AsyncGenerator<Buffer> {
+export async function* fillDumpSkeleton(
+  skeleton: AsyncIterable<Buffer>,
+  reader: DumpTableReader,
+): AsyncGenerator<Buffer> {
   let db = "";
-  let last: { readonly name: string; readonly table: Table } | undefined;
+  let last: { readonly name: string; readonly table: DumpedTable } | undefined;
   let isProgram = false;
-  const source = lines(frame);
+  const source = splitByteLines(skeleton);
   for await (const bytes of source) {
     // Stored programs may contain arbitrary bytes.
     const line = bytes.toString("latin1", 0, bytes.length - 1);
@@ -38,22 +41,26 @@ export async function* filled(frame: AsyncIterable<Buffer>, inside: Inside): Asy
       if (isProgram) yield bytes;
       continue;
     }
-    db = nameIn(line, USE) ?? db;
-    const made = nameIn(line, CREATE);
-    if (made === undefined) yield Buffer.from(`${plain(line)}\n`, "latin1");
+    db = extractName(line, USE) ?? db;
+    const createdTable = extractName(line, CREATE);
+    if (createdTable === undefined) yield Buffer.from(`${normaliseLine(line)}\n`, "latin1");
     else {
-      last = { name: made, table: await inside.table(db, made) };
+      last = { name: createdTable, table: await reader.table(db, createdTable) };
       yield Buffer.from(`${last.table.definition};\n`);
       await skipStatement(source);
     }
-    if (last !== undefined && nameIn(line, FILL) === last.name) yield* inside.rows(db, last.name, last.table);
+    if (last !== undefined && extractName(line, FILL) === last.name)
+      yield* reader.rows(db, last.name, last.table);
   }
 }
 
-const plain = (line: string): string =>
-  (line.startsWith("CREATE DATABASE ") ? portable(line) : line).replace(MODE, "$1,ALLOW_INVALID_DATES");
+const normaliseLine = (line: string): string =>
+  (line.startsWith("CREATE DATABASE ") ? stripServerSpecificClauses(line) : line).replace(
+    MODE,
+    "$1,ALLOW_INVALID_DATES",
+  );
 
-function nameIn(line: string, pattern: RegExp): string | undefined {
+function extractName(line: string, pattern: RegExp): string | undefined {
   const [, name] = pattern.exec(line) ?? [];
   return name && Buffer.from(name.replaceAll("``", "`"), "latin1").toString();
 }

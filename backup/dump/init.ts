@@ -7,33 +7,33 @@ import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { escape, escapeId } from "mysql2";
-import type { InitConfig, SqlSource } from "../../api/wire/backups";
-import { errorText } from "../../api/kinds/errorText";
-import { ROOT_DYNAMIC, ROOT_PRIVILEGES } from "../../api/mysql/ownData";
-import { abilitiesOf } from "../../api/mysql/series";
-import { programOf, versionOf, type Mysqld } from "../copy/mysqld";
-import { noteOn } from "../copy/note";
-import type { Progress } from "../copy/progress";
-import { assertEmpty, targetOf } from "../copy/target";
-import type { Store } from "../store/store";
-import type { Reached } from "./client";
-import { DATABASES, peoplesDatabases } from "./databases";
-import { definersBut } from "./definers";
-import { filtered, isToolMade, lineBefore } from "./importFilter";
-import { load, StatementRefused } from "./load";
-import { makeData } from "./newData";
-import { LOST_DEFINER, refusalText } from "./refusalText";
-import { begin, NoSql, sqlText } from "./sqlText";
+import type { InitJobConfig, InitSqlSource } from "../../api/wire/backups";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../../api/mysql/ownData";
+import { getSeriesFeatures } from "../../api/mysql/series";
+import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqld } from "../copy/mysqld";
+import { readRestoreMarker } from "../copy/note";
+import type { JobProgressTracker } from "../copy/progress";
+import { assertVolumeEmpty, resolveRestoreDestination } from "../copy/target";
+import type { BackupObjectStore } from "../store/store";
+import type { MysqlClientConfig } from "./client";
+import { DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
+import { findMissingDefiners } from "./definers";
+import { applyImportFilter, isDumpToolOutput, findUnfilteredLineNumber } from "./importFilter";
+import { loadSqlStream, StatementRejectedError } from "./load";
+import { createDatadirFromSql } from "./newData";
+import { MISSING_DEFINER_HINT, explainSqlError } from "./refusalText";
+import { peekStreamStart, InvalidSqlFileError, decodeSqlFile } from "./sqlText";
 
 /** Recorded in the restore marker instead of a backup path. */
 const PATH = "sql";
 /** A temporary role with the administrator's privileges. */
 const ROLE = "porpoise_init";
-export const ANYWHERE = "`%`.*";
+export const ALL_DATABASES_GRANT_PATTERN = "`%`.*";
 
-export interface InitSurroundings {
-  readonly store: Store | undefined;
-  readonly progress: Progress;
+export interface SqlInitDependencies {
+  readonly store: BackupObjectStore | undefined;
+  readonly progress: JobProgressTracker;
   readonly signal: AbortSignal;
 }
 
@@ -41,43 +41,51 @@ export interface InitSurroundings {
  * Fills the volume unless an earlier attempt has done so.
  * @throws Error with the file, the line and MySQL's message. The volume is then left empty.
  */
-export async function init(config: InitConfig, around: InitSurroundings): Promise<void> {
+export async function initialiseFromSql(
+  config: InitJobConfig,
+  dependencies: SqlInitDependencies,
+): Promise<void> {
   const { data, options, database, owner, sql } = config;
-  const target = targetOf({ data });
-  if ((await noteOn(target))?.path === PATH) return;
-  await assertEmpty(data);
-  const files = (await Promise.all(sql.map((source) => filesOf(source, around.store)))).flat();
-  const program = programOf(config, around.signal);
-  around.progress.phase("loading");
-  const version = await versionOf(program);
-  await makeData(
+  const target = resolveRestoreDestination({ data });
+  if ((await readRestoreMarker(target))?.path === PATH) return;
+  await assertVolumeEmpty(data);
+  const files = (await Promise.all(sql.map((source) => listSqlFiles(source, dependencies.store)))).flat();
+  const program = buildJobMysqldConfig(config, dependencies.signal);
+  dependencies.progress.phase("loading");
+  const version = await readMysqldBinaryVersion(program);
+  await createDatadirFromSql(
     target,
-    { program, options, path: PATH, clusterId: "", first: first(config, version) },
+    { program, options, path: PATH, clusterId: "", first: buildOwnerStatements(config, version) },
     async (server) => {
-      const { signal } = around;
-      const reached: Reached = { socket: server.socket, user: owner, signal, clients: config.clients };
-      await makeDatabase(server, config);
+      const { signal } = dependencies;
+      const clientConfig: MysqlClientConfig = {
+        socket: server.socket,
+        user: owner,
+        signal,
+        clients: config.clients,
+      };
+      await createDatabase(server, config);
       for (const file of files) {
-        await loadFile(reached, file, { database, progress: around.progress });
-        if (abilitiesOf(version).takesLostDefiners === true) await assertDefiners(server, file);
+        await loadFile(clientConfig, file, { database, progress: dependencies.progress });
+        if (getSeriesFeatures(version).takesLostDefiners === true) await assertDefiners(server, file);
       }
       await server.query(`DROP ROLE ${ROLE}`);
-      await server.query(`REVOKE ALL ON ${ANYWHERE} FROM ${escape(owner)}@'%'`);
-      await grantDatabases(server, owner);
+      await server.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${escape(owner)}@'%'`);
+      await grantDatabasesToOwner(server, owner);
       // The agent later sets the password from the Secret.
       await server.query(`ALTER USER ${escape(owner)}@'%' IDENTIFIED BY RANDOM PASSWORD`);
     },
   );
 }
 
-async function makeDatabase(
-  server: Pick<Mysqld, "query">,
-  { database, charset, collation }: InitConfig,
+async function createDatabase(
+  server: Pick<JobMysqld, "query">,
+  { database, charset, collation }: InitJobConfig,
 ): Promise<void> {
   const set = charset === undefined ? "" : ` CHARACTER SET ${escape(charset)}`;
   const order = collation === undefined ? "" : ` COLLATE ${escape(collation)}`;
   await server.query(`CREATE DATABASE ${escapeId(database, true)}${set}${order}`).catch((error: unknown) => {
-    throw new Error(`cannot create database ${database}: ${errorText(error)}`, { cause: error });
+    throw new Error(`cannot create database ${database}: ${getErrorMessage(error)}`, { cause: error });
   });
 }
 
@@ -85,27 +93,27 @@ async function makeDatabase(
  * Grants the owner all privileges on every user database. A database name in a grant is a pattern unless
  * `partial_revokes` is on.
  */
-export async function grantDatabases(server: Pick<Mysqld, "query">, owner: string): Promise<void> {
+export async function grantDatabasesToOwner(server: Pick<JobMysqld, "query">, owner: string): Promise<void> {
   const [row] = await server.query("SELECT @@partial_revokes is_literal");
   const isLiteral = Number(row?.["is_literal"]) === 1;
-  for (const { name } of peoplesDatabases(await server.query(DATABASES))) {
+  for (const { name } of filterUserDatabases(await server.query(DATABASE_SIZES_QUERY))) {
     const pattern = isLiteral ? name : name.replace(/([_%\\])/g, "\\$1");
     await server.query(`GRANT ALL ON ${escapeId(pattern, true)}.* TO ${escape(owner)}@'%'`);
   }
 }
 
 /** Creates the owner's account, temporarily with the privileges that root has in a cluster. */
-function first({ owner }: InitConfig, version: string): string[] {
-  const [anyDefiner = ""] = abilitiesOf(version).anyDefiner;
-  const who = `${escape(owner)}@'%'`;
+function buildOwnerStatements({ owner }: InitJobConfig, version: string): string[] {
+  const [anyDefiner = ""] = getSeriesFeatures(version).anyDefiner;
+  const account = `${escape(owner)}@'%'`;
   return [
     `CREATE ROLE ${ROLE}`,
     `GRANT ${ROOT_PRIVILEGES} ON *.* TO ${ROLE} WITH GRANT OPTION`,
-    `GRANT ${ROOT_DYNAMIC}, ${anyDefiner} ON *.* TO ${ROLE} WITH GRANT OPTION`,
-    `CREATE USER ${who}`,
-    `GRANT ${ROLE} TO ${who}`,
+    `GRANT ${ROOT_DYNAMIC_PRIVILEGES}, ${anyDefiner} ON *.* TO ${ROLE} WITH GRANT OPTION`,
+    `CREATE USER ${account}`,
+    `GRANT ${ROLE} TO ${account}`,
     // Views need this grant, because MySQL ignores roles when it checks a definer's privileges.
-    `GRANT ALL ON ${ANYWHERE} TO ${who}`,
+    `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${account}`,
   ];
 }
 
@@ -116,9 +124,9 @@ interface SqlFile {
 }
 
 /** @throws Error if the source has no files */
-async function filesOf(
-  { title, folder, path, isSecret = false }: SqlSource,
-  store: Store | undefined,
+async function listSqlFiles(
+  { title, folder, path, isSecret = false }: InitSqlSource,
+  store: BackupObjectStore | undefined,
 ): Promise<SqlFile[]> {
   if (folder !== undefined) {
     // Kubernetes adds its own folders, whose names start with two dots.
@@ -137,28 +145,35 @@ async function filesOf(
   return [{ title: `${title}, ${path}`, isSecret, open }];
 }
 
-interface Loading {
+interface LoadOptions {
   readonly database: string;
-  readonly progress: Progress;
+  readonly progress: JobProgressTracker;
 }
 
-async function loadFile(server: Reached, file: SqlFile, { database, progress }: Loading): Promise<void> {
+async function loadFile(
+  server: MysqlClientConfig,
+  file: SqlFile,
+  { database, progress }: LoadOptions,
+): Promise<void> {
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of file.open()) {
       progress.add(chunk.length);
       yield chunk;
     }
   };
-  const { start, all } = await begin(sqlText(counted())).catch((error: unknown) => {
-    throw told(file, error);
+  const { start, all } = await peekStreamStart(decodeSqlFile(counted())).catch((error: unknown) => {
+    throw prefixWithFileName(file, error);
   });
-  const isFiltered = isToolMade(start);
+  const isFiltered = isDumpToolOutput(start);
   try {
-    await load(server, isFiltered ? filtered(all) : all, database);
+    await loadSqlStream(server, isFiltered ? applyImportFilter(all) : all, database);
   } catch (error) {
-    if (!(error instanceof StatementRefused) || error.line === undefined) throw told(file, error);
-    const line = isFiltered ? await lineBefore(sqlText(file.open()), error.line) : error.line;
-    throw new Error(`${file.title}, line ${line}: ${refusalText(error.message, file)}`, { cause: error });
+    if (!(error instanceof StatementRejectedError) || error.line === undefined)
+      throw prefixWithFileName(file, error);
+    const line = isFiltered
+      ? await findUnfilteredLineNumber(decodeSqlFile(file.open()), error.line)
+      : error.line;
+    throw new Error(`${file.title}, line ${line}: ${explainSqlError(error.message, file)}`, { cause: error });
   }
 }
 
@@ -166,16 +181,16 @@ async function loadFile(server: Reached, file: SqlFile, { database, progress }: 
  * A view or stored program whose definer does not exist fails when it is used. @throws Error naming the
  * account
  */
-async function assertDefiners(server: Pick<Mysqld, "query">, { title }: SqlFile): Promise<void> {
+async function assertDefiners(server: Pick<JobMysqld, "query">, { title }: SqlFile): Promise<void> {
   const accounts = await server.query("SELECT user user, host host FROM mysql.user");
-  const [lost] = await definersBut((statement) => server.query(statement), accounts);
+  const [lost] = await findMissingDefiners((statement) => server.query(statement), accounts);
   if (lost !== undefined)
-    throw new Error(`${title}: the definer account ${lost} does not exist. ${LOST_DEFINER}`);
+    throw new Error(`${title}: the definer account ${lost} does not exist. ${MISSING_DEFINER_HINT}`);
 }
 
-function told({ title, isSecret }: SqlFile, error: unknown): unknown {
-  if (error instanceof NoSql) return new Error(`${title}: ${error.message}`, { cause: error });
-  if (error instanceof StatementRefused)
-    return new Error(`${title}: ${refusalText(error.message, { isSecret })}`, { cause: error });
+function prefixWithFileName({ title, isSecret }: SqlFile, error: unknown): unknown {
+  if (error instanceof InvalidSqlFileError) return new Error(`${title}: ${error.message}`, { cause: error });
+  if (error instanceof StatementRejectedError)
+    return new Error(`${title}: ${explainSqlError(error.message, { isSecret })}`, { cause: error });
   return error;
 }

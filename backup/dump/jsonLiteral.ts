@@ -3,18 +3,18 @@
  * turns 1.50 into 1.5 and loses half the digits of a 30-digit number. This module builds SQL that puts such
  * values back with their original types.
  */
-import { quoted } from "./quoted";
+import { buildQuoteExpression } from "./quoted";
 
 /** The types that change when a document is parsed from text. */
-const LOST = "'DECIMAL','DATE','TIME','DATETIME','BLOB','OPAQUE'";
+const LOSSY_TYPES = "'DECIMAL','DATE','TIME','DATETIME','BLOB','OPAQUE'";
 
-const isLost = (value: string): string => `JSON_TYPE(${value}) IN (${LOST})`;
+const isLossy = (value: string): string => `JSON_TYPE(${value}) IN (${LOSSY_TYPES})`;
 
-const anyLost = (value: string, path: string): string =>
-  `EXISTS (SELECT 1 FROM JSON_TABLE(${value},'${path}' COLUMNS (v JSON PATH '$')) x WHERE ${isLost("x.v")})`;
+const containsLossy = (value: string, path: string): string =>
+  `EXISTS (SELECT 1 FROM JSON_TABLE(${value},'${path}' COLUMNS (v JSON PATH '$')) x WHERE ${isLossy("x.v")})`;
 
 const TEXT = "JSON_UNQUOTE(w.v)";
-const OF_TYPE: Readonly<Record<string, string>> = {
+const LITERALS_BY_TYPE: Readonly<Record<string, string>> = {
   // Without a decimal point the value would become an integer.
   DECIMAL: `CONCAT(${TEXT},IF(LOCATE('.',${TEXT}),'','.'))`,
   DATE: `CONCAT('DATE''',${TEXT},'''')`,
@@ -22,8 +22,8 @@ const OF_TYPE: Readonly<Record<string, string>> = {
   DATETIME: `CONCAT('TIMESTAMP''',${TEXT},'''')`,
 };
 
-const CODED = `SUBSTRING_INDEX(${TEXT},':',-1)`;
-const LENGTH = `LENGTH(FROM_BASE64(${CODED}))`;
+const BASE64_VALUE = `SUBSTRING_INDEX(${TEXT},':',-1)`;
+const LENGTH = `LENGTH(FROM_BASE64(${BASE64_VALUE}))`;
 
 /**
  * A binary value records the type of the column that it came from: `base64:type252:3q2+7w==`. JSON_TABLE can
@@ -39,14 +39,14 @@ const CODE = `SUBSTRING_INDEX(SUBSTRING_INDEX(${TEXT},':',2),':type',-1)`;
 const COLUMN_TYPE = `CASE ${CODE} ${CASES.join(" ")} END`;
 
 /** Recreates a binary value from a column of its original type. Values of other types become text. */
-const BINARY = `CONCAT('(SELECT c FROM JSON_TABLE(JSON_ARRAY(FROM_BASE64(''',REPLACE(${CODED},0x0A,''),''')),''$[0]'' COLUMNS (c ',${COLUMN_TYPE},' PATH ''$'')) x)')`;
+const BINARY = `CONCAT('(SELECT c FROM JSON_TABLE(JSON_ARRAY(FROM_BASE64(''',REPLACE(${BASE64_VALUE},0x0A,''),''')),''$[0]'' COLUMNS (c ',${COLUMN_TYPE},' PATH ''$'')) x)')`;
 
 /** Converts ASCII to the session's character set, which MySQL 8.4 does not mix with that of JSON. */
 const plainText = (text: string): string => `CAST(${text} AS CHAR)`;
 
-const LEAF = `CASE JSON_TYPE(w.v) ${Object.entries(OF_TYPE)
+const LEAF = `CASE JSON_TYPE(w.v) ${Object.entries(LITERALS_BY_TYPE)
   .map(([type, made]) => `WHEN '${type}' THEN ${plainText(made)}`)
-  .join(" ")} ELSE IFNULL(${plainText(BINARY)},${quoted(`CAST(${TEXT} AS BINARY)`)}) END`;
+  .join(" ")} ELSE IFNULL(${plainText(BINARY)},${buildQuoteExpression(`CAST(${TEXT} AS BINARY)`)}) END`;
 
 /** Lists all values in a document with their paths. */
 const walk = (value: string): string => `WITH RECURSIVE w (p, v) AS (
@@ -57,10 +57,10 @@ const walk = (value: string): string => `WITH RECURSIVE w (p, v) AS (
   FROM w, JSON_TABLE(IF(JSON_TYPE(w.v)='ARRAY', w.v, JSON_KEYS(w.v)), '$[*]' COLUMNS (n FOR ORDINALITY, k LONGTEXT CHARACTER SET utf8mb4 PATH '$')) t
   WHERE JSON_TYPE(w.v) IN ('ARRAY','OBJECT'))`;
 
-export function jsonLiteral(value: string): string {
-  const plain = quoted(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`);
-  const leaves = `GROUP_CONCAT(',',${quoted("CAST(w.p AS BINARY)")},',',${LEAF} SEPARATOR '')`;
-  const made = `CONCAT('JSON_REPLACE(',${plain},(${walk(value)} SELECT ${leaves} FROM w WHERE ${isLost("w.v")}),')')`;
-  const has = [isLost(value), anyLost(value, "$**.*"), anyLost(value, "$**[*]")].join(" OR ");
+export function buildJsonLiteralExpression(value: string): string {
+  const plain = buildQuoteExpression(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`);
+  const leaves = `GROUP_CONCAT(',',${buildQuoteExpression("CAST(w.p AS BINARY)")},',',${LEAF} SEPARATOR '')`;
+  const made = `CONCAT('JSON_REPLACE(',${plain},(${walk(value)} SELECT ${leaves} FROM w WHERE ${isLossy("w.v")}),')')`;
+  const has = [isLossy(value), containsLossy(value, "$**.*"), containsLossy(value, "$**[*]")].join(" OR ");
   return `IF(${has},${made},${plain})`;
 }

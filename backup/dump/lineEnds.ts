@@ -7,7 +7,7 @@ const RETURN = 0x0d;
 const LINE = 0x0a;
 
 /** Converts CRLF to LF. Also converts a lone CR (classic Mac OS) if the first line ends with one. */
-export async function* plainLineEnds(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* normaliseLineEndings(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let isMac: boolean | undefined;
   /** Set if the previous chunk ended with a CR that may be part of a CRLF. */
   let held = false;
@@ -15,21 +15,21 @@ export async function* plainLineEnds(source: AsyncIterable<Buffer>): AsyncGenera
     const chunk: Buffer = held ? Buffer.concat([Buffer.of(RETURN), part]) : part;
     held = chunk.at(-1) === RETURN;
     const whole = held ? chunk.subarray(0, -1) : chunk;
-    isMac ??= isFirstBare(chunk);
-    yield whole.includes(RETURN) ? plain(whole, isMac === true) : whole;
+    isMac ??= hasMacLineEnding(chunk);
+    yield whole.includes(RETURN) ? normaliseChunk(whole, isMac === true) : whole;
   }
   if (held) yield Buffer.of(isMac === true ? LINE : RETURN);
 }
 
 /** Checks whether the first line ends with a lone CR. Returns undefined until a line has ended. */
-function isFirstBare(chunk: Buffer): boolean | undefined {
+function hasMacLineEnding(chunk: Buffer): boolean | undefined {
   const [returned, line] = [chunk.indexOf(RETURN), chunk.indexOf(LINE)];
   if (returned < 0) return line < 0 ? undefined : false;
   if (line >= 0 && line < returned) return false;
   return returned === chunk.length - 1 ? undefined : line !== returned + 1;
 }
 
-function plain(chunk: Buffer, isMac: boolean): Buffer {
+function normaliseChunk(chunk: Buffer, isMac: boolean): Buffer {
   const made = Buffer.allocUnsafe(chunk.length);
   let length = 0;
   for (let at = 0; at < chunk.length; at += 1) {

@@ -3,7 +3,7 @@
 const LINE = 0x0a;
 
 /** Each line includes its newline, which is added to the last line if necessary. */
-export async function* lines(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* splitByteLines(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let open: Buffer[] = [];
   for await (const chunk of source) {
     let from = 0;

@@ -4,10 +4,10 @@
  * between characters that map to the same Unicode code point.
  */
 import { escapeId } from "mysql2";
-import { jsonLiteral } from "./jsonLiteral";
-import { quoted } from "./quoted";
+import { buildJsonLiteralExpression } from "./jsonLiteral";
+import { buildQuoteExpression } from "./quoted";
 
-export interface Column {
+export interface DumpedColumn {
   readonly name: string;
   /** The data type as information_schema reports it, such as `float`. */
   readonly type: string;
@@ -18,20 +18,22 @@ export interface Column {
 }
 
 /** Character sets that convert to utf8mb4 and back without loss. */
-const READABLE = new Set(["utf8mb4", "utf8mb3", "ascii", "latin1"]);
+const LOSSLESS_CHARSETS = new Set(["utf8mb4", "utf8mb3", "ascii", "latin1"]);
 
-const bytes = (value: string): string => `CONCAT('_binary ',${quoted(`CAST(${value} AS BINARY)`)})`;
+const asBinary = (value: string): string =>
+  `CONCAT('_binary ',${buildQuoteExpression(`CAST(${value} AS BINARY)`)})`;
 /** Quoting a number preserves negative zero. */
 const inQuotes = (value: string): string => `CONCAT('''',${value},'''')`;
-const asText = (value: string): string => quoted(`CAST(CONVERT(${value} USING utf8mb4) AS BINARY)`);
+const asText = (value: string): string =>
+  buildQuoteExpression(`CAST(CONVERT(${value} USING utf8mb4) AS BINARY)`);
 const asNumber = (value: string): string => `CAST(${value} AS UNSIGNED)`;
 
-const OF_TYPE: Readonly<Record<string, (value: string) => string>> = {
+const FORMATTERS_BY_TYPE: Readonly<Record<string, (value: string) => string>> = {
   float: (value) => inQuotes(`CAST(${value} AS DOUBLE)`),
   // CAST would limit the text to 22 characters.
   double: inQuotes,
   bit: asNumber,
-  json: jsonLiteral,
+  json: buildJsonLiteralExpression,
   ...Object.fromEntries(["date", "datetime", "timestamp", "time"].map((type) => [type, inQuotes])),
   ...Object.fromEntries(
     ["tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year"].map((type) => [
@@ -42,14 +44,14 @@ const OF_TYPE: Readonly<Record<string, (value: string) => string>> = {
 };
 
 /** Returns an expression that evaluates to the column's value as an SQL literal. */
-export function literal(column: Column): string {
+export function buildColumnLiteralExpression(column: DumpedColumn): string {
   const value = escapeId(column.name, true);
-  return `IF(${value} IS NULL,'NULL',${(OF_TYPE[column.type] ?? ofText(column))(value)})`;
+  return `IF(${value} IS NULL,'NULL',${(FORMATTERS_BY_TYPE[column.type] ?? selectStringFormatter(column))(value)})`;
 }
 
-function ofText({ type, fullType, charset }: Column): (value: string) => string {
-  const isReadable = charset !== undefined && READABLE.has(charset);
-  if (type !== "enum" && type !== "set") return isReadable ? asText : bytes;
+function selectStringFormatter({ type, fullType, charset }: DumpedColumn): (value: string) => string {
+  const isReadable = charset !== undefined && LOSSLESS_CHARSETS.has(charset);
+  if (type !== "enum" && type !== "set") return isReadable ? asText : asBinary;
   // With an empty member the index is used, because its text is the same as that of an invalid value.
   return isReadable && !/[(,]''[,)]/.test(fullType) ? asText : asNumber;
 }

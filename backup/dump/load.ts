@@ -1,9 +1,9 @@
 /** Runs SQL on a server through the mysql client. */
 import { pipeline } from "node:stream/promises";
-import { startClient, type Reached } from "./client";
+import { spawnMysqlClient, type MysqlClientConfig } from "./client";
 
 /** MySQL rejected a statement. The message is MySQL's own. */
-export class StatementRefused extends Error {
+export class StatementRejectedError extends Error {
   constructor(
     message: string,
     /** The one-based line on which the statement starts, if the client reports it. */
@@ -18,15 +18,24 @@ export class StatementRefused extends Error {
  * Older clients do not know all these flags, and the 8.0 client strips comments from stored programs by
  * default.
  */
-const AS_IT_IS = ["--binary-mode", "--comments", "--loose-skip-commands", "--loose-skip-system-command"];
+const VERBATIM_FLAGS = [
+  "--binary-mode",
+  "--comments",
+  "--loose-skip-commands",
+  "--loose-skip-system-command",
+];
 
 /**
  * Runs statements until one fails, discarding result sets. `database` is the initial default database.
  * @throws StatementRejectedError, or the source's error
  */
-export async function load(server: Reached, source: AsyncIterable<Buffer>, database?: string): Promise<void> {
-  const at = database === undefined ? [] : ["--", database];
-  const client = startClient(server, "mysql", [...AS_IT_IS, "--batch", ...at]);
+export async function loadSqlStream(
+  server: MysqlClientConfig,
+  source: AsyncIterable<Buffer>,
+  database?: string,
+): Promise<void> {
+  const databaseArgs = database === undefined ? [] : ["--", database];
+  const client = spawnMysqlClient(server, "mysql", [...VERBATIM_FLAGS, "--batch", ...databaseArgs]);
   client.stdout.resume();
   const failure: { broken?: unknown } = {};
   const reading = async function* (): AsyncGenerator<Buffer> {
@@ -42,20 +51,20 @@ export async function load(server: Reached, source: AsyncIterable<Buffer>, datab
     await pipeline(reading, client.stdin).catch(() => undefined);
     if ("broken" in failure) throw failure.broken;
     const { code, complaints } = await client.ended;
-    if (code !== 0) throw refusal(complaints, code);
+    if (code !== 0) throw parseMysqlClientError(complaints, code);
   } finally {
     client.kill();
   }
 }
 
 /** `ERROR 1146 (42S02) at line 3: Table 'shop.t' doesn't exist` */
-export function refusal(complaints: string, code: number | null): StatementRefused {
-  const [, number, line, words = ""] =
-    /^ERROR (\d+ \(\w+\))(?: at line (\d+))?: ([^]*)/m.exec(complaints) ?? [];
+export function parseMysqlClientError(stderr: string, code: number | null): StatementRejectedError {
+  const [, number, line, message = ""] =
+    /^ERROR (\d+ \(\w+\))(?: at line (\d+))?: ([^]*)/m.exec(stderr) ?? [];
   if (number === undefined)
-    return new StatementRefused(complaints || `the mysql client exited with code ${code}`);
-  return new StatementRefused(
-    `ERROR ${number}: ${words.trim()}`,
+    return new StatementRejectedError(stderr || `the mysql client exited with code ${code}`);
+  return new StatementRejectedError(
+    `ERROR ${number}: ${message.trim()}`,
     line === undefined ? undefined : Number(line),
   );
 }

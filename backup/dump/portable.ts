@@ -6,5 +6,5 @@
 const ENCRYPTION = / (?:\/\*!80016 (?:DEFAULT )?ENCRYPTION='[YN]' \*\/|ENCRYPTION='[YN]')/;
 const TABLESPACE = /(?<=\n\)) \/\*!50100 TABLESPACE `(?:[^`]|``)+`[^`*]*\*\//;
 
-export const portable = (definition: string): string =>
+export const stripServerSpecificClauses = (definition: string): string =>
   definition.replace(ENCRYPTION, "").replace(TABLESPACE, "");

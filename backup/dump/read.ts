@@ -1,19 +1,19 @@
 /** Dumps databases as SQL from which another server recreates them bit for bit. */
-import type { Mysqld } from "../copy/mysqld";
-import { startClient, type Reached } from "./client";
-import { filled } from "./frame";
-import { readRows } from "./rows";
-import { readTable } from "./table";
+import type { JobMysqld } from "../copy/mysqld";
+import { spawnMysqlClient, type MysqlClientConfig } from "./client";
+import { fillDumpSkeleton } from "./frame";
+import { createTableRowDumper } from "./rows";
+import { readTableDefinition } from "./table";
 
 /**
  * `rows`: everything in the databases.
  * `frame`: everything except rows.
  * `structure`: tables, views and routines, without rows, triggers or events.
  */
-export type Extent = "rows" | "frame" | "structure";
+export type DumpScope = "rows" | "frame" | "structure";
 
 const ALL = ["--routines", "--events", "--triggers"];
-const EXTENT: Readonly<Record<Extent, readonly string[]>> = {
+const FLAGS_BY_SCOPE: Readonly<Record<DumpScope, readonly string[]>> = {
   rows: [...ALL, "--where=FALSE"],
   frame: [...ALL, "--no-data"],
   structure: ["--routines", "--no-data", "--skip-triggers"],
@@ -21,35 +21,36 @@ const EXTENT: Readonly<Record<Extent, readonly string[]>> = {
 const OPTIONS = ["--single-transaction", "--set-gtid-purged=OFF", "--no-tablespaces", "--skip-dump-date"];
 
 /** The Job's own server, which nobody else modifies. */
-export interface Source {
-  readonly server: Mysqld;
+export interface DumpSourceServer {
+  readonly server: JobMysqld;
   readonly signal: AbortSignal;
-  readonly clients?: Reached["clients"];
+  readonly clients?: MysqlClientConfig["clients"];
 }
 
 /**
  * Streams the dump, so memory use does not depend on the size of the databases. Definers are preserved.
  * @throws Error with MySQL's message
  */
-export async function* dumpOf(
-  { server, signal, clients }: Source,
+export async function* streamDatabaseDump(
+  { server, signal, clients }: DumpSourceServer,
   databases: readonly string[],
-  extent: Extent = "rows",
+  scope: DumpScope = "rows",
 ): AsyncGenerator<Buffer> {
-  const reached: Reached = { socket: server.socket, user: "root", signal, clients };
-  const client = startClient(reached, "mysqldump", [
-    ...[...OPTIONS, ...EXTENT[extent]],
+  const clientConfig: MysqlClientConfig = { socket: server.socket, user: "root", signal, clients };
+  const client = spawnMysqlClient(clientConfig, "mysqldump", [
+    ...[...OPTIONS, ...FLAGS_BY_SCOPE[scope]],
     ...["--databases", "--", ...databases],
   ]);
   client.stdin.end();
-  const rows = readRows(reached);
+  const rows = createTableRowDumper(clientConfig);
   try {
-    yield* filled(client.stdout as AsyncIterable<Buffer>, {
-      table: (db, name) => server.inOneSession((ask) => readTable(ask, db, name)),
-      rows: (db, name, { columns }) => rows.of(db, name, columns),
+    yield* fillDumpSkeleton(client.stdout as AsyncIterable<Buffer>, {
+      table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
+      rows: (db, name, { columns }) => rows.dumpTable(db, name, columns),
     });
     const { code, complaints } = await client.ended;
-    if (code !== 0) throw new Error(failure(databases, complaints || `mysqldump exited with code ${code}`));
+    if (code !== 0)
+      throw new Error(formatDumpError(databases, complaints || `mysqldump exited with code ${code}`));
   } finally {
     client.kill();
     rows.close();
@@ -59,7 +60,7 @@ export async function* dumpOf(
 /** ER_VIEW_INVALID. */
 const BROKEN_VIEW = "(1356)";
 
-function failure(databases: readonly string[], words: string): string {
-  const remedy = words.includes(BROKEN_VIEW) ? ". Drop or fix that view" : "";
-  return `failed to dump ${databases.join(", ")}: ${words}${remedy}`;
+function formatDumpError(databases: readonly string[], message: string): string {
+  const remedy = message.includes(BROKEN_VIEW) ? ". Drop or fix that view" : "";
+  return `failed to dump ${databases.join(", ")}: ${message}${remedy}`;
 }

@@ -1,6 +1,7 @@
 /** Adds a remedy to MySQL's error for a statement in a user's SQL file. */
 
-export const LOST_DEFINER = "Create the DEFINER account before it is used, or specify DEFINER=CURRENT_USER.";
+export const MISSING_DEFINER_HINT =
+  "Create the DEFINER account before it is used, or specify DEFINER=CURRENT_USER.";
 
 const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [
@@ -8,15 +9,15 @@ const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
     "The file is not in UTF-8: convert it, or start it with SET NAMES and its character set.",
   ],
   [/^ERROR 1064 .*\u00a0/, "The statement contains a non-breaking space: replace it with a normal space."],
-  [/ALLOW_NONEXISTENT_DEFINER/, LOST_DEFINER],
+  [/ALLOW_NONEXISTENT_DEFINER/, MISSING_DEFINER_HINT],
   [/SYSTEM_VARIABLES_ADMIN/, "Set server options in spec.config instead."],
   [/^ERROR 1396 .*CREATE USER failed/, "The account already exists: use CREATE USER IF NOT EXISTS."],
   [/^ERROR 1193 /, "This MySQL version does not have that variable: remove the line."],
 ];
 
 /** With `isSecret`, quoted text is redacted because it may be a password. */
-export function refusalText(message: string, { isSecret }: { readonly isSecret: boolean }): string {
+export function explainSqlError(message: string, { isSecret }: { readonly isSecret: boolean }): string {
   const remedy = REMEDIES.find(([pattern]) => pattern.test(message))?.[1];
-  const words = isSecret ? message.replace(/'(?:[^']|'(?=\w))*'/g, "'…'") : message;
-  return remedy === undefined ? words : `${words.replace(/[.]?$/, ".")} ${remedy}`;
+  const text = isSecret ? message.replace(/'(?:[^']|'(?=\w))*'/g, "'…'") : message;
+  return remedy === undefined ? text : `${text.replace(/[.]?$/, ".")} ${remedy}`;
 }

@@ -3,9 +3,9 @@
  * groups them.
  */
 import { escapeId } from "mysql2";
-import { errorText } from "../../api/kinds/errorText";
-import { startClient, type Client, type Reached } from "./client";
-import { literal, type Column } from "./literals";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { spawnMysqlClient, type MysqlClientProcess, type MysqlClientConfig } from "./client";
+import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
 
 /** The same size as mysqldump uses. A single row may exceed it. */
 const STATEMENT_BYTES = 2 ** 20;
@@ -19,37 +19,37 @@ const SESSION = `SET NAMES utf8mb4;
 SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', group_concat_max_len=4294967295;
 `;
 
-export interface Rows {
+export interface TableRowDumper {
   /** @throws Error naming the table */
-  of(db: string, name: string, columns: readonly Column[]): AsyncGenerator<Buffer>;
+  dumpTable(db: string, name: string, columns: readonly DumpedColumn[]): AsyncGenerator<Buffer>;
   close(): void;
 }
 
 /** Uses one mysql client session for any number of tables, one at a time. */
-export function readRows(server: Reached): Rows {
-  const own = ["--batch", "--raw", "--skip-column-names", "--quick", "--unbuffered", "--binary-mode"];
-  const client = startClient(server, "mysql", own);
+export function createTableRowDumper(server: MysqlClientConfig): TableRowDumper {
+  const flags = ["--batch", "--raw", "--skip-column-names", "--quick", "--unbuffered", "--binary-mode"];
+  const client = spawnMysqlClient(server, "mysql", flags);
   const chunks = (client.stdout as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   client.stdin.write(SESSION);
   return {
-    async *of(db, name, columns) {
-      const row = columns.map((column) => literal(column)).join(",',',");
+    async *dumpTable(db, name, columns) {
+      const row = columns.map((column) => buildColumnLiteralExpression(column)).join(",',',");
       const table = `${escapeId(db, true)}.${escapeId(name, true)}`;
       client.stdin.write(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
       const names = columns.map((column) => escapeId(column.name, true)).join(",");
       try {
-        yield* inStatements(`INSERT INTO ${escapeId(name, true)} (${names}) VALUES `, () =>
-          next(client, chunks),
+        yield* groupRowsIntoInserts(`INSERT INTO ${escapeId(name, true)} (${names}) VALUES `, () =>
+          readChunk(client, chunks),
         );
       } catch (error) {
-        throw new Error(`failed to dump table ${db}.${name}: ${errorText(error)}`, { cause: error });
+        throw new Error(`failed to dump table ${db}.${name}: ${getErrorMessage(error)}`, { cause: error });
       }
     },
     close: () => client.kill(),
   };
 }
 
-async function next(client: Client, chunks: AsyncIterator<Buffer>): Promise<Buffer> {
+async function readChunk(client: MysqlClientProcess, chunks: AsyncIterator<Buffer>): Promise<Buffer> {
   const { value, done } = await chunks.next();
   if (done !== true) return value;
   const { code, complaints } = await client.ended;
@@ -60,7 +60,10 @@ async function next(client: Client, chunks: AsyncIterator<Buffer>): Promise<Buff
  * Turns lines of the form `,(…)`, followed by a final `;`, into statements that start with `head`.
  * @throws Error for a row that the server could not format
  */
-export async function* inStatements(head: string, read: () => Promise<Buffer>): AsyncGenerator<Buffer> {
+export async function* groupRowsIntoInserts(
+  head: string,
+  read: () => Promise<Buffer>,
+): AsyncGenerator<Buffer> {
   let chunk = await read();
   while (chunk.length < END.length) chunk = Buffer.concat([chunk, await read()]);
   if (chunk.toString("latin1") === END) return;

@@ -2,10 +2,10 @@
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { refusal } from "./load";
-import { isToolMade } from "./importFilter";
-import { refusalText } from "./refusalText";
-import { sqlText } from "./sqlText";
+import { parseMysqlClientError } from "./load";
+import { isDumpToolOutput } from "./importFilter";
+import { explainSqlError } from "./refusalText";
+import { decodeSqlFile } from "./sqlText";
 
 const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
 
@@ -15,7 +15,7 @@ async function read(file: Buffer, chunk = 7): Promise<string> {
     file.subarray(at * chunk, (at + 1) * chunk),
   );
   const read: Buffer[] = [];
-  for await (const each of sqlText(Readable.from(chunks) as AsyncIterable<Buffer>)) read.push(each);
+  for await (const each of decodeSqlFile(Readable.from(chunks) as AsyncIterable<Buffer>)) read.push(each);
   return Buffer.concat(read).toString();
 }
 
@@ -43,7 +43,7 @@ describe("SQL file decoding", () => {
   test("leaves 8-bit text in another character set unchanged", async () => {
     const file = Buffer.from("SET NAMES latin1;\nSELECT 'zw\xf6lf'", "latin1");
     const chunks: Buffer[] = [];
-    for await (const each of sqlText(Readable.from([file]) as AsyncIterable<Buffer>)) chunks.push(each);
+    for await (const each of decodeSqlFile(Readable.from([file]) as AsyncIterable<Buffer>)) chunks.push(each);
     expect(Buffer.concat(chunks)).toEqual(file);
   });
 
@@ -69,7 +69,7 @@ test.each<[string, Buffer, RegExp]>([
 });
 
 test("recognises the output of a dump tool by its first lines", () => {
-  const isMade = (text: string) => isToolMade(Buffer.from(text));
+  const isMade = (text: string) => isDumpToolOutput(Buffer.from(text));
   expect(isMade("/*M!999999\\- enable the sandbox mode */ \n-- MariaDB dump 10.19")).toBe(true);
   expect(isMade("-- MySQL dump 10.13  Distrib 5.7.44")).toBe(true);
   expect(isMade("-- phpMyAdmin SQL Dump\n-- version 5.2.1")).toBe(true);
@@ -80,34 +80,34 @@ describe("SQL error messages", () => {
   test("parses the error and line number from the mysql client's output", () => {
     const complaints =
       "mysql: [Warning] Whatever.\nERROR 1146 (42S02) at line 3: Table 'shop.t' doesn't exist";
-    expect(refusal(complaints, 1)).toMatchObject({
+    expect(parseMysqlClientError(complaints, 1)).toMatchObject({
       line: 3,
       message: "ERROR 1146 (42S02): Table 'shop.t' doesn't exist",
     });
-    expect(refusal("ERROR 2002 (HY000): Can't connect", 1)).toMatchObject({ line: undefined });
-    expect(refusal("", null).message).toBe("the mysql client exited with code null");
+    expect(parseMysqlClientError("ERROR 2002 (HY000): Can't connect", 1)).toMatchObject({ line: undefined });
+    expect(parseMysqlClientError("", null).message).toBe("the mysql client exited with code null");
   });
 
   test("adds a remedy to errors whose cause is not obvious", () => {
     const latin = "ERROR 1366 (HY000): Incorrect string value: '\\xF6\\xDFe' for column 'name' at row 1";
-    expect(refusalText(latin, { isSecret: false })).toMatch(
+    expect(explainSqlError(latin, { isSecret: false })).toMatch(
       /at row 1\. The file is not in UTF-8: convert it/,
     );
     const hidden = "ERROR 1064 (42000): You have an error near '\u00a0(a INT)' at line 1";
-    expect(refusalText(hidden, { isSecret: true })).toMatch(
+    expect(explainSqlError(hidden, { isSecret: true })).toMatch(
       /near '…' at line 1\. The statement contains a non-breaking space/,
     );
     const message =
       "ERROR 1227 (42000): Access denied; you need (at least one of) the SUPER or ALLOW_NONEXISTENT_DEFINER privilege(s) for this operation";
-    expect(refusalText(message, { isSecret: false })).toMatch(
+    expect(explainSqlError(message, { isSecret: false })).toMatch(
       /operation\. Create the DEFINER account before it is used/,
     );
   });
 
   test("redacts quoted text for SQL from a Secret", () => {
     const message = "ERROR 1064 (42000): You have an error near 'IDENTIFED BY 'pass'word'' at line 1";
-    expect(refusalText(message, { isSecret: true })).not.toMatch(/pass|word|IDENT/);
-    expect(refusalText("ERROR 1062 (23000): Duplicate entry 'ann' for key 'a'", { isSecret: true })).toBe(
+    expect(explainSqlError(message, { isSecret: true })).not.toMatch(/pass|word|IDENT/);
+    expect(explainSqlError("ERROR 1062 (23000): Duplicate entry 'ann' for key 'a'", { isSecret: true })).toBe(
       "ERROR 1062 (23000): Duplicate entry '…' for key '…'",
     );
   });

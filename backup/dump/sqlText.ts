@@ -6,15 +6,15 @@
 import { Readable, type Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { errorText } from "../../api/kinds/errorText";
-import { decompressor } from "../copy/zstd";
-import { plainLineEnds } from "./lineEnds";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { createZstdDecompressor } from "../copy/zstd";
+import { normaliseLineEndings } from "./lineEnds";
 
 /** The file cannot be read as SQL. The caller adds the file's name to the message. */
-export class NoSql extends Error {}
+export class InvalidSqlFileError extends Error {}
 
 /** The magic numbers of unsupported formats. */
-const FOREIGN: readonly (readonly [begins: string, what: string])[] = [
+const UNSUPPORTED_FORMATS: readonly (readonly [begins: string, what: string])[] = [
   ["fd377a585a00", "compressed with xz"],
   ["425a68", "compressed with bzip2"],
   ["504b0304", "a ZIP archive"],
@@ -31,24 +31,24 @@ const ZSTD = "28b52ffd";
 
 /** Enough to identify the format. A tar archive's magic number follows the name of its first file. */
 const START_BYTES = 512;
-const TAR_AT = 257;
+const TAR_MAGIC_OFFSET = 257;
 
 /** @throws InvalidSqlFileError during iteration, or the source's error */
-export async function* sqlText(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const { start, all } = await begin(source);
+export async function* decodeSqlFile(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const { start, all } = await peekStreamStart(source);
   const magic = start.subarray(0, 16).toString("hex");
-  const foreign = FOREIGN.find(([begins]) => magic.startsWith(begins))?.[1];
-  const isTar = start.subarray(TAR_AT, TAR_AT + 5).toString("latin1") === "ustar";
+  const foreign = UNSUPPORTED_FORMATS.find(([begins]) => magic.startsWith(begins))?.[1];
+  const isTar = start.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString("latin1") === "ustar";
   if (foreign !== undefined || isTar)
-    throw new NoSql(
+    throw new InvalidSqlFileError(
       `the file is ${foreign ?? "a tar archive"}, which is not supported. Provide SQL text, optionally compressed with gzip or zstd`,
     );
-  if (magic.startsWith(GZIP)) yield* sqlText(unpacked(all, createGunzip(), "gzip"));
-  else if (magic.startsWith(ZSTD)) yield* sqlText(unpacked(all, decompressor(), "zstd"));
-  else yield* plainLineEnds(utf8(all, start));
+  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(all, createGunzip(), "gzip"));
+  else if (magic.startsWith(ZSTD)) yield* decodeSqlFile(decompress(all, createZstdDecompressor(), "zstd"));
+  else yield* normaliseLineEndings(convertToUtf8(all, start));
 }
 
-export async function begin(
+export async function peekStreamStart(
   source: AsyncIterable<Buffer>,
 ): Promise<{ start: Buffer; all: AsyncIterable<Buffer> }> {
   const chunks = source[Symbol.asyncIterator]();
@@ -65,26 +65,28 @@ export async function begin(
   return { start, all: all() };
 }
 
-async function* unpacked(
+async function* decompress(
   source: AsyncIterable<Buffer>,
-  by: Transform,
-  packer: string,
+  transform: Transform,
+  format: string,
 ): AsyncGenerator<Buffer> {
-  const feeding = pipeline(Readable.from(source, { objectMode: false }), by);
+  const feeding = pipeline(Readable.from(source, { objectMode: false }), transform);
   feeding.catch(() => undefined);
   try {
-    yield* by as AsyncIterable<Buffer>;
+    yield* transform as AsyncIterable<Buffer>;
     await feeding;
   } catch (error) {
     // These codes come from zlib and zstd. Any other error comes from the source.
     const isBroken = error instanceof Error && "code" in error && /^Z|ZSTD/.test(String(error.code));
     if (!isBroken) throw error;
-    throw new NoSql(`the ${packer} file is corrupt or truncated (${errorText(error)}). Create it again`);
+    throw new InvalidSqlFileError(
+      `the ${format} file is corrupt or truncated (${getErrorMessage(error)}). Create it again`,
+    );
   }
 }
 
-async function* utf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerator<Buffer> {
-  const encoding = utf16Of(start);
+async function* convertToUtf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerator<Buffer> {
+  const encoding = detectUtf16(start);
   if (encoding === undefined) {
     let isMarked = start.subarray(0, 3).toString("hex") === "efbbbf";
     for await (const chunk of source) {
@@ -99,12 +101,12 @@ async function* utf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerat
     yield Buffer.from(decoder.decode());
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    throw new NoSql("the UTF-16 file is corrupt or truncated. Save it as UTF-8");
+    throw new InvalidSqlFileError("the UTF-16 file is corrupt or truncated. Save it as UTF-8");
   }
 }
 
 /** Uses the byte-order mark or, without one, the zero bytes of ASCII characters. */
-function utf16Of(start: Buffer): "utf-16le" | "utf-16be" | undefined {
+function detectUtf16(start: Buffer): "utf-16le" | "utf-16be" | undefined {
   const [first = 0, second = 0] = start;
   if (first === 0xff && second === 0xfe) return "utf-16le";
   if (first === 0xfe && second === 0xff) return "utf-16be";

@@ -4,51 +4,58 @@
  */
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EVENT, eventHeader, HEADER_BYTES, HEADS, MAGIC, transactionHead } from "../../api/mysql/binlog";
-import type { OwnAccounts } from "../../api/mysql/events";
 import {
-  containsGtid,
-  countGtid,
+  BINLOG_EVENT,
+  parseBinlogEventHeader,
+  EVENT_HEADER_BYTES,
+  GTID_EVENT_TYPES,
+  BINLOG_MAGIC,
+  parseTransactionHeader,
+} from "../../api/mysql/binlog";
+import type { InternalAccountNames } from "../../api/mysql/events";
+import {
+  containsGtidSet,
+  countGtids,
   hasGtid,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import type { ArchivedPiece } from "../../api/wire/archive";
-import type { FromCluster } from "../../api/wire/link";
-import { timelineIdOf } from "../../api/wire/timeline";
-import { knownAfter } from "../binlogs/beginning";
+import type { ArchiveSegment } from "../../api/wire/archive";
+import type { ClusterLinkSource } from "../../api/wire/link";
+import { getTimelineId } from "../../api/wire/timeline";
+import { getGtidsAfterSegment } from "../binlogs/beginning";
 import { ByteReader } from "../binlogs/byteReader";
-import { Pieces } from "../binlogs/pieces";
-import { readKey } from "../catalog/encryption";
-import { firstPlace, type History } from "../replay/history";
-import { openArchive, type Archive } from "../replay/stored";
-import { followsCurrentTimeline, timelinesOf } from "../replay/timelines";
-import { openStore } from "../store/open";
+import { BinlogSegmentStore } from "../binlogs/pieces";
+import { readBackupKey } from "../catalog/encryption";
+import { findFirstSegmentIndex, type ArchiveHistory } from "../replay/history";
+import { openBinlogArchive, type StoredBinlogArchive } from "../replay/stored";
+import { followsCurrentTimeline, splitArchiveIntoTimelines } from "../replay/timelines";
+import { openBackupStore } from "../store/open";
 import { formatCount } from "../../lib/formatCount";
-import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
-import { HEARTBEAT_MS, type Sender } from "./sender";
+import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./ownRows";
+import { LINK_HEARTBEAT_INTERVAL_MS, type BinlogSender } from "./sender";
 
 export interface ArchiveFeedOptions {
-  readonly archive: NonNullable<FromCluster["archive"]>;
+  readonly archive: NonNullable<ClusterLinkSource["archive"]>;
   /** The transactions that the replica already has. */
   readonly known: GtidSet;
-  readonly agents: OwnAccounts;
-  readonly out: Sender;
+  readonly agents: InternalAccountNames;
+  readonly out: BinlogSender;
   readonly signal: AbortSignal;
   /** Returns true once a replica with these transactions can switch to the live source. */
-  isOver(known: GtidSet): boolean;
+  canSwitchToLive(known: GtidSet): boolean;
   /** Reports that everything committed up to this time has been sent. */
-  reached(at: string): void;
+  reportProgress(at: string): void;
 }
 
 /** Each poll for the next segment is a request to the store. */
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** The archive's checkpoint is read once per this many empty polls. */
-const QUIET_LOOKS = 5;
+const POLLS_PER_CHECKPOINT = 5;
 /** A larger segment is fetched twice, because nothing is sent before its digest is verified. */
-const HELD_BYTES = 32 * 2 ** 20;
+const MAX_BUFFERED_BYTES = 32 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
 
 const forkError = (timeline: number): Error =>
@@ -73,86 +80,91 @@ export class ArchiveFeed {
     const feed = new ArchiveFeed(options);
     await options.out.beginLog();
     // A store request can take longer than the replica's timeout.
-    const beat = (): unknown => feed.isSending || options.out.beat().catch(() => undefined);
-    const beating = setInterval(beat, HEARTBEAT_MS / 2);
-    await feed.pass().finally(() => clearInterval(beating));
+    const beat = (): unknown => feed.isSending || options.out.sendHeartbeat().catch(() => undefined);
+    const beating = setInterval(beat, LINK_HEARTBEAT_INTERVAL_MS / 2);
+    await feed.forward().finally(() => clearInterval(beating));
     return feed.known;
   }
 
-  private async pass(): Promise<void> {
-    const { archive: config, signal, isOver, reached } = this.options;
-    const key = await readKey(config.key);
-    const store = await openStore(config.store);
-    const archive = await openArchive(store, config.clusterId, key);
-    const pieces = new Pieces(store, config.clusterId, key);
+  private async forward(): Promise<void> {
+    const { archive: config, signal, canSwitchToLive: isOver, reportProgress: reached } = this.options;
+    const key = await readBackupKey(config.key);
+    const store = await openBackupStore(config.store);
+    const archive = await openBinlogArchive(store, config.clusterId, key);
+    const segments = new BinlogSegmentStore(store, config.clusterId, key);
     if (archive.numbers.length === 0 && archive.reached === undefined)
       throw new Error(`the store has no archive of cluster ${config.clusterId}`);
-    const timelines = await timelinesOf(archive);
+    const timelines = await splitArchiveIntoTimelines(archive);
     const [current] = timelines;
     if (!followsCurrentTimeline(timelines, this.known)) throw forkError(current.id);
-    let last = await this.lastKnown(current);
+    let last = await this.findLastKnownSegment(current);
     let number = last?.number ?? (current.numbers[0] ?? 1) - 1;
-    for (let quiet = 0; !isOver(this.known);) {
-      const piece = await pieces.read(number + 1);
-      if (piece) {
-        if (timelineIdOf(piece) !== current.id) throw forkError(timelineIdOf(piece));
-        await this.take(archive, piece);
-        [last, number, quiet] = [piece, piece.number, 0];
-        reached(piece.lastCommit);
+    for (let emptyPolls = 0; !isOver(this.known);) {
+      const segment = await segments.read(number + 1);
+      if (segment) {
+        if (getTimelineId(segment) !== current.id) throw forkError(getTimelineId(segment));
+        await this.sendSegment(archive, segment);
+        [last, number, emptyPolls] = [segment, segment.number, 0];
+        reached(segment.lastCommit);
         continue;
       }
-      if (quiet++ % QUIET_LOOKS === 0) await this.lookAtMark(pieces, last, number);
-      await sleep(LOOK_MS, undefined, { signal });
+      if (emptyPolls++ % POLLS_PER_CHECKPOINT === 0) await this.readCheckpoint(segments, last, number);
+      await sleep(POLL_INTERVAL_MS, undefined, { signal });
     }
   }
 
   /** Returns the last segment that the replica has in full, if any. */
-  private async lastKnown(archive: History): Promise<ArchivedPiece | undefined> {
-    const lacks = (piece: ArchivedPiece): boolean => !containsGtid(this.known, knownAfter(piece));
-    const place = await firstPlace(archive, [0, archive.numbers.length], lacks);
-    return place === 0 ? undefined : archive.piece(place - 1);
+  private async findLastKnownSegment(archive: ArchiveHistory): Promise<ArchiveSegment | undefined> {
+    const lacks = (segment: ArchiveSegment): boolean =>
+      !containsGtidSet(this.known, getGtidsAfterSegment(segment));
+    const index = await findFirstSegmentIndex(archive, [0, archive.numbers.length], lacks);
+    return index === 0 ? undefined : archive.readSegment(index - 1);
   }
 
   /** While nothing is committed, only the checkpoint shows that archiving is still running. */
-  private async lookAtMark(pieces: Pieces, last: ArchivedPiece | undefined, number: number): Promise<void> {
-    const mark = await pieces.reached(last);
+  private async readCheckpoint(
+    segments: BinlogSegmentStore,
+    last: ArchiveSegment | undefined,
+    number: number,
+  ): Promise<void> {
+    const mark = await segments.readCheckpoint(last);
     if (mark === undefined) return;
-    if (containsGtid(this.known, parseGtidSet(mark.gtids))) this.options.reached(mark.at);
-    else if (mark.number > number && (await pieces.read(number + 1)) === undefined)
+    if (containsGtidSet(this.known, parseGtidSet(mark.gtids))) this.options.reportProgress(mark.at);
+    else if (mark.number > number && (await segments.read(number + 1)) === undefined)
       throw new Error(`segment ${number + 1} is missing from the archive`);
   }
 
-  private async take(archive: Archive, piece: ArchivedPiece): Promise<void> {
-    const hole = subtractGtid(parseGtidSet(`${piece.before},${piece.lost ?? ""}`), this.known);
-    if (hole.size > 0)
+  private async sendSegment(archive: StoredBinlogArchive, segment: ArchiveSegment): Promise<void> {
+    const gap = subtractGtidSet(parseGtidSet(`${segment.before},${segment.lost ?? ""}`), this.known);
+    if (gap.size > 0)
       throw new Error(
-        `the archive is missing ${formatCount(countGtid(hole), "transaction")} before segment ${piece.number}`,
+        `the archive is missing ${formatCount(countGtids(gap), "transaction")} before segment ${segment.number}`,
       );
-    const bytes = new ByteReader(await checked(archive, piece));
+    const bytes = new ByteReader(await openVerifiedSegment(archive, segment));
     try {
-      await bytes.skipTo(MAGIC.length);
-      while (await this.next(bytes)) this.options.signal.throwIfAborted();
+      await bytes.skipTo(BINLOG_MAGIC.length);
+      while (await this.sendNext(bytes)) this.options.signal.throwIfAborted();
     } finally {
       await bytes.close();
     }
-    this.known = unionGtid(this.known, knownAfter(piece));
+    this.known = unionGtidSets(this.known, getGtidsAfterSegment(segment));
   }
 
   /** Handles one transaction, or one event between transactions. @returns false at the end of the segment */
-  private async next(bytes: ByteReader): Promise<boolean> {
+  private async sendNext(bytes: ByteReader): Promise<boolean> {
     const { out } = this.options;
     const { offset } = bytes;
-    const header = await bytes.take(HEADER_BYTES);
+    const header = await bytes.take(EVENT_HEADER_BYTES);
     if (header === undefined) return false;
-    const { type, length } = eventHeader(header);
-    const body = await needed(bytes, length - HEADER_BYTES);
+    const { type, length } = parseBinlogEventHeader(header);
+    const body = await readExactly(bytes, length - EVENT_HEADER_BYTES);
     const event = Buffer.concat([header, body]);
-    if (type === EVENT.formatDescription) {
+    if (type === BINLOG_EVENT.formatDescription) {
       await out.beginLog(event);
-      out.count(event.length, event.readUInt32LE(13));
+      out.advancePosition(event.length, event.readUInt32LE(13));
     }
-    if (!HEADS.has(type)) return true;
-    const { gtid, bytes: size } = transactionHead(type, body);
+    if (!GTID_EVENT_TYPES.has(type)) return true;
+    const { gtid, bytes: size } = parseTransactionHeader(type, body);
     if (hasGtid(this.known, gtid)) await bytes.skipTo(offset + size);
     else await this.send(event, bytes, size);
     return true;
@@ -161,35 +173,41 @@ export class ArchiveFeed {
   private async send(head: Buffer, bytes: ByteReader, size: number): Promise<void> {
     const { out, agents } = this.options;
     const end = head.readUInt32LE(13) - head.length + size;
-    if (size <= LOOKED_AT_BYTES) {
-      const whole = forOthers(Buffer.concat([head, await needed(bytes, size - head.length)]), agents);
-      out.count(whole.length, end);
+    if (size <= MAX_INSPECTED_TRANSACTION_BYTES) {
+      const whole = emptyIfClusterLocal(
+        Buffer.concat([head, await readExactly(bytes, size - head.length)]),
+        agents,
+      );
+      out.advancePosition(whole.length, end);
       return out.stream(whole);
     }
     this.isSending = true;
     await out.stream(head);
     for (let left = size - head.length; left > 0; left -= CHUNK_BYTES)
-      await out.stream(await needed(bytes, Math.min(left, CHUNK_BYTES)));
-    out.count(size, end);
+      await out.stream(await readExactly(bytes, Math.min(left, CHUNK_BYTES)));
+    out.advancePosition(size, end);
     this.isSending = false;
   }
 }
 
-async function needed(bytes: ByteReader, count: number): Promise<Buffer> {
+async function readExactly(bytes: ByteReader, count: number): Promise<Buffer> {
   const taken = await bytes.take(count);
   if (taken === undefined) throw new Error("an archive segment ends in the middle of a transaction");
   return taken;
 }
 
 /** @throws Error if the segment fails its integrity check. */
-async function checked(archive: Archive, piece: ArchivedPiece): Promise<AsyncIterable<Buffer>> {
+async function openVerifiedSegment(
+  archive: StoredBinlogArchive,
+  segment: ArchiveSegment,
+): Promise<AsyncIterable<Buffer>> {
   const held: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const chunk of archive.open(piece) as AsyncIterable<Buffer>)
-      if ((bytes += chunk.length) <= HELD_BYTES) held.push(chunk);
+    for await (const chunk of archive.open(segment) as AsyncIterable<Buffer>)
+      if ((bytes += chunk.length) <= MAX_BUFFERED_BYTES) held.push(chunk);
   } catch (error) {
-    throw await archive.explain(piece, error);
+    throw await archive.explain(segment, error);
   }
-  return bytes <= HELD_BYTES ? Readable.from(held) : archive.open(piece);
+  return bytes <= MAX_BUFFERED_BYTES ? Readable.from(held) : archive.open(segment);
 }

@@ -3,31 +3,39 @@
  * writes.
  */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import type { FarPrimary, LinkQuestion } from "../../api/wire/link";
-import { connect, errnoIn, type Session, type Where } from "../binlogs/source";
+import type { RemotePrimaryState, LinkQuery } from "../../api/wire/link";
+import {
+  connectToBinlogSource,
+  getWrappedMysqlErrno,
+  type BinlogSourceConnection,
+  type BinlogSourceEndpoint,
+} from "../binlogs/source";
 
 /** The timeout is short because a controller is waiting for the result. */
-const CONNECT_MS = 3_000;
+const CONNECT_TIMEOUT_MS = 3_000;
 /** These errors mean that the remote cluster has never been paired, or does not refer to this cluster yet. */
-const HIDDEN: ReadonlySet<number | undefined> = new Set([1044, 1142, 1146]);
+const TABLE_UNAVAILABLE_ERRORS: ReadonlySet<number | undefined> = new Set([1044, 1142, 1146]);
 /**
  * Excludes requests that were already granted, which would otherwise repeat the switchover after a quick
  * failback.
  */
-const ASKS =
+const SELECT_PROMOTION_REQUESTS =
   "SELECT cluster FROM porpoise.ask WHERE until > NOW(3) AND epoch >= (SELECT MAX(epoch) FROM porpoise.site)";
 
-export async function readFarPrimary(
-  where: Where,
-  { gtids: wanted, forMs }: Extract<LinkQuestion, { about: "far" }>,
-): Promise<FarPrimary> {
-  const session = await connect({ ...where, connectMs: CONNECT_MS });
+export async function readRemotePrimary(
+  where: BinlogSourceEndpoint,
+  { gtids: wanted, forMs }: Extract<LinkQuery, { about: "far" }>,
+): Promise<RemotePrimaryState> {
+  const session = await connectToBinlogSource({ ...where, connectMs: CONNECT_TIMEOUT_MS });
   try {
-    if (forMs > 0) await session.ask(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', ${forMs / 1_000})`);
-    const sets = await session.ask("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
-    const rows = await rowsOf(session, "SELECT epoch, writer, former, how, gtids FROM porpoise.site");
-    const asks = await rowsOf(session, ASKS);
-    const { closed, refuses } = await session.ask(
+    if (forMs > 0) await session.queryRow(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', ${forMs / 1_000})`);
+    const sets = await session.queryRow("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
+    const rows = await readOptionalRows(
+      session,
+      "SELECT epoch, writer, former, how, gtids FROM porpoise.site",
+    );
+    const asks = await readOptionalRows(session, SELECT_PROMOTION_REQUESTS);
+    const { closed, refuses } = await session.queryRow(
       "SELECT @@GLOBAL.super_read_only closed, @@GLOBAL.read_only refuses",
     );
     if (Number(closed) !== 0) throw new Error(`the server at ${where.source.host} is not a primary`);
@@ -41,9 +49,12 @@ export async function readFarPrimary(
   }
 }
 
-async function rowsOf(session: Session, statement: string): Promise<Record<string, string>[]> {
-  const rows = await session.rows(statement).catch((error: unknown) => {
-    if (HIDDEN.has(errnoIn(error))) return [];
+async function readOptionalRows(
+  session: BinlogSourceConnection,
+  statement: string,
+): Promise<Record<string, string>[]> {
+  const rows = await session.queryRows(statement).catch((error: unknown) => {
+    if (TABLE_UNAVAILABLE_ERRORS.has(getWrappedMysqlErrno(error))) return [];
     throw error;
   });
   return rows.map((row) => Object.fromEntries(Object.entries(row).map(([name, one]) => [name, String(one)])));

@@ -5,52 +5,52 @@
  *
  * The feed stores nothing. After a failure on either side, the replica reconnects with its current GTID set.
  */
-import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
-import type { OwnAccounts } from "../../api/mysql/events";
+import { BINLOG_EVENT, EVENT_HEADER_BYTES, parseTransactionHeader } from "../../api/mysql/binlog";
+import type { InternalAccountNames } from "../../api/mysql/events";
 import type { GtidSet } from "../../api/mysql/gtid";
-import type { Sent } from "../binlogs/events";
-import { Committed } from "../binlogs/committed";
-import { Dump, type Where } from "../binlogs/source";
-import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
-import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
+import type { BinlogEventChunk } from "../binlogs/events";
+import { CommittedGtidPoller } from "../binlogs/committed";
+import { BinlogStream, type BinlogSourceEndpoint } from "../binlogs/source";
+import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./ownRows";
+import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 
-export interface FeedOptions {
-  readonly where: Where;
+export interface LiveBinlogFeedOptions {
+  readonly where: BinlogSourceEndpoint;
   /** The transactions that the replica already has. */
   readonly known: GtidSet;
-  readonly agents: OwnAccounts;
-  readonly out: Sender;
+  readonly agents: InternalAccountNames;
+  readonly out: BinlogSender;
   /** Aborted when the replica disconnects. */
   readonly signal: AbortSignal;
 }
 
-interface Coming {
+interface PendingTransaction {
   /** The number of bytes still to arrive. */
   left: number;
   /** The bytes received so far. Only small transactions are buffered. */
   readonly gathered?: Buffer[];
 }
 
-export class Feed {
-  private coming: Coming | undefined;
-  private readonly out: Sender;
+export class LiveBinlogFeed {
+  private pending: PendingTransaction | undefined;
+  private readonly out: BinlogSender;
 
   private constructor(
-    private readonly options: FeedOptions,
-    private readonly dump: Dump,
-    private readonly committed: Committed,
+    private readonly options: LiveBinlogFeedOptions,
+    private readonly dump: BinlogStream,
+    private readonly committed: CommittedGtidPoller,
   ) {
     this.out = options.out;
   }
 
   /** Runs until the source fails or the signal is aborted, and then rejects. */
-  static async run(options: FeedOptions): Promise<never> {
-    const committed = await Committed.open(options.where);
+  static async run(options: LiveBinlogFeedOptions): Promise<never> {
+    const committed = await CommittedGtidPoller.open(options.where);
     try {
-      const dump = await Dump.begin(options.where, options.known);
+      const dump = await BinlogStream.begin(options.where, options.known);
       try {
-        committed.assertSame(dump.uuid);
-        return await new Feed(options, dump, committed).pass();
+        committed.assertSameServer(dump.uuid);
+        return await new LiveBinlogFeed(options, dump, committed).forward();
       } finally {
         dump.close();
       }
@@ -59,47 +59,50 @@ export class Feed {
     }
   }
 
-  private async pass(): Promise<never> {
+  private async forward(): Promise<never> {
     const { signal } = this.options;
     for (;;) {
       signal.throwIfAborted();
-      for (const sent of await this.dump.read(HEARTBEAT_MS / 2)) await this.take(sent);
-      await this.beat();
+      for (const sent of await this.dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(sent);
+      await this.sendHeartbeat();
     }
   }
 
   /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
-  private async beat(): Promise<void> {
-    if (this.coming === undefined) await this.out.beat();
+  private async sendHeartbeat(): Promise<void> {
+    if (this.pending === undefined) await this.out.sendHeartbeat();
   }
 
-  private async take(sent: Sent): Promise<void> {
-    if (sent.type === EVENT.formatDescription) return this.out.beginLog(sent.event);
-    if (sent.type !== undefined) return this.begin(sent.type, sent.event);
-    await this.goOn(sent.bytes);
+  private async handleEvent(sent: BinlogEventChunk): Promise<void> {
+    if (sent.type === BINLOG_EVENT.formatDescription) return this.out.beginLog(sent.event);
+    if (sent.type !== undefined) return this.beginTransaction(sent.type, sent.event);
+    await this.continueTransaction(sent.bytes);
   }
 
-  private async begin(type: number, event: Buffer): Promise<void> {
-    if (type === EVENT.anonymous || this.coming !== undefined)
+  private async beginTransaction(type: number, event: Buffer): Promise<void> {
+    if (type === BINLOG_EVENT.anonymous || this.pending !== undefined)
       throw new Error("the source sent a transaction that has no GTID or starts inside another transaction");
-    const { gtid, bytes } = transactionHead(type, event.subarray(HEADER_BYTES));
-    await untilCommitted(this.committed, gtid, { signal: this.options.signal, beat: () => this.beat() });
+    const { gtid, bytes } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
+    await waitUntilCommitted(this.committed, gtid, {
+      signal: this.options.signal,
+      beat: () => this.sendHeartbeat(),
+    });
     // The position field has four bytes, but a log can be longer than 4 GiB.
     this.out.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
-    this.coming = { left: bytes, ...(bytes <= LOOKED_AT_BYTES && { gathered: [] }) };
-    await this.goOn(event);
+    this.pending = { left: bytes, ...(bytes <= MAX_INSPECTED_TRANSACTION_BYTES && { gathered: [] }) };
+    await this.continueTransaction(event);
   }
 
-  private async goOn(bytes: Buffer): Promise<void> {
-    const { coming } = this;
+  private async continueTransaction(bytes: Buffer): Promise<void> {
+    const { pending: coming } = this;
     if (coming === undefined || bytes.length > coming.left)
       throw new Error("the source sent events outside a transaction");
     coming.left -= bytes.length;
     if (coming.gathered === undefined) await this.out.stream(bytes);
     else coming.gathered.push(bytes);
     if (coming.left > 0) return;
-    this.coming = undefined;
+    this.pending = undefined;
     if (coming.gathered)
-      await this.out.stream(forOthers(Buffer.concat(coming.gathered), this.options.agents));
+      await this.out.stream(emptyIfClusterLocal(Buffer.concat(coming.gathered), this.options.agents));
   }
 }

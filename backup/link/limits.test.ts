@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { testAuthority, writeCertificates } from "../../testkit/certificates";
+import { createTestCa, writeCertificates } from "../../testkit/certificates";
 import { waitUntil } from "../../testkit/waits";
-import { runLink } from "./link";
-import { packetHead } from "./packets";
+import { runReplicationLink } from "./link";
+import { buildPacketHeader } from "./packets";
 
 const listen = { host: "127.0.0.1", port: 29_583 };
 const LIMIT_MS = 10_000;
@@ -17,13 +17,15 @@ const folder = mkdtempSync(join(tmpdir(), "porpoise-link-"));
 const stop = new AbortController();
 
 beforeAll(async () => {
-  const authority = await testAuthority();
+  const authority = await createTestCa();
   await writeCertificates(folder, await authority.issue(["link"], [listen.host]), authority.certificate);
   writeFileSync(join(folder, "repl-username"), "repl");
   writeFileSync(join(folder, "repl-password"), "password");
   const config = { listen, own: { account: folder, tls: folder }, agents: [] };
   // Its first log line says that it listens.
-  await new Promise((log, reject) => void runLink(config, { signal: stop.signal, log }).catch(reject));
+  await new Promise(
+    (log, reject) => void runReplicationLink(config, { signal: stop.signal, log }).catch(reject),
+  );
 });
 
 afterAll(() => {
@@ -44,7 +46,7 @@ function logIn() {
 
 test("closes a connection that announces a large packet before TLS", async () => {
   const socket = await openSocket();
-  socket.write(packetHead(1_000_000, 1));
+  socket.write(buildPacketHeader(1_000_000, 1));
   await waitUntil("the link to close the connection", () => socket.closed, LIMIT_MS);
 });
 
@@ -62,7 +64,7 @@ test("closes the oldest unauthenticated connections, and keeps serving members",
 
 test("keeps serving while a packet arrives in parts", async () => {
   const socket = await openSocket();
-  socket.write(Buffer.concat([packetHead(32, 1), Buffer.alloc(1)]));
+  socket.write(Buffer.concat([buildPacketHeader(32, 1), Buffer.alloc(1)]));
   (await logIn()).destroy();
   socket.write(Buffer.alloc(31));
   expect(String(await once(socket, "data"))).toContain("requires TLS");

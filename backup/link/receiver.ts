@@ -3,41 +3,41 @@ import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createServer, type TLSSocket } from "node:tls";
-import { errorText } from "../../api/kinds/errorText";
-import { previousGtids } from "../../api/mysql/binlog";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { parsePreviousGtidsEvent } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
-import type { LinkConfig } from "../../api/wire/link";
-import { errnoOf } from "../outside/server";
-import { readAccount } from "../copy/donor";
+import type { ReplicationLinkConfig } from "../../api/wire/link";
+import { getMysqlErrno } from "../outside/server";
+import { readReplicationCredentials } from "../copy/donor";
 import {
-  ASK_PASSWORD,
-  COMMAND,
-  GONE,
-  greeting,
-  OK,
-  oneValue,
-  PACKET_MAX,
-  packets,
-  passwordOf,
-  refusal,
-  userOf,
-  wantsTls,
+  FULL_AUTHENTICATION_REQUEST,
+  MYSQL_COMMAND,
+  SERVER_LOST_ERRNO,
+  buildServerGreeting,
+  OK_PACKET,
+  buildSingleValueResult,
+  MAX_PACKET_BYTES,
+  framePackets,
+  parseLoginPassword,
+  buildErrorPacket,
+  parseLoginUsername,
+  isTlsRequest,
 } from "./packets";
-import { answerTo, type Server } from "./statements";
+import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
 
 /** MySQL's error number for a failed login. */
 const ACCESS_DENIED = 1045;
 /** A TLS request has 32 bytes. This also fits a plain-text login, which is refused with a reason. */
-const FIRST_PACKET_MAX = 4_096;
+const MAX_FIRST_PACKET_BYTES = 4_096;
 /** The timeout for each read until the replica requests the log. */
-const SILENT_MS = 60_000;
+const READ_TIMEOUT_MS = 60_000;
 
 interface Packet {
   readonly number: number;
   readonly payload: Buffer;
 }
 
-export interface Asked {
+export interface BinlogDumpRequest {
   readonly socket: TLSSocket;
   /** The transactions that the replica already has. */
   readonly known: GtidSet;
@@ -47,19 +47,21 @@ export interface Asked {
  * Resolves when the client requests the log, or with undefined if it quits after only sending queries.
  * @throws Error if the login fails or the connection is lost.
  */
-export async function receive(
+export async function acceptReplicaConnection(
   socket: Socket,
-  own: LinkConfig["own"],
-  server: Server,
+  own: ReplicationLinkConfig["own"],
+  server: EmulatedMysqlServer,
   onAuthenticated?: () => void,
-): Promise<Asked | undefined> {
-  socket.write(packets(0, [greeting("9.7.4-link")]));
-  const first = await readPacket(socket, FIRST_PACKET_MAX);
-  if (!wantsTls(first.payload)) {
-    socket.end(packets(first.number + 1, [refusal(ACCESS_DENIED, "the replication link requires TLS")]));
+): Promise<BinlogDumpRequest | undefined> {
+  socket.write(framePackets(0, [buildServerGreeting("9.7.4-link")]));
+  const first = await readPacket(socket, MAX_FIRST_PACKET_BYTES);
+  if (!isTlsRequest(first.payload)) {
+    socket.end(
+      framePackets(first.number + 1, [buildErrorPacket(ACCESS_DENIED, "the replication link requires TLS")]),
+    );
     throw new Error("rejected a client that connected without TLS");
   }
-  const secured = await secure(socket, own.tls);
+  const secured = await upgradeToTls(socket, own.tls);
   await logIn(secured, own.account);
   onAuthenticated?.();
   const known = await answerUntilDump(secured, server);
@@ -70,7 +72,7 @@ export async function receive(
  * Reloads the certificates for each connection. @throws Error if the client has no certificate from the
  * cluster's CA.
  */
-async function secure(socket: Socket, folder: string): Promise<TLSSocket> {
+async function upgradeToTls(socket: Socket, folder: string): Promise<TLSSocket> {
   const [ca, cert, key] = await Promise.all(
     ["ca.crt", "tls.crt", "tls.key"].map((file) => readFile(join(folder, file))),
   );
@@ -90,58 +92,65 @@ async function secure(socket: Socket, folder: string): Promise<TLSSocket> {
 
 async function logIn(socket: TLSSocket, folder: string): Promise<void> {
   const { payload, number } = await readPacket(socket);
-  socket.write(packets(number + 1, [ASK_PASSWORD]));
+  socket.write(framePackets(number + 1, [FULL_AUTHENTICATION_REQUEST]));
   const answer = await readPacket(socket);
-  const { username, password } = await readAccount(folder);
-  if (userOf(payload) !== username || passwordOf(answer.payload) !== password) {
+  const { username, password } = await readReplicationCredentials(folder);
+  if (parseLoginUsername(payload) !== username || parseLoginPassword(answer.payload) !== password) {
     socket.end(
-      packets(answer.number + 1, [
-        refusal(ACCESS_DENIED, "access denied: use this cluster's replication account"),
+      framePackets(answer.number + 1, [
+        buildErrorPacket(ACCESS_DENIED, "access denied: use this cluster's replication account"),
       ]),
     );
-    throw new Error(`access denied for user ${userOf(payload)}`);
+    throw new Error(`access denied for user ${parseLoginUsername(payload)}`);
   }
-  socket.write(packets(answer.number + 1, [OK]));
+  socket.write(framePackets(answer.number + 1, [OK_PACKET]));
 }
 
-async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidSet | undefined> {
+async function answerUntilDump(socket: TLSSocket, server: EmulatedMysqlServer): Promise<GtidSet | undefined> {
   for (;;) {
     const { payload } = await readPacket(socket);
     const command = payload.readUInt8(0);
-    if (command === COMMAND.dumpGtid) return setIn(payload);
-    if (command === COMMAND.quit) return undefined;
-    const told = command === COMMAND.query ? server.ask?.(payload.toString("utf8", 1)) : undefined;
-    if (told !== undefined) {
-      socket.write(packets(1, await told.then((text) => oneValue("answer", text), unanswered)));
+    if (command === MYSQL_COMMAND.dumpGtid) return parseDumpGtidSet(payload);
+    if (command === MYSQL_COMMAND.quit) return undefined;
+    const response = command === MYSQL_COMMAND.query ? server.ask?.(payload.toString("utf8", 1)) : undefined;
+    if (response !== undefined) {
+      socket.write(
+        framePackets(
+          1,
+          await response.then((text) => buildSingleValueResult("answer", text), buildErrorResponse),
+        ),
+      );
       continue;
     }
     const seconds = Math.floor(Date.now() / 1_000);
     const answer =
-      command === COMMAND.query
-        ? answerTo(payload.toString("utf8", 1), { ...server, seconds })
+      command === MYSQL_COMMAND.query
+        ? answerHandshakeQuery(payload.toString("utf8", 1), { ...server, seconds })
         : [
-            command === COMMAND.ping || command === COMMAND.registerReplica
-              ? OK
-              : refusal(1047, "unknown command"),
+            command === MYSQL_COMMAND.ping || command === MYSQL_COMMAND.registerReplica
+              ? OK_PACKET
+              : buildErrorPacket(1047, "unknown command"),
           ];
-    socket.write(packets(1, answer));
+    socket.write(framePackets(1, answer));
   }
 }
 
 /** Preserves the source's error number, because the agent acts on it. */
-const unanswered = (error: unknown): readonly Buffer[] => [refusal(errnoOf(error) ?? GONE, errorText(error))];
+const buildErrorResponse = (error: unknown): readonly Buffer[] => [
+  buildErrorPacket(getMysqlErrno(error) ?? SERVER_LOST_ERRNO, getErrorMessage(error)),
+];
 
 /**
  * The payload holds the flags, server ID, length-prefixed file name, position and length-prefixed GTID set.
  */
-function setIn(payload: Buffer): GtidSet {
+function parseDumpGtidSet(payload: Buffer): GtidSet {
   const name = payload.readUInt32LE(7);
   const at = 11 + name + 8;
-  return previousGtids(payload.subarray(at + 4, at + 4 + payload.readUInt32LE(at)));
+  return parsePreviousGtidsEvent(payload.subarray(at + 4, at + 4 + payload.readUInt32LE(at)));
 }
 
 /** A packet of MAX_PACKET_BYTES continues in the next one, and no replica sends that much. */
-async function readPacket(socket: Socket, maxBytes = PACKET_MAX - 1): Promise<Packet> {
+async function readPacket(socket: Socket, maxBytes = MAX_PACKET_BYTES - 1): Promise<Packet> {
   const head = await readBytes(socket, 4);
   const length = head.readUIntLE(0, 3);
   if (length === 0 || length > maxBytes)
@@ -158,25 +167,25 @@ async function readBytes(socket: Socket, count: number): Promise<Buffer> {
       chunks.push(chunk);
       left -= chunk.length;
     } else if (socket.readableEnded || socket.destroyed) throw new Error("the client disconnected");
-    else await moreFrom(socket);
+    else await waitForData(socket);
   }
   return Buffer.concat(chunks);
 }
 
 /** Resolves when data arrives or the connection closes. @throws Error on timeout. */
-function moreFrom(socket: Socket): Promise<void> {
+function waitForData(socket: Socket): Promise<void> {
   return new Promise((resolve, reject) => {
     const events = ["readable", "end", "close"] as const;
     const end = (settle: () => void) => (): void => {
       clearTimeout(timer);
-      for (const event of events) socket.off(event, come);
+      for (const event of events) socket.off(event, onEvent);
       settle();
     };
-    const come = end(resolve);
+    const onEvent = end(resolve);
     const timer = setTimeout(
       end(() => reject(new Error("timed out waiting for the client to send data"))),
-      SILENT_MS,
+      READ_TIMEOUT_MS,
     );
-    for (const event of events) socket.on(event, come);
+    for (const event of events) socket.on(event, onEvent);
   });
 }

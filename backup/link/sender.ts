@@ -1,28 +1,28 @@
 /** The logic that all feeds share: log rotation, heartbeats, and holding back uncommitted transactions. */
 import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { MAGIC } from "../../api/mysql/binlog";
+import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
 import { computeBackoffMs } from "../../lib/backoff";
-import { heartbeat, logName, rotation } from "./events";
-import { PacketWriter } from "./writer";
+import { buildHeartbeatEvent, formatLinkLogName, buildRotateEvent } from "./events";
+import { BinlogPacketWriter } from "./writer";
 
 /**
  * The replica's heartbeat period is one second, and it disconnects after four periods (sql.ts, changeSource).
  */
-export const HEARTBEAT_MS = 1_000;
+export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;
 /** The delay between polls for a commit. It starts at about the duration of a typical commit. */
-const ASK_MS = { initialMs: 5, maxMs: 50 };
+const COMMIT_POLL_BACKOFF = { initialMs: 5, maxMs: 50 };
 
-export class Sender {
+export class BinlogSender {
   /** A position at or after the end of what has been sent from the current log. */
-  position: number = MAGIC.length;
+  position: number = BINLOG_MAGIC.length;
   private log = 0;
   private sentAt = performance.now();
-  private readonly out: PacketWriter;
+  private readonly out: BinlogPacketWriter;
 
   constructor(private readonly options: { readonly to: Writable; readonly serverId: number }) {
-    this.out = new PacketWriter(options.to);
+    this.out = new BinlogPacketWriter(options.to);
   }
 
   /** Sends event bytes, which may be split at any point. */
@@ -34,8 +34,8 @@ export class Sender {
   /** Starts a new log, in which positions restart. */
   async beginLog(description?: Buffer): Promise<void> {
     this.log += 1;
-    this.position = MAGIC.length;
-    await this.stream(rotation(this.options.serverId, logName(this.log)));
+    this.position = BINLOG_MAGIC.length;
+    await this.stream(buildRotateEvent(this.options.serverId, formatLinkLogName(this.log)));
     if (description) await this.stream(description);
   }
 
@@ -43,31 +43,36 @@ export class Sender {
    * Records that `bytes` were sent, ending at `end` in the source's log. The replica sums event lengths, and
    * stops if a heartbeat's position is lower than that sum.
    */
-  count(bytes: number, end: number): void {
+  advancePosition(bytes: number, end: number): void {
     this.position = Math.max(this.position + bytes, end) % 2 ** 32;
   }
 
   /** Sends a heartbeat if the connection has been idle. It must not be called in the middle of an event. */
-  async beat(): Promise<void> {
-    if (this.log === 0 || performance.now() - this.sentAt < HEARTBEAT_MS) return;
-    await this.stream(heartbeat(this.options.serverId, { log: logName(this.log), position: this.position }));
+  async sendHeartbeat(): Promise<void> {
+    if (this.log === 0 || performance.now() - this.sentAt < LINK_HEARTBEAT_INTERVAL_MS) return;
+    await this.stream(
+      buildHeartbeatEvent(this.options.serverId, {
+        log: formatLinkLogName(this.log),
+        position: this.position,
+      }),
+    );
   }
 }
 
-export interface Commits {
+export interface CommittedGtidSource {
   readonly known: GtidSet;
-  ask(): Promise<void>;
+  refresh(): Promise<void>;
 }
 
-export async function untilCommitted(
-  commits: Commits,
+export async function waitUntilCommitted(
+  commits: CommittedGtidSource,
   gtid: string,
   { signal, beat }: { readonly signal: AbortSignal; readonly beat: () => Promise<void> },
 ): Promise<void> {
   for (let retries = 0; !hasGtid(commits.known, gtid); retries += 1) {
-    await commits.ask();
+    await commits.refresh();
     if (hasGtid(commits.known, gtid)) return;
-    await sleep(computeBackoffMs(ASK_MS, retries), undefined, { signal });
+    await sleep(computeBackoffMs(COMMIT_POLL_BACKOFF, retries), undefined, { signal });
     await beat();
   }
 }

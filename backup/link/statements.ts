@@ -1,7 +1,7 @@
 /** Answers the queries that a replica sends before it requests the binary log. Pure. */
-import { oneValue, OK, refusal } from "./packets";
+import { buildSingleValueResult, OK_PACKET, buildErrorPacket } from "./packets";
 
-export interface Server {
+export interface EmulatedMysqlServer {
   readonly uuid: string;
   /** A server ID that no member uses. */
   readonly id: number;
@@ -14,10 +14,13 @@ export interface Server {
 const NOT_SUPPORTED = 1235;
 
 /** Returns packet payloads without headers. */
-export function answerTo(statement: string, { uuid, id, seconds }: Server): readonly Buffer[] {
-  const asked = statement.trim();
-  if (/^SET\b/i.test(asked)) return [OK];
-  const [, name = ""] = /^SELECT\s+([@\w.]+(?:\(\))?)/i.exec(asked) ?? [];
+export function answerHandshakeQuery(
+  statement: string,
+  { uuid, id, seconds }: EmulatedMysqlServer,
+): readonly Buffer[] {
+  const query = statement.trim();
+  if (/^SET\b/i.test(query)) return [OK_PACKET];
+  const [, name = ""] = /^SELECT\s+([@\w.]+(?:\(\))?)/i.exec(query) ?? [];
   const value = {
     "unix_timestamp()": String(seconds),
     "@@global.server_id": String(id),
@@ -27,8 +30,11 @@ export function answerTo(statement: string, { uuid, id, seconds }: Server): read
     "@master_binlog_checksum": "CRC32",
     "@@global.rpl_semi_sync_source_enabled": "0",
   }[name.toLowerCase()];
-  if (value !== undefined) return oneValue(name, value);
+  if (value !== undefined) return buildSingleValueResult(name, value);
   return [
-    refusal(NOT_SUPPORTED, `the replication link does not support this statement: ${asked.slice(0, 80)}`),
+    buildErrorPacket(
+      NOT_SUPPORTED,
+      `the replication link does not support this statement: ${query.slice(0, 80)}`,
+    ),
   ];
 }

@@ -1,7 +1,7 @@
 /** A link holds a transaction back until the source reports it as committed. */
 import { expect, test } from "vitest";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { untilCommitted } from "./sender";
+import { waitUntilCommitted } from "./sender";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
 const B = "bbbbbbbb-0000-4000-8000-000000000002";
@@ -11,15 +11,15 @@ function wait(known: string, answers: (string | Error)[], signal = new AbortCont
   const calls: string[] = [];
   const commits = {
     known: parseGtidSet(known),
-    async ask(): Promise<void> {
-      calls.push("ask");
+    async refresh(): Promise<void> {
+      calls.push("refresh");
       const answer = answers.shift() ?? new Error("asked too often");
       if (answer instanceof Error) throw answer;
       commits.known = parseGtidSet(answer);
     },
   };
   const beat = async (): Promise<void> => void calls.push("beat");
-  return { calls, done: untilCommitted(commits, `${A}:5`, { signal, beat }) };
+  return { calls, done: waitUntilCommitted(commits, `${A}:5`, { signal, beat }) };
 }
 
 test("does not ask about a transaction that is known to be committed", async () => {
@@ -31,7 +31,7 @@ test("does not ask about a transaction that is known to be committed", async () 
 test("waits for the exact transaction and sends heartbeats meanwhile", async () => {
   const { calls, done } = wait(`${A}:1-4`, [`${A}:1-4:6`, `${A}:1-4:6,${B}:5`, `${A}:1-6`]);
   await done;
-  expect(calls).toEqual(["ask", "beat", "ask", "beat", "ask"]);
+  expect(calls).toEqual(["refresh", "beat", "refresh", "beat", "refresh"]);
 });
 
 test("rejects when the source is deposed before the commit", async () => {

@@ -4,12 +4,12 @@
  */
 import { once } from "node:events";
 import type { Writable } from "node:stream";
-import { eventHeader, HEADER_BYTES } from "../../api/mysql/binlog";
-import { packetHead, PACKET_MAX } from "./packets";
+import { parseBinlogEventHeader, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
+import { buildPacketHeader, MAX_PACKET_BYTES } from "./packets";
 
 const OK = Buffer.of(0);
 
-export class PacketWriter {
+export class BinlogPacketWriter {
   private number = 1;
   /** The part of an event header that has arrived so far. */
   private head: Buffer = Buffer.alloc(0);
@@ -38,25 +38,25 @@ export class PacketWriter {
   }
 
   private begin(bytes: Buffer, out: Buffer[]): Buffer {
-    const taken = bytes.subarray(0, HEADER_BYTES - this.head.length);
+    const taken = bytes.subarray(0, EVENT_HEADER_BYTES - this.head.length);
     this.head = Buffer.concat([this.head, taken]);
     const rest = bytes.subarray(taken.length);
-    if (this.head.length < HEADER_BYTES) return rest;
-    this.eventLeft = eventHeader(this.head).length;
+    if (this.head.length < EVENT_HEADER_BYTES) return rest;
+    this.eventLeft = parseBinlogEventHeader(this.head).length;
     this.open(this.eventLeft + OK.length, out);
     out.push(OK, this.head);
-    this.eventLeft -= HEADER_BYTES;
-    this.packetLeft -= OK.length + HEADER_BYTES;
+    this.eventLeft -= EVENT_HEADER_BYTES;
+    this.packetLeft -= OK.length + EVENT_HEADER_BYTES;
     this.head = Buffer.alloc(0);
     if (this.packetLeft === 0) this.endPacket(out);
     return rest;
   }
 
   private open(bytes: number, out: Buffer[]): void {
-    this.packetLeft = Math.min(bytes, PACKET_MAX);
-    out.push(packetHead(this.packetLeft, this.number));
+    this.packetLeft = Math.min(bytes, MAX_PACKET_BYTES);
+    out.push(buildPacketHeader(this.packetLeft, this.number));
     this.number = (this.number + 1) & 0xff;
-    this.isFull = this.packetLeft === PACKET_MAX;
+    this.isFull = this.packetLeft === MAX_PACKET_BYTES;
   }
 
   private isFull = false;

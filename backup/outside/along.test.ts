@@ -1,18 +1,18 @@
 /** Tests which accounts and statements are migrated, and the remedies given for managed services. */
 import { expect, test } from "vitest";
-import { accountsFrom, type FoundAccount } from "./accounts";
-import { judge } from "./check";
-import { isOfOtherDatabase } from "./otherDatabases";
+import { planAccountMigration, type ExternalAccount } from "./accounts";
+import { evaluateMigrationSource } from "./check";
+import { targetsExcludedDatabase } from "./otherDatabases";
 
-const HERE = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
-const API: FoundAccount = {
+const DESTINATION = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
+const API: ExternalAccount = {
   name: "api@%",
   row: { plugin: "caching_sha2_password", hash: "2441" },
   rights: [],
   roles: [],
 };
 
-test.each<[Partial<FoundAccount>, string]>([
+test.each<[Partial<ExternalAccount>, string]>([
   [{ name: "root@%" }, "The account name root@% is reserved"],
   [{ name: "app@10.%" }, "The account name app@10.% is reserved"],
   [{ row: { ...API.row, hash: "2441, other@localhost" } }, "not hexadecimal"],
@@ -20,15 +20,18 @@ test.each<[Partial<FoundAccount>, string]>([
   [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
   [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
 ])("blocks the migration of an account with %j", (more, says) => {
-  expect(accountsFrom([{ ...API, ...more }], HERE).obstacles.join()).toContain(says);
+  expect(planAccountMigration([{ ...API, ...more }], DESTINATION).obstacles.join()).toContain(says);
 });
 
 test("does not migrate privileges that bypass fencing or write to system databases", () => {
-  const rights: FoundAccount["rights"] = [
+  const rights: ExternalAccount["rights"] = [
     ...["USAGE", "SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
     ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
   ];
-  const { granted, notes } = accountsFrom([{ ...API, rights, roles: ["reader@%", "dba@%"] }], HERE);
+  const { granted, notes } = planAccountMigration(
+    [{ ...API, rights, roles: ["reader@%", "dba@%"] }],
+    DESTINATION,
+  );
   expect(granted).toEqual([
     "GRANT PROCESS ON *.* TO 'api'@'%'",
     "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
@@ -47,14 +50,14 @@ test.each([
 ])(
   "decides whether %s, run in database %s, defines a routine or event in an excluded database",
   (statement, usual, isOther) => {
-    expect(isOfOtherDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
-    expect(isOfOtherDatabase(statement, usual, {})).toBe(false);
+    expect(targetsExcludedDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
+    expect(targetsExcludedDatabase(statement, usual, {})).toBe(false);
   },
 );
 
-const UNFIT = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
+const UNSUITABLE_VARIABLES = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
 const facts = (variables: object) => ({
-  variables: { ...UNFIT, ...variables },
+  variables: { ...UNSUITABLE_VARIABLES, ...variables },
   tables: [],
   grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
 });
@@ -65,11 +68,11 @@ test.each([
   [{ version: "8.0.33-google" }, "in the source's database flags"],
   [{ aad_auth_only: "OFF" }, "in the source's server parameters"],
 ])("does not suggest SET GLOBAL for a managed server with %j", (variables, where) => {
-  const told = judge(facts(variables), HERE).obstacles.join(" ");
-  expect(told).toContain(`Set binlog_format=ROW ${where}`);
-  expect(told).not.toContain("SET GLOBAL");
+  const message = evaluateMigrationSource(facts(variables), DESTINATION).obstacles.join(" ");
+  expect(message).toContain(`Set binlog_format=ROW ${where}`);
+  expect(message).not.toContain("SET GLOBAL");
 });
 
 test("a one-time copy does not require a binary log", () => {
-  expect(judge({ ...facts({}), isOnce: true }, HERE).obstacles).toEqual([]);
+  expect(evaluateMigrationSource({ ...facts({}), isOnce: true }, DESTINATION).obstacles).toEqual([]);
 });

@@ -1,6 +1,6 @@
 /** Replaces a definer that is not migrated with the application account. */
 import { escapeId } from "mysql2";
-import type { Destination } from "../../api/wire/outside";
+import type { MigrationDestination } from "../../api/wire/outside";
 
 const NAME = "`((?:[^`]|``)*)`";
 /** Matches the form that mysqld uses in the binary log and in SHOW CREATE. */
@@ -10,9 +10,9 @@ const DEFINER = new RegExp(
 );
 
 /** The statement may be in any ASCII-compatible character set. All other bytes are preserved. */
-export function withDefiner(
+export function rewriteDefiner(
   statement: Buffer,
-  { owner, users = [] }: Pick<Destination, "owner" | "users">,
+  { owner, users = [] }: Pick<MigrationDestination, "owner" | "users">,
 ): Buffer {
   const [whole, before = "", user, host] = DEFINER.exec(statement.toString("latin1", 0, 2_048)) ?? [];
   if (whole === undefined) return statement;

@@ -1,21 +1,21 @@
 /** Pure functions that translate MariaDB's GTIDs and table definitions for MySQL. */
-import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
+import { parseGtidSet, formatUuid, type GtidSet } from "../../api/mysql/gtid";
 
-export interface MariaGtid {
+export interface MariadbGtid {
   readonly domain: number;
   readonly server: number;
   readonly number: number;
 }
 
 /** "mariadb" in hexadecimal. */
-const MARK = "6d617269616462";
+const UUID_PREFIX = "6d617269616462";
 
 /**
  * Encodes the domain and server ID in the UUID, so that no mapping has to be stored. `part` is 1 for the
  * CREATE of a `CREATE TABLE … SELECT`, which becomes a separate transaction.
  */
-export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
-  const bytes = Buffer.concat([Buffer.from(MARK, "hex"), Buffer.of(part), Buffer.alloc(8)]);
+export function encodeMariadbSourceUuid({ domain, server }: MariadbGtid, part = 0): Buffer {
+  const bytes = Buffer.concat([Buffer.from(UUID_PREFIX, "hex"), Buffer.of(part), Buffer.alloc(8)]);
   bytes.writeUInt32BE(domain, 8);
   bytes.writeUInt32BE(server, 12);
   return bytes;
@@ -25,20 +25,20 @@ export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
  * Converts a position such as `0-1-77,2-1-5`. It lists the last GTID of each domain, which implies all
  * earlier ones.
  */
-export function setOf(position: string): GtidSet {
+export function parseMariadbPosition(position: string): GtidSet {
   const names = (position.match(/\d+-\d+-\d+/g) ?? []).map((one) => {
     const [domain = 0, server = 0, number = 0] = one.split("-").map(Number);
-    return `${uuidText(uuidOf({ domain, server, number }))}:${number}`;
+    return `${formatUuid(encodeMariadbSourceUuid({ domain, server, number }))}:${number}`;
   });
   return parseGtidSet(names.join(","));
 }
 
 /** Returns the last GTID of each domain, which is where replication resumes. */
-export function positionOf(known: GtidSet): readonly MariaGtid[] {
-  const last = new Map<number, MariaGtid>();
+export function findMariadbResumePosition(known: GtidSet): readonly MariadbGtid[] {
+  const last = new Map<number, MariadbGtid>();
   for (const [source, intervals] of known) {
     const hex = source.replaceAll("-", "");
-    if (!hex.startsWith(`${MARK}00`)) continue;
+    if (!hex.startsWith(`${UUID_PREFIX}00`)) continue;
     const [domain, server] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
     const number = intervals.at(-1)?.[1] ?? 0;
     if (number > (last.get(domain)?.number ?? 0)) last.set(domain, { domain, server, number });
@@ -46,20 +46,21 @@ export function positionOf(known: GtidSet): readonly MariaGtid[] {
   return [...last.values()];
 }
 
-export const gtidText = ({ domain, server, number }: MariaGtid): string => `${domain}-${server}-${number}`;
+export const formatMariadbGtid = ({ domain, server, number }: MariadbGtid): string =>
+  `${domain}-${server}-${number}`;
 
 const COLUMN = "^(  `(?:[^`]|``)+` ";
 /**
  * MySQL requires parentheses around a default that is a function call or belongs to a TEXT or BLOB column.
  */
-const FUNCTION = new RegExp(
+const FUNCTION_DEFAULT = new RegExp(
   `${COLUMN}[^'\\n]* DEFAULT )((?!current_timestamp\\()\\w+\\([^'\\n]*\\))(?= COMMENT |,?$)`,
   "gm",
 );
-const OF_TEXT = new RegExp(
+const TEXT_DEFAULT = new RegExp(
   `${COLUMN}\\w*(?:text|blob) (?:[^'\\n]* )?DEFAULT )('(?:[^'\\\\]|''|\\\\.)*')`,
   "gm",
 );
 
-export const forMysql = (definition: string): string =>
-  definition.replace(FUNCTION, "$1($2)").replace(OF_TEXT, "$1($2)");
+export const translateMariadbTableDefinition = (definition: string): string =>
+  definition.replace(FUNCTION_DEFAULT, "$1($2)").replace(TEXT_DEFAULT, "$1($2)");

@@ -6,64 +6,83 @@
 import { randomUUID } from "node:crypto";
 import { escape } from "mysql2";
 import { createConnection } from "mysql2/promise";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { formatGtidSet } from "../../api/mysql/gtid";
-import type { MoveInConfig } from "../../api/wire/outside";
-import { socketOf } from "../binlogs/source";
-import { programOf, type Mysqld } from "../copy/mysqld";
-import { noteOn } from "../copy/note";
-import type { Progress } from "../copy/progress";
-import { assertEmpty, targetOf } from "../copy/target";
-import type { Reached } from "../dump/client";
-import { choose, DATABASES, peoplesDatabases } from "../dump/databases";
-import { ANYWHERE, grantDatabases } from "../dump/init";
-import { load } from "../dump/load";
-import { LOADER, makeData } from "../dump/newData";
-import { readAccounts } from "./accounts";
-import { check, seriesIn } from "./check";
-import { withDefiner } from "./definer";
-import { inserts, rowsOf, rowsSession, Sum } from "./rows";
-import { errnoOf, nameOf, OutsideServer } from "./server";
-import { beginSnapshot } from "./snapshot";
-import { firstChange, readStructure, sqlName, type Named, type Program, type Table } from "./structure";
+import type { MigrationJobConfig } from "../../api/wire/outside";
+import { getConnectionSocket } from "../binlogs/source";
+import { buildJobMysqldConfig, type JobMysqld } from "../copy/mysqld";
+import { readRestoreMarker } from "../copy/note";
+import type { JobProgressTracker } from "../copy/progress";
+import { assertVolumeEmpty, resolveRestoreDestination } from "../copy/target";
+import type { MysqlClientConfig } from "../dump/client";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../dump/databases";
+import { ALL_DATABASES_GRANT_PATTERN, grantDatabasesToOwner } from "../dump/init";
+import { loadSqlStream } from "../dump/load";
+import { SQL_LOADER_ACCOUNT, createDatadirFromSql } from "../dump/newData";
+import { readAccountMigrationPlan } from "./accounts";
+import { runMigrationPreflight, extractReleaseSeries } from "./check";
+import { rewriteDefiner } from "./definer";
+import { buildInsertStatements, streamTableRows, buildRowCopySessionSql, TableChecksum } from "./rows";
+import { getMysqlErrno, formatEndpoint, ExternalServerSession } from "./server";
+import { beginConsistentSnapshot } from "./snapshot";
+import {
+  findFirstSchemaChange,
+  readExternalSchema,
+  quoteQualifiedName,
+  type QualifiedObjectName,
+  type ExternalObjectDefinition,
+  type ExternalTableDefinition,
+} from "./structure";
 
 /** Recorded in the restore marker instead of a backup path. */
 const PATH = "outside";
 
-export interface Around {
-  readonly progress: Progress;
+export interface MigrationCopyDependencies {
+  readonly progress: JobProgressTracker;
   readonly signal: AbortSignal;
   log(text: string): void;
 }
 
 /** Fills the volume unless an earlier attempt has done so. @throws Error listing any blockers */
-export async function moveIn(config: MoveInConfig, around: Around): Promise<void> {
+export async function copyExternalServer(
+  config: MigrationJobConfig,
+  dependencies: MigrationCopyDependencies,
+): Promise<void> {
   const { data, options, outside, destination } = config;
-  const target = targetOf({ data });
-  if ((await noteOn(target))?.path === PATH) return;
-  await assertEmpty(data);
-  const source = await OutsideServer.first(outside);
+  const target = resolveRestoreDestination({ data });
+  if ((await readRestoreMarker(target))?.path === PATH) return;
+  await assertVolumeEmpty(data);
+  const source = await ExternalServerSession.connectToAny(outside);
   try {
-    const accounts = await readAccounts(source, config);
-    const found = await check(source, config);
+    const accounts = await readAccountMigrationPlan(source, config);
+    const found = await runMigrationPreflight(source, config);
     const [obstacles, notes] = [
       [...found.obstacles, ...accounts.obstacles],
       [...found.notes, ...accounts.notes],
     ];
     if (obstacles.length > 0)
-      throw new Error(`cannot migrate from ${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
-    for (const note of notes) around.log(note);
-    await source.rows(rowsSession(source));
-    const who = `${escape(destination.owner)}@'%'`;
+      throw new Error(`cannot migrate from ${formatEndpoint(source.endpoint)}: ${obstacles.join(" ")}`);
+    for (const note of notes) dependencies.log(note);
+    await source.rows(buildRowCopySessionSql(source));
+    const ownerAccount = `${escape(destination.owner)}@'%'`;
     // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
     // created.
-    const first = [`CREATE USER ${who} IDENTIFIED BY RANDOM PASSWORD`, `GRANT ALL ON ${ANYWHERE} TO ${who}`];
-    const making = { program: programOf(config, around.signal), options, path: PATH, clusterId: "", first };
-    await makeData(target, making, async (own) => {
+    const first = [
+      `CREATE USER ${ownerAccount} IDENTIFIED BY RANDOM PASSWORD`,
+      `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${ownerAccount}`,
+    ];
+    const datadirOptions = {
+      program: buildJobMysqldConfig(config, dependencies.signal),
+      options,
+      path: PATH,
+      clusterId: "",
+      first,
+    };
+    await createDatadirFromSql(target, datadirOptions, async (own) => {
       for (const statement of accounts.made) await own.query(statement);
-      const gtids = await copy({ source, own, config, around }, accounts.granted);
-      await own.query(`REVOKE ALL ON ${ANYWHERE} FROM ${who}`);
-      await grantDatabases(own, destination.owner);
+      const gtids = await copy({ source, own, config, around: dependencies }, accounts.granted);
+      await own.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${ownerAccount}`);
+      await grantDatabasesToOwner(own, destination.owner);
       if (config.isOnce !== true) await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
     });
   } finally {
@@ -71,57 +90,60 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
   }
 }
 
-interface Copying {
-  readonly source: OutsideServer;
-  readonly own: Mysqld;
-  readonly config: MoveInConfig;
-  readonly around: Around;
+interface CopyContext {
+  readonly source: ExternalServerSession;
+  readonly own: JobMysqld;
+  readonly config: MigrationJobConfig;
+  readonly around: MigrationCopyDependencies;
 }
 
 /**
  * @param grants the grants of the migrated accounts
  * @returns the GTID set that matches the copied data
  */
-async function copy(copying: Copying, grants: readonly string[]): Promise<string> {
-  const { source, own, config, around } = copying;
-  const beside = async <T>(work: (server: OutsideServer) => Promise<T>): Promise<T> => {
-    const server = await OutsideServer.at(config.outside, source.endpoint);
+async function copy(context: CopyContext, grants: readonly string[]): Promise<string> {
+  const { source, own, config, around: dependencies } = context;
+  const withSecondSession = async <T>(work: (server: ExternalServerSession) => Promise<T>): Promise<T> => {
+    const server = await ExternalServerSession.connect(config.outside, source.endpoint);
     return work(server).finally(() => server.close());
   };
-  const all = peoplesDatabases(await beside((server) => server.rows(DATABASES)));
-  const sizes = choose(all, config.destination.databases, { ignoresCase: false });
-  const structureNow = () => beside((server) => readStructure(server, config.destination));
+  const all = filterUserDatabases(await withSecondSession((server) => server.rows(DATABASE_SIZES_QUERY)));
+  const sizes = selectDatabases(all, config.destination.databases, { ignoresCase: false });
+  const structureNow = () => withSecondSession((server) => readExternalSchema(server, config.destination));
   const structure = await structureNow();
   const { databases, tables, programs } = structure;
-  const wanted = { tables, signal: around.signal, isOnce: config.isOnce };
-  const gtids = await beside((locking) => beginSnapshot(source, locking, wanted));
-  around.progress.phase(
+  const wanted = { tables, signal: dependencies.signal, isOnce: config.isOnce };
+  const gtids = await withSecondSession((locking) => beginConsistentSnapshot(source, locking, wanted));
+  dependencies.progress.phase(
     "copying",
     sizes.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   for (const statement of databases) await own.query(statement);
-  const isOld = source.isMariadb || seriesIn(source.version) === "5.7";
+  const isOld = source.isMariadb || extractReleaseSeries(source.version) === "5.7";
   await source.rows("SAVEPOINT unlocked");
   for (const [at, table] of tables.entries()) {
-    around.progress.part?.(`table ${at + 1} of ${tables.length} (${table.db}.${table.name})`);
-    await naming(table, copyTable(copying, table, isOld));
+    dependencies.progress.part?.(`table ${at + 1} of ${tables.length} (${table.db}.${table.name})`);
+    await withObjectName(table, copyTable(context, table, isOld));
     // Releases the metadata lock, which would otherwise block DDL on this table, and every statement behind
     // it, until the copy ends.
     await source.rows("ROLLBACK TO SAVEPOINT unlocked");
   }
   await source.rows("ROLLBACK");
-  const changed = firstChange(structure, await structureNow());
+  const changed = findFirstSchemaChange(structure, await structureNow());
   if (changed !== undefined)
     throw new Error(
       `the definition of ${changed} changed on the source during the copy. Do not run DDL until the copy has finished.`,
     );
   // Grants run twice: a view on a view needs its definer's privileges, while a privilege on a view needs the
   // view.
-  const early = await refusedOf(own, grants);
+  const deferredGrants = await tryGrants(own, grants);
   for (const program of programs)
-    await naming(program, load(reached(copying), made(program, config), program.db));
-  for (const grant of await refusedOf(own, early))
-    around.log(`skipped a grant on an object that does not exist: ${grant}`);
+    await withObjectName(
+      program,
+      loadSqlStream(buildClientConfig(context), streamDefinition(program, config), program.db),
+    );
+  for (const grant of await tryGrants(own, deferredGrants))
+    dependencies.log(`skipped a grant on an object that does not exist: ${grant}`);
   return formatGtidSet(gtids);
 }
 
@@ -129,11 +151,11 @@ async function copy(copying: Copying, grants: readonly string[]): Promise<string
  * Returns the grants whose object does not exist. MySQL keeps privileges on dropped objects but cannot grant
  * them.
  */
-async function refusedOf(own: Mysqld, grants: readonly string[]): Promise<readonly string[]> {
+async function tryGrants(own: JobMysqld, grants: readonly string[]): Promise<readonly string[]> {
   const refused: string[] = [];
   for (const grant of grants)
     await own.query(grant).catch((error: unknown) => {
-      if (!NO_OBJECT.has(errnoOf(error))) throw error;
+      if (!NO_OBJECT.has(getMysqlErrno(error))) throw error;
       refused.push(grant);
     });
   return refused;
@@ -142,61 +164,70 @@ async function refusedOf(own: Mysqld, grants: readonly string[]): Promise<readon
 /** The errors for an unknown column, table or routine. */
 const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
-const naming = (what: Named, work: Promise<void>): Promise<void> =>
+const withObjectName = (what: QualifiedObjectName, work: Promise<void>): Promise<void> =>
   work.catch((cause: unknown) =>
-    Promise.reject(new Error(`failed to copy ${sqlName(what)}: ${errorText(cause)}`, { cause })),
+    Promise.reject(
+      new Error(`failed to copy ${quoteQualifiedName(what)}: ${getErrorMessage(cause)}`, { cause }),
+    ),
   );
 
-const reached = ({ own, config, around }: Copying): Reached => ({
+const buildClientConfig = ({ own, config, around: dependencies }: CopyContext): MysqlClientConfig => ({
   socket: own.socket,
-  user: LOADER,
-  signal: around.signal,
+  user: SQL_LOADER_ACCOUNT,
+  signal: dependencies.signal,
   clients: config.clients,
 });
 
 /** Accepts any value that the source accepted. The checksum comparison detects silent changes. */
-const LOADING =
+const LOAD_SESSION =
   "SET time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, sql_generate_invisible_primary_key=OFF;\n";
 /** The default utf8mb4 collation of MySQL 5.7 and MariaDB. */
 const OLD_COLLATION = "SET default_collation_for_utf8mb4=utf8mb4_general_ci;\n";
 
-async function copyTable(copying: Copying, table: Table, isOld: boolean): Promise<void> {
-  const { source, own, around } = copying;
-  const [there, here] = [new Sum(), new Sum()];
+async function copyTable(
+  context: CopyContext,
+  table: ExternalTableDefinition,
+  isOld: boolean,
+): Promise<void> {
+  const { source, own, around: dependencies } = context;
+  const [sourceChecksum, copyChecksum] = [new TableChecksum(), new TableChecksum()];
   const statements = async function* (): AsyncGenerator<Buffer> {
     yield Buffer.concat([
-      Buffer.from(`${LOADING}${isOld ? OLD_COLLATION : ""}`),
+      Buffer.from(`${LOAD_SESSION}${isOld ? OLD_COLLATION : ""}`),
       table.definition,
       Buffer.from(";\n"),
     ]);
-    for await (const statement of inserts(table, rowsOf(source.connection, table, { isOld, sum: there }))) {
-      around.progress.add(statement.length);
+    for await (const statement of buildInsertStatements(
+      table,
+      streamTableRows(source.connection, table, { isOld, sum: sourceChecksum }),
+    )) {
+      dependencies.progress.add(statement.length);
       yield statement;
     }
   };
-  await load(reached(copying), statements(), table.db);
-  const connection = await createConnection({ socketPath: own.socket, user: LOADER });
+  await loadSqlStream(buildClientConfig(context), statements(), table.db);
+  const connection = await createConnection({ socketPath: own.socket, user: SQL_LOADER_ACCOUNT });
   connection.on("error", () => undefined);
   try {
-    await connection.query(rowsSession({ isMariadb: false }));
-    const rows = rowsOf(connection, table, { isOld, sum: here });
-    while ((await rows.next()).done !== true) around.signal.throwIfAborted();
+    await connection.query(buildRowCopySessionSql({ isMariadb: false }));
+    const rows = streamTableRows(connection, table, { isOld, sum: copyChecksum });
+    while ((await rows.next()).done !== true) dependencies.signal.throwIfAborted();
   } finally {
-    socketOf(connection).destroy();
+    getConnectionSocket(connection).destroy();
   }
-  if (String(here) !== String(there))
+  if (String(copyChecksum) !== String(sourceChecksum))
     throw new Error(
-      `the copy differs from the source: the source has ${String(there)}, but the copy has ${String(here)}`,
+      `the copy differs from the source: the source has ${String(sourceChecksum)}, but the copy has ${String(copyChecksum)}`,
     );
-  around.log(`copied and verified ${sqlName(table)}: ${String(here)} on both sides`);
+  dependencies.log(`copied and verified ${quoteQualifiedName(table)}: ${String(copyChecksum)} on both sides`);
 }
 
-async function* made(
-  { session, definition }: Program,
-  { destination }: MoveInConfig,
+async function* streamDefinition(
+  { session, definition }: ExternalObjectDefinition,
+  { destination }: MigrationJobConfig,
 ): AsyncGenerator<Buffer> {
   const end = `end${randomUUID().slice(0, 8)}`;
   yield Buffer.from(`SET ${session.join(", ")};\nDELIMITER ${end}\n`);
-  yield withDefiner(definition, destination);
+  yield rewriteDefiner(definition, destination);
   yield Buffer.from(`\n${end}\n`);
 }

@@ -3,7 +3,7 @@
  * (agent/site/sql.ts). Statements that define routines or events name no table, so they would pass the filter
  * and stop replication.
  */
-import type { Destination } from "../../api/wire/outside";
+import type { MigrationDestination } from "../../api/wire/outside";
 
 const NAME = '`(?:[^`]|``)+`|"(?:[^"]|"")+"|[\\w$\\u0080-\\uffff]+';
 const PROGRAM = new RegExp(
@@ -11,24 +11,26 @@ const PROGRAM = new RegExp(
   "is",
 );
 
-export const comesAlong = (database: string, { databases }: Pick<Destination, "databases">): boolean =>
-  databases?.includes(database) ?? true;
+export const isMigratedDatabase = (
+  database: string,
+  { databases }: Pick<MigrationDestination, "databases">,
+): boolean => databases?.includes(database) ?? true;
 
 /**
  * Checks whether a statement creates, alters or drops a routine or event in a database that is not migrated.
  */
-export function isOfOtherDatabase(
+export function targetsExcludedDatabase(
   statement: string,
-  usual: string,
-  destination: Pick<Destination, "databases">,
+  defaultDatabase: string,
+  destination: Pick<MigrationDestination, "databases">,
 ): boolean {
   const found = destination.databases && PROGRAM.exec(statement);
   if (!found) return false;
-  const [, named] = found;
-  return !comesAlong(named === undefined ? usual : unquoted(named), destination);
+  const [, qualifier] = found;
+  return !isMigratedDatabase(qualifier === undefined ? defaultDatabase : unquote(qualifier), destination);
 }
 
-function unquoted(name: string): string {
+function unquote(name: string): string {
   const [quote = ""] = /^[`"]/.exec(name) ?? [];
   return quote === "" ? name : name.slice(1, -1).replaceAll(quote + quote, quote);
 }

@@ -1,13 +1,23 @@
 /** Tests the migration decisions that need no server. */
 import { describe, expect, test } from "vitest";
-import { judge, type Facts } from "./check";
-import { withDefiner } from "./definer";
-import { forMysql, gtidText, positionOf, setOf } from "./mariadb";
-import { stateFrom, type Seen } from "./state";
-import { firstChange, viewsInOrder, type Program, type Structure } from "./structure";
+import { evaluateMigrationSource, type MigrationSourceFacts } from "./check";
+import { rewriteDefiner } from "./definer";
+import {
+  translateMariadbTableDefinition,
+  formatMariadbGtid,
+  findMariadbResumePosition,
+  parseMariadbPosition,
+} from "./mariadb";
+import { summariseExternalEndpoints, type ExternalEndpointStatus } from "./state";
+import {
+  findFirstSchemaChange,
+  sortViewsByDependency,
+  type ExternalObjectDefinition,
+  type ExternalServerSchema,
+} from "./structure";
 
 describe("migration preflight check", () => {
-  const FIT = {
+  const SUITABLE_VARIABLES = {
     version: "8.0.33",
     log_bin: "ON",
     gtid_mode: "ON",
@@ -16,10 +26,10 @@ describe("migration preflight check", () => {
     binlog_row_image: "FULL",
     binlog_checksum: "CRC32",
   };
-  const obstacles = ({ variables, ...more }: Partial<Facts>): string =>
-    judge(
+  const obstacles = ({ variables, ...more }: Partial<MigrationSourceFacts>): string =>
+    evaluateMigrationSource(
       {
-        variables: { ...FIT, ...variables },
+        variables: { ...SUITABLE_VARIABLES, ...variables },
         grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
         tables: [],
         ...more,
@@ -27,7 +37,7 @@ describe("migration preflight check", () => {
       { series: "8.4", lowerCaseTableNames: "0", owner: "app" },
     ).obstacles.join(" ");
 
-  test.each<[Partial<Facts>, RegExp]>([
+  test.each<[Partial<MigrationSourceFacts>, RegExp]>([
     [{}, /^$/],
     [{ variables: { version: "9.7.4" } }, /set spec.version/],
     [{ variables: { version: "5.6.51-log" } }, /upgrade it to 5.7/],
@@ -72,7 +82,7 @@ describe("migration cutover readiness", () => {
   } as const;
   const replica = { ...closed, name: "b", isReplica: true } as const;
 
-  test.each<[string, Seen[], RegExp]>([
+  test.each<[string, ExternalEndpointStatus[], RegExp]>([
     ["is ready when all endpoints are read-only", [closed, replica], /^no$/],
     [
       "waits for a writable endpoint",
@@ -89,10 +99,10 @@ describe("migration cutover readiness", () => {
       [replica],
       /not a replica/,
     ],
-  ])("%s", (_, all, open) => expect(stateFrom(all).open ?? "no").toMatch(open));
+  ])("%s", (_, all, open) => expect(summariseExternalEndpoints(all).open ?? "no").toMatch(open));
 
   test("read_only alone lets administrators write", () => {
-    expect(stateFrom([{ ...closed, closedTo: "clients" }, replica]).isSealed).toBe(false);
+    expect(summariseExternalEndpoints([{ ...closed, closedTo: "clients" }, replica]).isSealed).toBe(false);
   });
 });
 
@@ -111,10 +121,10 @@ test.each([
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
   ],
 ])("rewrites only a definer that is not migrated: %s", (before, after) =>
-  expect(withDefiner(Buffer.from(before), { owner: "app", users: ["api@%"] }).toString()).toBe(after),
+  expect(rewriteDefiner(Buffer.from(before), { owner: "app", users: ["api@%"] }).toString()).toBe(after),
 );
 
-const view = (name: string, text: string): Program => ({
+const view = (name: string, text: string): ExternalObjectDefinition => ({
   db: "d",
   name,
   kind: "VIEW",
@@ -124,23 +134,23 @@ const view = (name: string, text: string): Program => ({
 
 test("sorts a view after the views that it reads", () => {
   const views = [view("a", "from `d`.`c`"), view("b", ""), view("c", "from `d`.`b`")];
-  expect(viewsInOrder(views).map(({ name }) => name)).toEqual(["b", "c", "a"]);
+  expect(sortViewsByDependency(views).map(({ name }) => name)).toEqual(["b", "c", "a"]);
 });
 
 test("detects a definition change during the copy but ignores AUTO_INCREMENT", () => {
-  const of = (text: string, programs: Program[] = []): Structure => ({
+  const of = (text: string, programs: ExternalObjectDefinition[] = []): ExternalServerSchema => ({
     databases: [],
     programs,
     tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
   });
-  expect(firstChange(of("(a INT)"), of("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();
-  expect(firstChange(of("(a INT)"), of("(a BIGINT)"))).toBe("`d`.`t`");
-  expect(firstChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
+  expect(findFirstSchemaChange(of("(a INT)"), of("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();
+  expect(findFirstSchemaChange(of("(a INT)"), of("(a BIGINT)"))).toBe("`d`.`t`");
+  expect(findFirstSchemaChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
 });
 
 test("recovers the last MariaDB GTID of each domain, whichever server wrote it", () => {
-  const known = setOf("0-1-77,0-4294967295-80,0-2-79,7-1-5");
-  expect(positionOf(known).map(gtidText)).toEqual(["0-4294967295-80", "7-1-5"]);
+  const known = parseMariadbPosition("0-1-77,0-4294967295-80,0-2-79,7-1-5");
+  expect(findMariadbResumePosition(known).map(formatMariadbGtid)).toEqual(["0-4294967295-80", "7-1-5"]);
 });
 
 test.each([
@@ -149,5 +159,5 @@ test.each([
   ["  `a` timestamp DEFAULT current_timestamp(),", undefined],
   ["  `a` text COMMENT ' DEFAULT uuid()'", undefined],
 ])("parenthesises a MariaDB default only where MySQL requires it: %s", (line, made) =>
-  expect(forMysql(line)).toBe(made ?? line),
+  expect(translateMariadbTableDefinition(line)).toBe(made ?? line),
 );

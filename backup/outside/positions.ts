@@ -5,9 +5,9 @@
  * resume.
  */
 import { createHash } from "node:crypto";
-import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
+import { parseGtidSet, formatUuid, type GtidSet } from "../../api/mysql/gtid";
 
-export interface Place {
+export interface ExternalBinlogPosition {
   /** The result of `hashServerUuid`. A position is meaningless on any other server. */
   readonly server: string;
   readonly file: number;
@@ -15,43 +15,43 @@ export interface Place {
 }
 
 /** "pos" in hexadecimal. */
-const MARK = "706f73";
+const UUID_PREFIX = "706f73";
 /** A real server UUID may start with the same prefix, but never has version 0. */
-const ANCHOR = new RegExp(`^${MARK}.{6}0`);
+const ANCHOR = new RegExp(`^${UUID_PREFIX}.{6}0`);
 
-export function serverMark(uuid: string): string {
+export function hashServerUuid(uuid: string): string {
   const hash = createHash("sha256").update(uuid).digest("hex");
   return `${hash.slice(0, 6)}0${hash.slice(6, 9)}`;
 }
 
-export function uuidAt({ server, file, position }: Place): Buffer {
-  const bytes = Buffer.concat([Buffer.from(`${MARK}${server}`, "hex"), Buffer.alloc(8)]);
+export function encodeBinlogAnchorUuid({ server, file, position }: ExternalBinlogPosition): Buffer {
+  const bytes = Buffer.concat([Buffer.from(`${UUID_PREFIX}${server}`, "hex"), Buffer.alloc(8)]);
   bytes.writeUInt32BE(file, 8);
   bytes.writeUInt32BE(position, 12);
   return bytes;
 }
 
 /** A server that has executed this set has everything that was logged up to transaction `last`. */
-export const numberedFrom = (anchor: Place, last = 1): GtidSet =>
-  parseGtidSet(`${uuidText(uuidAt(anchor))}:1-${last}`);
+export const buildAnchorGtidSet = (anchor: ExternalBinlogPosition, last = 1): GtidSet =>
+  parseGtidSet(`${formatUuid(encodeBinlogAnchorUuid(anchor))}:1-${last}`);
 
-export const isBefore = (one: Place, other: Place): boolean =>
+export const isBinlogPositionBefore = (one: ExternalBinlogPosition, other: ExternalBinlogPosition): boolean =>
   one.file === other.file ? one.position < other.position : one.file < other.file;
 
 /** Returns the anchor from which replication resumes, or undefined if it does not use positions. */
-export function lastAnchor(known: GtidSet): Place | undefined {
-  let last: Place | undefined;
+export function findLastBinlogAnchor(known: GtidSet): ExternalBinlogPosition | undefined {
+  let last: ExternalBinlogPosition | undefined;
   for (const source of known.keys()) {
     const hex = source.replaceAll("-", "");
     if (!ANCHOR.test(hex)) continue;
     const [file, position] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
-    const anchor = { server: hex.slice(MARK.length, 16), file, position };
-    if (last === undefined || isBefore(last, anchor)) last = anchor;
+    const anchor = { server: hex.slice(UUID_PREFIX.length, 16), file, position };
+    if (last === undefined || isBinlogPositionBefore(last, anchor)) last = anchor;
   }
   return last;
 }
 
-export function logNameParts(name: string): { readonly base: string; readonly file: number } {
+export function parseBinlogFileName(name: string): { readonly base: string; readonly file: number } {
   const [, base, digits] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   if (base === undefined) throw new Error(`"${name}" is not a valid binary log file name`);
   return { base, file: Number(digits) };

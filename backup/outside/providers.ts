@@ -1,6 +1,6 @@
 /** Detects managed MySQL services, which do not allow SET GLOBAL and need their own instructions. */
 
-export interface Provider {
+export interface ManagedMysqlProvider {
   /** Returns the instruction for changing settings, without a final full stop. */
   describeHowToSet(settings: string): string;
   /** Instructions for enabling the binary log (`log`) and for retaining it long enough (`keep`). */
@@ -8,25 +8,27 @@ export interface Provider {
   readonly keep: string;
 }
 
-export const PROVIDER_VARIABLES = ["aurora_version", "basedir", "version_comment", "aad_auth_only"];
+export const PROVIDER_DETECTION_VARIABLES = ["aurora_version", "basedir", "version_comment", "aad_auth_only"];
 
-const KEEP_AT_AMAZON =
+const AWS_RETENTION_HINT =
   "The source purges binary logs early by default. Run on the source: CALL mysql.rds_set_configuration('binlog retention hours', 168);";
 
-export function providerOf(variables: Readonly<Record<string, string>>): Provider | undefined {
+export function detectManagedProvider(
+  variables: Readonly<Record<string, string>>,
+): ManagedMysqlProvider | undefined {
   const { version = "", basedir = "", version_comment: comment = "" } = variables;
   if ("aurora_version" in variables)
     return {
       describeHowToSet: (settings) =>
         `Set ${settings} in the source's cluster parameter group and restart its writer instance`,
       log: "Set binlog_format=ROW in its cluster parameter group and restart its writer instance.",
-      keep: KEEP_AT_AMAZON,
+      keep: AWS_RETENTION_HINT,
     };
   if (basedir.startsWith("/rdsdbbin"))
     return {
       describeHowToSet: (settings) => `Set ${settings} in the source's parameter group`,
       log: "Enable automated backups on it.",
-      keep: KEEP_AT_AMAZON,
+      keep: AWS_RETENTION_HINT,
     };
   if (/google/i.test(version + comment))
     return {

@@ -7,22 +7,22 @@ import type { Connection as Streaming } from "mysql2";
 import { escapeId } from "mysql2";
 import type { Connection } from "mysql2/promise";
 import { formatCount } from "../../lib/formatCount";
-import { literal, type Column } from "../dump/literals";
-import { quoted } from "../dump/quoted";
-import { sqlName, type Table } from "./structure";
+import { buildColumnLiteralExpression, type DumpedColumn } from "../dump/literals";
+import { buildQuoteExpression } from "../dump/quoted";
+import { quoteQualifiedName, type ExternalTableDefinition } from "./structure";
 
 /**
  * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. The server
  * waits up to a day for a slow reader.
  */
-export const rowsSession = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
+export const buildRowCopySessionSql = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
   `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', net_write_timeout=86400, wait_timeout=86400, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
 
 /** The same size as mysqldump uses. A single row may exceed it. */
 const STATEMENT_BYTES = 2 ** 20;
 
 /** A checksum that does not depend on the order of the rows. */
-export class Sum {
+export class TableChecksum {
   private rows = 0;
   private total = 0n;
 
@@ -37,33 +37,33 @@ export class Sum {
 }
 
 /** Uses only SQL that MySQL 5.7 and MariaDB support. */
-function oldLiteral(column: Column): string {
+function buildLegacyLiteral(column: DumpedColumn): string {
   const value = escapeId(column.name, true);
   if (column.type === "float") return `IFNULL(CONCAT('''',${value}*1e0,''''),'NULL')`;
-  if (column.type !== "json") return literal(column);
-  return `IF(${value} IS NULL,'NULL',${quoted(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`)})`;
+  if (column.type !== "json") return buildColumnLiteralExpression(column);
+  return `IF(${value} IS NULL,'NULL',${buildQuoteExpression(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`)})`;
 }
 
-export interface Reading {
+export interface RowStreamOptions {
   /** The migration source is MySQL 5.7 or MariaDB. */
   readonly isOld: boolean;
   /** Receives every row. */
-  readonly sum: Sum;
+  readonly sum: TableChecksum;
 }
 
 /** Yields rows such as `(1,'a')`. @throws Error for a row that the server cannot format */
-export async function* rowsOf(
+export async function* streamTableRows(
   connection: Connection,
-  table: Table,
-  { isOld, sum }: Reading,
+  table: ExternalTableDefinition,
+  { isOld, sum }: RowStreamOptions,
 ): AsyncGenerator<Buffer> {
-  const rowOf = (columns: readonly Column[]): string =>
-    `CONCAT('(',${columns.map((column) => (isOld ? oldLiteral : literal)(column)).join(",',',") || "''"},')')`;
+  const buildRowExpression = (columns: readonly DumpedColumn[]): string =>
+    `CONCAT('(',${columns.map((column) => (isOld ? buildLegacyLiteral : buildColumnLiteralExpression)(column)).join(",',',") || "''"},')')`;
   // JSON columns are left out of the checksum, because older servers print them differently.
   const summed = table.columns.filter(({ type }) => !isOld || type !== "json");
   const fields = summed.length === table.columns.length ? [table.columns] : [table.columns, summed];
   const { connection: core } = connection as unknown as { readonly connection: Streaming };
-  const sql = `SELECT ${fields.map(rowOf).join(", ")} FROM ${sqlName(table)}`;
+  const sql = `SELECT ${fields.map(buildRowExpression).join(", ")} FROM ${quoteQualifiedName(table)}`;
   const query = core.query({ sql, rowsAsArray: true, typeCast: (field) => field.buffer() });
   const stream = query.stream({ highWaterMark: 16 });
   // mysql2 does not report a broken connection to a streaming query.
@@ -83,8 +83,8 @@ export async function* rowsOf(
   }
 }
 
-export async function* inserts(
-  { name, columns }: Table,
+export async function* buildInsertStatements(
+  { name, columns }: ExternalTableDefinition,
   rows: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer> {
   const names = columns.map((column) => escapeId(column.name, true)).join(",");

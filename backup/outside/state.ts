@@ -1,17 +1,17 @@
 /** Determines what the external servers have committed and whether they can still accept writes. */
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import type { FromOutside } from "../../api/wire/link";
-import type { Outside, OutsideState } from "../../api/wire/outside";
-import { check } from "./check";
-import { PROVIDER_VARIABLES, providerOf } from "./providers";
-import { nameOf, OutsideServer, type ReadCommitted } from "./server";
+import type { ExternalLinkSource } from "../../api/wire/link";
+import type { ExternalServerConfig, ExternalServerState } from "../../api/wire/outside";
+import { runMigrationPreflight } from "./check";
+import { PROVIDER_DETECTION_VARIABLES, detectManagedProvider } from "./providers";
+import { formatEndpoint, ExternalServerSession, type CommittedGtidReader } from "./server";
 
 /** Kept short because writers are waiting during a cutover. */
-const ANSWER_MS = 3_000;
+const QUERY_TIMEOUT_MS = 3_000;
 
 /** A Group Replication primary is the only kind of primary that also has a running channel. */
-const FOLLOWS =
+const RUNNING_CHANNELS =
   "SELECT channel_name name FROM performance_schema.replication_connection_status WHERE service_state <> 'OFF'";
 const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
 
@@ -22,61 +22,66 @@ interface Role {
   readonly isReplica: boolean;
 }
 
-export type Seen = { readonly name: string } & (
+export type ExternalEndpointStatus = { readonly name: string } & (
   | { readonly silent: string }
   | (Role & { readonly gtids: string })
 );
 
-export async function stateOf(
-  { outside, destination }: FromOutside,
-  { checked, committed }: { readonly checked: boolean; readonly committed: ReadCommitted },
-): Promise<OutsideState> {
-  const looks = outside.endpoints.map((endpoint) => look(outside, endpoint, committed));
-  const state = stateFrom(await Promise.all(looks));
+export async function readExternalSourceState(
+  { outside, destination }: ExternalLinkSource,
+  { checked, committed }: { readonly checked: boolean; readonly committed: CommittedGtidReader },
+): Promise<ExternalServerState> {
+  const probes = outside.endpoints.map((endpoint) => probeEndpoint(outside, endpoint, committed));
+  const state = summariseExternalEndpoints(await Promise.all(probes));
   if (!checked) return state;
   try {
-    const server = await OutsideServer.first(outside);
-    return { ...state, ...(await check(server, { outside, destination }).finally(() => server.close())) };
+    const server = await ExternalServerSession.connectToAny(outside);
+    return {
+      ...state,
+      ...(await runMigrationPreflight(server, { outside, destination }).finally(() => server.close())),
+    };
   } catch (error) {
-    return { ...state, obstacles: [`${errorText(error)}.`] };
+    return { ...state, obstacles: [`${getErrorMessage(error)}.`] };
   }
 }
 
-async function look(
-  outside: Outside,
-  endpoint: Outside["endpoints"][number],
-  committed: ReadCommitted,
-): Promise<Seen> {
-  const name = nameOf(endpoint);
-  let server: OutsideServer | undefined;
+async function probeEndpoint(
+  outside: ExternalServerConfig,
+  endpoint: ExternalServerConfig["endpoints"][number],
+  committed: CommittedGtidReader,
+): Promise<ExternalEndpointStatus> {
+  const name = formatEndpoint(endpoint);
+  let server: ExternalServerSession | undefined;
   try {
-    server = await OutsideServer.at(outside, endpoint, ANSWER_MS);
-    const role = await (server.isMariadb ? ofMariadb : ofMysql)(server);
+    server = await ExternalServerSession.connect(outside, endpoint, QUERY_TIMEOUT_MS);
+    const role = await (server.isMariadb ? readMariadbRole : readMysqlRole)(server);
     // The GTIDs are read last, so that the set is final if the server is read-only.
     return { name, ...role, gtids: formatGtidSet(await committed(server)) };
   } catch (error) {
-    return { name, silent: errorText(error) };
+    return { name, silent: getErrorMessage(error) };
   } finally {
     server?.close();
   }
 }
 
-async function ofMysql(server: OutsideServer): Promise<Role> {
+async function readMysqlRole(server: ExternalServerSession): Promise<Role> {
   const { clients, everybody } = await server.row(
     "SELECT @@GLOBAL.read_only clients, @@GLOBAL.super_read_only everybody",
   );
-  const [channels, member] = [await server.rows(FOLLOWS), await server.row(MEMBER)];
+  const [channels, member] = [await server.rows(RUNNING_CHANNELS), await server.row(MEMBER)];
   const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
     name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
   const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
-  const provider = providerOf(await server.variables(["version", ...PROVIDER_VARIABLES]));
+  const provider = detectManagedProvider(
+    await server.readVariables(["version", ...PROVIDER_DETECTION_VARIABLES]),
+  );
   const closedBy = provider
     ? provider.describeHowToSet("read_only=1")
     : "Run on the source: SET GLOBAL super_read_only=ON";
   return { closedTo, isReplica: !channels.every(isOwn), closedBy };
 }
 
-async function ofMariadb(server: OutsideServer): Promise<Role> {
+async function readMariadbRole(server: ExternalServerSession): Promise<Role> {
   const { clients } = await server.row("SELECT @@GLOBAL.read_only clients");
   const { Value: channels } = await server.row("SHOW GLOBAL STATUS LIKE 'Slaves_running'");
   return {
@@ -87,22 +92,22 @@ async function ofMariadb(server: OutsideServer): Promise<Role> {
 }
 
 /** `open` is what the cutover is still waiting for, as a phrase that follows "Waiting for". */
-export function stateFrom(all: readonly Seen[]): OutsideState {
-  const answers = all.flatMap((one) => ("silent" in one ? [] : [one]));
+export function summariseExternalEndpoints(all: readonly ExternalEndpointStatus[]): ExternalServerState {
+  const responsive = all.flatMap((one) => ("silent" in one ? [] : [one]));
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
-  const writable = answers.find(({ closedTo }) => closedTo === "nobody");
+  const writable = responsive.find(({ closedTo }) => closedTo === "nobody");
   const open = [
     writable && `source server ${writable.name} to become read-only. ${writable.closedBy}`,
     // An unresponsive endpoint may have become the primary.
     silent && `source server ${silent.name} to respond or to be removed from the endpoints: ${silent.silent}`,
-    answers.every(({ isReplica }) => isReplica)
+    responsive.every(({ isReplica }) => isReplica)
       ? "a source endpoint that is not a replica: add the source's primary to the endpoints, or stop replication on the source"
       : undefined,
   ].find((why) => why !== undefined);
   return {
-    gtids: formatGtidSet(parseGtidSet(answers.map(({ gtids }) => gtids).join(","))),
+    gtids: formatGtidSet(parseGtidSet(responsive.map(({ gtids }) => gtids).join(","))),
     isWritable: writable !== undefined,
-    isSealed: answers.every(({ closedTo }) => closedTo === "all"),
+    isSealed: responsive.every(({ closedTo }) => closedTo === "all"),
     ...(open !== undefined && { open }),
   };
 }

@@ -1,11 +1,11 @@
 /** Verifies the checksums that InnoDB stores in a page, for every value of innodb_checksum_algorithm. */
 
-export const PAGE_HEADER_BYTES = 38;
+export const INNODB_PAGE_HEADER_BYTES = 38;
 const TRAILER_BYTES = 8;
 /** What innodb_checksum_algorithm=none writes. */
 const NO_CHECKSUM = 0xdeadbeef;
 
-export type ChecksumResult = "valid" | "invalid" | "absent";
+export type PageChecksumResult = "valid" | "invalid" | "absent";
 
 /** Eight tables of 256 entries, so that one iteration consumes eight bytes. */
 const CRC_TABLES = new Int32Array(8 * 256).map((_, index) => {
@@ -52,11 +52,11 @@ const combinedCrc = (parts: readonly Buffer[]): number =>
   parts.reduce((sum, part) => sum ^ crc32c(part), 0) >>> 0;
 
 /** Checks an uncompressed page. Its trailer holds a second checksum and the low half of its LSN. */
-export function verifyChecksum(page: Buffer): ChecksumResult {
+export function verifyPageChecksum(page: Buffer): PageChecksumResult {
   const trailer = page.length - TRAILER_BYTES;
   if (page.readUInt32BE(20) !== page.readUInt32BE(trailer + 4)) return "invalid";
   const [first, second] = [page.readUInt32BE(0), page.readUInt32BE(trailer)];
-  const [header, body] = [page.subarray(4, 26), page.subarray(PAGE_HEADER_BYTES, trailer)];
+  const [header, body] = [page.subarray(4, 26), page.subarray(INNODB_PAGE_HEADER_BYTES, trailer)];
   if (first === second && first === combinedCrc([header, body])) return "valid";
   if (first === second && first === NO_CHECKSUM) return "absent";
   const isFolded = second === fold(page.subarray(0, 26)) && first === (fold(header) + fold(body)) >>> 0;
@@ -64,7 +64,7 @@ export function verifyChecksum(page: Buffer): ChecksumResult {
 }
 
 /** Checks a page of ROW_FORMAT=COMPRESSED, which has no trailer. */
-export function verifyCompressedChecksum(page: Buffer): ChecksumResult {
+export function verifyCompressedPageChecksum(page: Buffer): PageChecksumResult {
   const stored = page.readUInt32BE(0);
   const parts = [page.subarray(4, 16), page.subarray(24, 26), page.subarray(34)];
   if (stored === combinedCrc(parts)) return "valid";

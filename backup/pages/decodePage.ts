@@ -1,32 +1,34 @@
 /** Reverses encryption and transparent page compression, which InnoDB applies after the checksum. */
 import { createDecipheriv } from "node:crypto";
 import { inflateSync } from "node:zlib";
-import { PAGE_HEADER_BYTES } from "./checksums";
+import { INNODB_PAGE_HEADER_BYTES } from "./checksums";
 
 /** Offsets in the page header. The last four are used only while a page is encrypted or compressed. */
-const AT = { type: 24, algorithm: 27, originalType: 28, originalBytes: 30, compressedBytes: 32 };
+const OFFSET = { type: 24, algorithm: 27, originalType: 28, originalBytes: 30, compressedBytes: 32 };
 const TYPE = { compressed: 14, encrypted: 15, compressedAndEncrypted: 16, encryptedRtree: 17, rtree: 17854 };
 const [ZLIB, LZ4] = [1, 2];
 const AES_BLOCK = 16;
 
 export const isEncryptedPage = (page: Buffer): boolean =>
-  [TYPE.encrypted, TYPE.compressedAndEncrypted, TYPE.encryptedRtree].includes(page.readUInt16BE(AT.type));
+  [TYPE.encrypted, TYPE.compressedAndEncrypted, TYPE.encryptedRtree].includes(page.readUInt16BE(OFFSET.type));
 
 /**
  * @param key the tablespace's key and IV, 32 bytes each
  * @returns the page as it was checksummed, or undefined if it cannot be decoded. The input is not changed.
  */
-export function decodePage(stored: Buffer, key: Buffer | undefined): Buffer | undefined {
+export function decodeInnodbPage(stored: Buffer, key: Buffer | undefined): Buffer | undefined {
   const page = isEncryptedPage(stored) ? key && decrypt(stored, key) : stored;
-  return page?.readUInt16BE(AT.type) === TYPE.compressed ? decompress(page) : page;
+  return page?.readUInt16BE(OFFSET.type) === TYPE.compressed ? decompress(page) : page;
 }
 
 function decrypt(stored: Buffer, key: Buffer): Buffer {
   const page = Buffer.from(stored);
-  const type = page.readUInt16BE(AT.type);
+  const type = page.readUInt16BE(OFFSET.type);
   const isCompressed = type === TYPE.compressedAndEncrypted;
-  const length = isCompressed ? Math.max(page.readUInt16BE(AT.compressedBytes), 2 * AES_BLOCK) : page.length;
-  const body = page.subarray(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + length);
+  const length = isCompressed
+    ? Math.max(page.readUInt16BE(OFFSET.compressedBytes), 2 * AES_BLOCK)
+    : page.length;
+  const body = page.subarray(INNODB_PAGE_HEADER_BYTES, INNODB_PAGE_HEADER_BYTES + length);
   const decryptInPlace = (blocks: Buffer): void => {
     const cipher = createDecipheriv("aes-256-cbc", key.subarray(0, 32), key.subarray(32, 32 + AES_BLOCK));
     cipher.setAutoPadding(false).update(blocks).copy(blocks);
@@ -35,22 +37,25 @@ function decrypt(stored: Buffer, key: Buffer): Buffer {
   const remainder = body.length % AES_BLOCK;
   if (remainder > 0) decryptInPlace(body.subarray(-2 * AES_BLOCK));
   decryptInPlace(body.subarray(0, body.length - remainder));
-  const originalType = type === TYPE.encryptedRtree ? TYPE.rtree : page.readUInt16BE(AT.originalType);
-  page.writeUInt16BE(isCompressed ? TYPE.compressed : originalType, AT.type);
+  const originalType = type === TYPE.encryptedRtree ? TYPE.rtree : page.readUInt16BE(OFFSET.originalType);
+  page.writeUInt16BE(isCompressed ? TYPE.compressed : originalType, OFFSET.type);
   return page;
 }
 
 function decompress(stored: Buffer): Buffer | undefined {
-  const length = stored.length - PAGE_HEADER_BYTES;
-  if (stored.readUInt16BE(AT.originalBytes) !== length) return undefined;
+  const length = stored.length - INNODB_PAGE_HEADER_BYTES;
+  if (stored.readUInt16BE(OFFSET.originalBytes) !== length) return undefined;
   const input = stored.subarray(
-    PAGE_HEADER_BYTES,
-    PAGE_HEADER_BYTES + stored.readUInt16BE(AT.compressedBytes),
+    INNODB_PAGE_HEADER_BYTES,
+    INNODB_PAGE_HEADER_BYTES + stored.readUInt16BE(OFFSET.compressedBytes),
   );
-  const body = { [ZLIB]: inflate, [LZ4]: decodeLz4Block }[stored.readUInt8(AT.algorithm)]?.(input, length);
+  const body = { [ZLIB]: inflate, [LZ4]: decodeLz4Block }[stored.readUInt8(OFFSET.algorithm)]?.(
+    input,
+    length,
+  );
   if (body?.length !== length) return undefined;
-  const page = Buffer.concat([stored.subarray(0, PAGE_HEADER_BYTES), body]);
-  page.writeUInt16BE(stored.readUInt16BE(AT.originalType), AT.type);
+  const page = Buffer.concat([stored.subarray(0, INNODB_PAGE_HEADER_BYTES), body]);
+  page.writeUInt16BE(stored.readUInt16BE(OFFSET.originalType), OFFSET.type);
   return page;
 }
 

@@ -1,9 +1,13 @@
 import { expect, test } from "vitest";
-import { readTablespace, sampleMasterKeys, TABLESPACES } from "../../test/samples/tablespaces";
+import {
+  readSampleTablespace,
+  sampleMasterKeys,
+  SAMPLE_TABLESPACE_PAGE_SIZES,
+} from "../../test/samples/tablespaces";
 import { crc32c } from "./checksums";
 import { checkTablespace } from "./tablespace";
 
-const PAGE = TABLESPACES.plain;
+const PAGE = SAMPLE_TABLESPACE_PAGE_SIZES.plain;
 const check = (file: Buffer) => checkTablespace([file], sampleMasterKeys);
 
 test("computes the standard check value of CRC-32C", () => {
@@ -11,13 +15,13 @@ test("computes the standard check value of CRC-32C", () => {
 });
 
 test("accepts an intact tablespace, including its unused pages", async () => {
-  expect(await check(readTablespace("plain"))).toEqual({ verified: 5, withoutChecksum: 0 });
+  expect(await check(readSampleTablespace("plain"))).toEqual({ verified: 5, withoutChecksum: 0 });
 });
 
-test.each(Object.entries(TABLESPACES))(
+test.each(Object.entries(SAMPLE_TABLESPACE_PAGE_SIZES))(
   "%s: verifies each page and finds a flipped bit in it",
   async (name, pageBytes) => {
-    const file = readTablespace(name);
+    const file = readSampleTablespace(name);
     expect((await check(file)).verified).toBe(5);
     for (let page = 0; page < 5; page += 1) {
       const damaged = Buffer.from(file);
@@ -36,13 +40,13 @@ test.each<[string, string, number, (file: Buffer) => Buffer]>([
   ["an empty file", "header", 0, (file) => file.subarray(0, 0)],
   ["an impossible page size", "header", 0, (file) => file.fill(0xff, 54, 58)],
 ])("reports %s", async (_, fault, page, damage) => {
-  expect((await check(damage(readTablespace("plain")))).corrupt).toMatchObject({ page, fault });
+  expect((await check(damage(readSampleTablespace("plain")))).corrupt).toMatchObject({ page, fault });
 });
 
 test.each([undefined, Buffer.alloc(32)])(
   "does not pass encrypted pages without their master key (%#)",
   async (key) => {
-    const { corrupt } = await checkTablespace([readTablespace("encrypted-lz4")], () => key);
+    const { corrupt } = await checkTablespace([readSampleTablespace("encrypted-lz4")], () => key);
     expect(corrupt).toEqual({ page: 1, fault: "key" });
   },
 );

@@ -1,10 +1,10 @@
 /** Checks the pages of one InnoDB tablespace, given as a stream of bytes. It does no I/O of its own. */
 import { createDecipheriv } from "node:crypto";
-import { crc32c, verifyChecksum, verifyCompressedChecksum } from "./checksums";
-import { decodePage, isEncryptedPage } from "./decodePage";
+import { crc32c, verifyPageChecksum, verifyCompressedPageChecksum } from "./checksums";
+import { decodeInnodbPage, isEncryptedPage } from "./decodePage";
 
 /** Returns the master key with this name from the keyring. */
-export type MasterKeys = (name: string) => Buffer | undefined;
+export type MasterKeyLookup = (name: string) => Buffer | undefined;
 
 export interface CorruptPage {
   readonly page: number;
@@ -13,7 +13,7 @@ export interface CorruptPage {
   readonly indexId?: bigint;
 }
 
-export interface TablespaceResult {
+export interface TablespaceCheckResult {
   readonly verified: number;
   /** Pages written with innodb_checksum_algorithm=none. */
   readonly withoutChecksum: number;
@@ -22,7 +22,7 @@ export interface TablespaceResult {
 }
 
 /** Offsets in a page. The fields from `spaceId` to `flags` exist in page 0 only. */
-const AT = {
+const OFFSET = {
   number: 4,
   type: 24,
   pageSpaceId: 34,
@@ -33,7 +33,7 @@ const AT = {
   extents: 150,
 };
 /** Offsets in an extent descriptor. The bitmap has two bits per page, and the lower one means "free". */
-const EXTENT_AT = { state: 20, bitmap: 24 };
+const EXTENT_OFFSET = { state: 20, bitmap: 24 };
 const INDEX_PAGE_TYPES = [17854, 17855];
 /** Undo tablespaces take their IDs from the top of the range. The `mysql` tablespace is above them. */
 const UNDO_IDS = { first: 0xf000_0000, last: 0xffff_ffef };
@@ -52,17 +52,17 @@ interface Layout {
 }
 
 function parseLayout(header: Buffer): Layout | undefined {
-  const flags = header.readUInt32BE(AT.flags);
+  const flags = header.readUInt32BE(OFFSET.flags);
   const [compressedShift, shift] = [(flags >> 1) & 15, (flags >> 6) & 15 || 5];
   if (shift < 3 || shift > 7 || compressedShift > Math.min(shift, 5)) return undefined;
   const extentPages = Math.max(64, 2 ** 20 / (512 << shift));
   return {
-    spaceId: header.readUInt32BE(AT.spaceId),
+    spaceId: header.readUInt32BE(OFFSET.spaceId),
     pageBytes: 512 << (compressedShift || shift),
     isCompressed: compressedShift > 0,
     extentPages,
-    descriptorBytes: EXTENT_AT.bitmap + extentPages / 4,
-    freeLimit: header.readUInt32BE(AT.freeLimit),
+    descriptorBytes: EXTENT_OFFSET.bitmap + extentPages / 4,
+    freeLimit: header.readUInt32BE(OFFSET.freeLimit),
   };
 }
 
@@ -70,9 +70,9 @@ function parseLayout(header: Buffer): Layout | undefined {
  * Page 0 holds, after its extent descriptors: a marker (3 bytes), the master key's number (4) and server
  * UUID (36), the encrypted tablespace key and IV (64), and their checksum (4).
  */
-function unwrapKey(firstPage: Buffer, layout: Layout, masterKeys: MasterKeys): Buffer | undefined {
+function unwrapKey(firstPage: Buffer, layout: Layout, masterKeys: MasterKeyLookup): Buffer | undefined {
   const info = firstPage.subarray(
-    AT.extents + (layout.descriptorBytes * layout.pageBytes) / layout.extentPages,
+    OFFSET.extents + (layout.descriptorBytes * layout.pageBytes) / layout.extentPages,
   );
   if (info.toString("latin1", 0, 3) !== "lCC") return undefined;
   const master = masterKeys(`INNODBKey-${info.toString("latin1", 7, 43)}-${info.readUInt32BE(3)}`);
@@ -93,7 +93,7 @@ class PageScanner {
 
   constructor(
     readonly layout: Layout,
-    private readonly masterKeys: MasterKeys,
+    private readonly masterKeys: MasterKeyLookup,
   ) {}
 
   check(stored: Buffer): CorruptPage | undefined {
@@ -104,23 +104,23 @@ class PageScanner {
     if (stored.equals(ZEROS.subarray(0, pageBytes)))
       return this.mustExist(page) ? { page, fault: "zeroed" } : undefined;
     if (isEncryptedPage(stored) && this.key === undefined) return { page, fault: "key" };
-    const decoded = decodePage(stored, this.key);
+    const decoded = decodeInnodbPage(stored, this.key);
     return decoded === undefined ? { page, fault: "checksum" } : this.checkDecoded(page, decoded);
   }
 
   private checkDecoded(page: number, decoded: Buffer): CorruptPage | undefined {
     const { spaceId, pageBytes, isCompressed } = this.layout;
-    const result = (isCompressed ? verifyCompressedChecksum : verifyChecksum)(decoded);
+    const result = (isCompressed ? verifyCompressedPageChecksum : verifyPageChecksum)(decoded);
     if (result === "invalid") {
-      const isIndexPage = INDEX_PAGE_TYPES.includes(decoded.readUInt16BE(AT.type));
+      const isIndexPage = INDEX_PAGE_TYPES.includes(decoded.readUInt16BE(OFFSET.type));
       return {
         page,
         fault: "checksum",
-        ...(isIndexPage && { indexId: decoded.readBigUInt64BE(AT.indexId) }),
+        ...(isIndexPage && { indexId: decoded.readBigUInt64BE(OFFSET.indexId) }),
       };
     }
     const isInPlace =
-      decoded.readUInt32BE(AT.number) === page && decoded.readUInt32BE(AT.pageSpaceId) === spaceId;
+      decoded.readUInt32BE(OFFSET.number) === page && decoded.readUInt32BE(OFFSET.pageSpaceId) === spaceId;
     if (!isInPlace && this.mustExist(page)) return { page, fault: "misplaced" };
     if (page === 0) this.key = unwrapKey(decoded, this.layout, this.masterKeys);
     if (page % pageBytes === 0) this.descriptors = decoded;
@@ -137,24 +137,26 @@ class PageScanner {
     // One descriptor page describes as many pages as a page has bytes.
     const index = page % pageBytes;
     if (index === 0) return true;
-    const extent = this.descriptors.subarray(AT.extents + descriptorBytes * Math.floor(index / extentPages));
+    const extent = this.descriptors.subarray(
+      OFFSET.extents + descriptorBytes * Math.floor(index / extentPages),
+    );
     const bit = 2 * (index % extentPages);
-    const isFree = ((extent.readUInt8(EXTENT_AT.bitmap + (bit >> 3)) >> (bit & 7)) & 1) === 1;
-    return extent.readUInt32BE(EXTENT_AT.state) !== 0 && !isFree;
+    const isFree = ((extent.readUInt8(EXTENT_OFFSET.bitmap + (bit >> 3)) >> (bit & 7)) & 1) === 1;
+    return extent.readUInt32BE(EXTENT_OFFSET.state) !== 0 && !isFree;
   }
 }
 
 /** The tablespace must need no crash recovery. Chunks may have any size. @throws only what `chunks` throws */
 export async function checkTablespace(
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
-  masterKeys: MasterKeys,
-): Promise<TablespaceResult> {
+  masterKeys: MasterKeyLookup,
+): Promise<TablespaceCheckResult> {
   let scanner: PageScanner | undefined;
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     if (scanner === undefined) {
-      if (rest.length < AT.extents) continue;
+      if (rest.length < OFFSET.extents) continue;
       const layout = parseLayout(rest);
       if (layout === undefined) break;
       scanner = new PageScanner(layout, masterKeys);

@@ -7,26 +7,26 @@ import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { countGtid, formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
-import { DISABLED_ENGINES } from "../../api/mysql/ownData";
-import { Mysqld, type Options, type Program, type Row } from "../copy/mysqld";
+import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { DISABLED_STORAGE_ENGINES } from "../../api/mysql/ownData";
+import { JobMysqld, type JobMysqldOptions, type JobMysqldConfig, type SqlResultRow } from "../copy/mysqld";
 
 /** A temporary account, because the Job knows none of the passwords in the restored data. */
 const ACCOUNT = "porpoise-replay";
 const ACCOUNT_FILE = "account.sql";
 
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** One idle poll is not enough, because the applier may be about to read the next transaction. */
-const IDLE_LOOKS = 4;
+const MAX_IDLE_POLLS = 4;
 
 /**
  * Uses a member's applier settings (agent/mysqld/config.ts), so that the result is the same. Grant tables
  * stay enabled: without them mysqld loads no components, and a view that calls MD5() could not be created.
  */
-const optionsFor = (folder: string): Options => ({
+const buildApplierOptions = (folder: string): JobMysqldOptions => ({
   skip_replica_start: "ON",
   init_file: join(folder, ACCOUNT_FILE),
-  disabled_storage_engines: DISABLED_ENGINES,
+  disabled_storage_engines: DISABLED_STORAGE_ENGINES,
   replica_exec_mode: "STRICT",
   replica_max_allowed_packet: "1073741824",
   replicate_ignore_table: "mysql.slave_worker_info",
@@ -43,23 +43,23 @@ const optionsFor = (folder: string): Options => ({
   innodb_redo_log_capacity: "256M",
 });
 
-export interface ApplierInput {
+export interface BinlogApplierOptions {
   readonly datadir: string;
   /** The folder for relay logs, which is emptied first. */
   readonly folder: string;
   /** The data format and memory options. */
-  readonly options: Options;
+  readonly options: JobMysqldOptions;
   /** Transactions that must never be applied, now or later. */
   readonly skip: GtidSet;
 }
 
-export class Applier {
+export class BinlogApplier {
   private constructor(
-    private readonly server: Mysqld,
+    private readonly server: JobMysqld,
     private readonly folder: string,
   ) {}
 
-  static async start(program: Program, input: ApplierInput): Promise<Applier> {
+  static async start(program: JobMysqldConfig, input: BinlogApplierOptions): Promise<BinlogApplier> {
     const { datadir, folder, options, skip } = input;
     await rm(folder, { recursive: true, force: true });
     await mkdir(folder, { mode: 0o750 });
@@ -69,11 +69,11 @@ export class Applier {
       `GRANT ALL ON *.* TO '${ACCOUNT}'@localhost WITH GRANT OPTION;`,
     ];
     await writeFile(join(folder, ACCOUNT_FILE), `${account.join("\n")}\n`, { mode: 0o600 });
-    const server = await Mysqld.start({ ...program, account: { user: ACCOUNT, password } }, datadir, {
+    const server = await JobMysqld.start({ ...program, account: { user: ACCOUNT, password } }, datadir, {
       ...options,
-      ...optionsFor(folder),
+      ...buildApplierOptions(folder),
     });
-    const applier = new Applier(server, folder);
+    const applier = new BinlogApplier(server, folder);
     try {
       await rm(join(folder, ACCOUNT_FILE));
       await server.query("RESET REPLICA ALL");
@@ -91,33 +91,34 @@ export class Applier {
    * @param onProgress receives the fraction that has been applied
    * @throws Error with MySQL's message, which names the transaction
    */
-  async apply(logs: readonly string[], gtids: GtidSet, told: (applied: number) => void): Promise<void> {
+  async apply(logs: readonly string[], gtids: GtidSet, onProgress: (applied: number) => void): Promise<void> {
     const { server, folder } = this;
     await writeFile(join(folder, "log.index"), logs.map((name) => `${join(folder, name)}\n`).join(""));
     await server.query(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none', SOURCE_AUTO_POSITION = 0, RELAY_LOG_FILE = '${logs[0] ?? ""}', RELAY_LOG_POS = 4`,
     );
     await server.query("START REPLICA SQL_THREAD");
-    for (let idle = 0; idle < IDLE_LOOKS;) {
-      const seen = await this.look();
-      const left = subtractGtid(gtids, seen.executed);
-      told(1 - countGtid(left) / Math.max(1, countGtid(gtids)));
-      if (left.size === 0) return this.clear();
-      if (seen.failure !== undefined) throw new Error(`binary log replay failed: ${seen.failure}`);
-      idle = seen.isIdle ? idle + 1 : 0;
-      await sleep(LOOK_MS);
+    for (let idle = 0; idle < MAX_IDLE_POLLS;) {
+      const state = await this.readState();
+      const remaining = subtractGtidSet(gtids, state.executed);
+      onProgress(1 - countGtids(remaining) / Math.max(1, countGtids(gtids)));
+      if (remaining.size === 0) return this.clear();
+      if (state.failure !== undefined) throw new Error(`binary log replay failed: ${state.failure}`);
+      idle = state.isIdle ? idle + 1 : 0;
+      await sleep(POLL_INTERVAL_MS);
     }
-    const { executed } = await this.look();
-    const left = subtractGtid(gtids, executed);
-    if (left.size > 0) throw new Error(`binary log replay finished without applying ${formatGtidSet(left)}`);
+    const { executed } = await this.readState();
+    const remaining = subtractGtidSet(gtids, executed);
+    if (remaining.size > 0)
+      throw new Error(`binary log replay finished without applying ${formatGtidSet(remaining)}`);
     return this.clear();
   }
 
-  private async look(): Promise<Seen> {
+  private async readState(): Promise<ApplierState> {
     const [executed] = await this.server.query("SELECT @@GLOBAL.gtid_executed gtids");
     const [status = {}] = await this.server.query("SHOW REPLICA STATUS");
     const workers = await this.server.query(WORKERS);
-    return { executed: parseGtidSet(String(executed?.["gtids"])), ...judged(status, workers) };
+    return { executed: parseGtidSet(String(executed?.["gtids"])), ...evaluateApplierStatus(status, workers) };
   }
 
   /** Resets the channel before removing the files, because mysqld writes to the last one while it is open. */
@@ -144,17 +145,17 @@ export class Applier {
 const WORKERS =
   "SELECT last_error_number number, last_error_message message, applying_transaction applying FROM performance_schema.replication_applier_status_by_worker";
 
-interface Judged {
+interface ApplierStatus {
   /** MySQL's error message. */
   readonly failure?: string;
   /** Everything in the files was read, and nothing is being applied. */
   readonly isIdle: boolean;
 }
 
-type Seen = Judged & { readonly executed: GtidSet };
+type ApplierState = ApplierStatus & { readonly executed: GtidSet };
 
 /** Combines `SHOW REPLICA STATUS` with the workers' status, which names the failed transaction. */
-export function judged(status: Row, workers: readonly Row[]): Judged {
+export function evaluateApplierStatus(status: SqlResultRow, workers: readonly SqlResultRow[]): ApplierStatus {
   const isIdle =
     String(status["Replica_SQL_Running_State"]).includes("has read all relay log") &&
     workers.every(({ applying }) => String(applying ?? "") === "");

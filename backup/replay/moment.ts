@@ -1,14 +1,14 @@
 /** Timestamps with the microsecond precision of binary logs. A Date has only milliseconds. */
 
 /** Microseconds since 1970; exact until the year 2255. */
-export type Micros = number;
+export type EpochMicroseconds = number;
 
 const LATEST_MS = Date.UTC(2255, 0);
 
 const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)?(Z|[+-]\d\d:\d\d)$/i;
 
 /** Parses a timestamp with a time zone, truncating it to microseconds. @throws Error if it is invalid */
-export function parseMoment(text: string): Micros {
+export function parseTimestampMicros(text: string): EpochMicroseconds {
   const found = TIME.exec(text);
   const [, minute = "", seconds = "00", fraction = "", zone = ""] = found ?? [];
   const ms = Date.parse(`${minute}:${seconds}${zone}`.toUpperCase());

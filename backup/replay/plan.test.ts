@@ -3,18 +3,18 @@
  * histories are compared with a naive model that knows every transaction.
  */
 import { describe, expect, test } from "vitest";
-import type { ArchivedPiece } from "../../api/wire/archive";
-import type { Manifest, RestoreTarget } from "../../api/wire/backups";
+import type { ArchiveSegment } from "../../api/wire/archive";
+import type { BackupManifest, RestoreTarget } from "../../api/wire/backups";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import { random, type Random } from "../../testkit/random";
-import type { History } from "./history";
-import { timeOf } from "../binlogs/spool";
-import { parseMoment } from "./moment";
-import { planRestore, type Plan, type Shelf } from "./plan";
+import { createSeededRandom, type RandomNumberSource } from "../../testkit/random";
+import type { ArchiveHistory } from "./history";
+import { formatCommitTime } from "../binlogs/spool";
+import { parseTimestampMicros } from "./moment";
+import { planPointInTimeRecovery, type PointInTimeRecoveryPlan, type BaseBackupCandidates } from "./plan";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
 const B = "bbbbbbbb-0000-4000-8000-000000000002";
-const START = parseMoment("2026-11-21T00:00:00Z");
+const START = parseTimestampMicros("2026-11-21T00:00:00Z");
 const SECOND = 1e6;
 
 interface Committed {
@@ -22,10 +22,10 @@ interface Committed {
   readonly committed: number;
 }
 
-const setOf = (all: readonly Committed[]): string =>
+const formatGtids = (all: readonly Committed[]): string =>
   formatGtidSet(parseGtidSet(all.map(({ gtid }) => gtid).join(",")));
 
-interface World {
+interface Scenario {
   /** Every transaction that the cluster committed, in order. */
   readonly all: readonly Committed[];
   /** The range of transactions in each segment. Transactions between two segments were lost. */
@@ -38,16 +38,21 @@ interface World {
 }
 
 /** Segment 1 starts after the first backup, or at 0. */
-function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & { reads: number } {
-  const make = (at: number): ArchivedPiece => {
+function buildHistory({
+  all,
+  pieces,
+  reachedAt,
+  deleted = [],
+}: Scenario): ArchiveHistory & { reads: number } {
+  const make = (at: number): ArchiveSegment => {
     const [from, to] = pieces[at] ?? [0, 0];
     const held = all.slice(from, to);
     const until = pieces[at - 1]?.[1] ?? from;
-    const times = [held[0], held.at(-1)].map((one) => timeOf(one?.committed ?? 0));
+    const times = [held[0], held.at(-1)].map((one) => formatCommitTime(one?.committed ?? 0));
     const gaps = pieces.slice(0, at + 1).flatMap(([begin], each) => {
       const after = pieces[each - 1]?.[1] ?? begin;
       const number = each + 1;
-      return begin > after ? [{ gtids: setOf(all.slice(after, begin)), until: "", number }] : [];
+      return begin > after ? [{ gtids: formatGtids(all.slice(after, begin)), until: "", number }] : [];
     });
     return {
       ...(gaps.length > 0 && { gaps }),
@@ -56,40 +61,40 @@ function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & {
       data: `${at + 1}.binlog.zst`,
       bytes: 1,
       sha256: "",
-      before: setOf(all.slice(0, until)),
-      gtids: setOf(held),
-      ...(from > until && { lost: setOf(all.slice(until, from)) }),
+      before: formatGtids(all.slice(0, until)),
+      gtids: formatGtids(held),
+      ...(from > until && { lost: formatGtids(all.slice(until, from)) }),
       firstCommit: times[0] ?? "",
       lastCommit: times[1] ?? "",
       serverUuid: A,
       version: "9.7.4",
     };
   };
-  const there = pieces.flatMap((_, at) => (deleted.includes(at + 1) ? [] : [at]));
+  const stored = pieces.flatMap((_, at) => (deleted.includes(at + 1) ? [] : [at]));
   const end = pieces.at(-1)?.[1] ?? 0;
-  const history: History & { reads: number } = {
+  const history: ArchiveHistory & { reads: number } = {
     reads: 0,
-    numbers: there.map((at) => at + 1),
+    numbers: stored.map((at) => at + 1),
     ...(reachedAt !== undefined && {
       reached: {
         format: 1 as const,
-        at: timeOf(reachedAt),
-        gtids: setOf(all.slice(0, end)),
+        at: formatCommitTime(reachedAt),
+        gtids: formatGtids(all.slice(0, end)),
         number: pieces.length,
       },
     }),
-    piece(place: number) {
+    readSegment(place: number) {
       history.reads += 1;
-      return Promise.resolve(make(there[place] ?? -1));
+      return Promise.resolve(make(stored[place] ?? -1));
     },
-    scan({ number }: ArchivedPiece, isBeyond: (one: Committed) => boolean) {
+    scan({ number }: ArchiveSegment, isBeyond: (one: Committed) => boolean) {
       const [from, to] = pieces[number - 1] ?? [0, 0];
       const held = all.slice(from, to);
       const end = held.findIndex(isBeyond);
       const kept = end < 0 ? held : held.slice(0, end);
       const last = kept.at(-1)?.committed;
       return Promise.resolve({
-        gtids: parseGtidSet(setOf(kept)),
+        gtids: parseGtidSet(formatGtids(kept)),
         ...(end >= 0 && { end: 100 + end }),
         ...(last !== undefined && { lastCommit: last }),
       });
@@ -98,23 +103,26 @@ function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & {
   return history;
 }
 
-const endOf = (all: readonly Committed[], count: number): number =>
+const getBackupEndTime = (all: readonly Committed[], count: number): number =>
   (all[count - 1]?.committed ?? START) + SECOND / 2;
 
-function shelfOf({ all, backups }: World): Shelf {
+function buildCandidates({ all, backups }: Scenario): BaseBackupCandidates {
   return {
     paths: backups.map((count) => `id/base/${count}`),
     read(path) {
       const count = Number(path.split("/").at(-1));
-      const endedAt = timeOf(endOf(all, count));
-      const manifest = { gtids: setOf(all.slice(0, count)), endedAt } as Manifest;
+      const endedAt = formatCommitTime(getBackupEndTime(all, count));
+      const manifest = { gtids: formatGtids(all.slice(0, count)), endedAt } as BackupManifest;
       return Promise.resolve({ path, manifest });
     },
   };
 }
 
-const plan = (world: World, to: RestoreTarget, skip = ""): Promise<Plan> =>
-  planRestore(historyOf(world), shelfOf(world), { to, skip: parseGtidSet(skip) });
+const plan = (scenario: Scenario, to: RestoreTarget, skip = ""): Promise<PointInTimeRecoveryPlan> =>
+  planPointInTimeRecovery(buildHistory(scenario), buildCandidates(scenario), {
+    to,
+    skip: parseGtidSet(skip),
+  });
 
 /** Builds transactions committed at these seconds: the first ten by server A and the rest by B. */
 const at = (...seconds: readonly number[]): Committed[] =>
@@ -122,23 +130,23 @@ const at = (...seconds: readonly number[]): Committed[] =>
     gtid: each < 10 ? `${A}:${each + 1}` : `${B}:${each - 9}`,
     committed: START + second * SECOND,
   }));
-const time = (second: number): RestoreTarget => ({ time: timeOf(START + second * SECOND) });
+const time = (second: number): RestoreTarget => ({ time: formatCommitTime(START + second * SECOND) });
 
 /**
  * 15 transactions, one per second, with a failover after the tenth. The backups contain the first 2 and the
  * first 8, and each segment contains 3.
  */
-const USUAL: World = {
+const USUAL: Scenario = {
   all: at(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
   pieces: [2, 5, 8, 11].map((from) => [from, from + 3]),
   backups: [2, 8],
   reachedAt: START + 3_600 * SECOND,
 };
-const GAP: World = { ...USUAL, pieces: [[2, 5], [5, 8], [10, 12], [12, 14]], backups: [2] }; // prettier-ignore
+const GAP: Scenario = { ...USUAL, pieces: [[2, 5], [5, 8], [10, 12], [12, 14]], backups: [2] }; // prettier-ignore
 
 interface Case {
   readonly name: string;
-  readonly world?: World;
+  readonly world?: Scenario;
   readonly to: RestoreTarget;
   readonly skip?: string;
   /** The expected number of transactions, size of the base backup, segment numbers and stop offset. */
@@ -192,16 +200,21 @@ const CASES: readonly Case[] = [
 
 test.each(CASES)(
   "plans a recovery to $name",
-  async ({ world = USUAL, to, skip, is: [count, base, pieces, end] }) => {
+  async ({ world: scenario = USUAL, to, skip, is: [count, base, pieces, end] }) => {
     // For an empty archive, `reached.json` records the cluster's GTID set.
     const known =
-      world.pieces.length > 0 ? world : { ...world, pieces: [[world.all.length, world.all.length] as const] };
-    const history = historyOf(known);
+      scenario.pieces.length > 0
+        ? scenario
+        : { ...scenario, pieces: [[scenario.all.length, scenario.all.length] as const] };
+    const history = buildHistory(known);
     const own =
-      world.pieces.length > 0
+      scenario.pieces.length > 0
         ? history
         : { ...history, numbers: [], reached: { ...history.reached!, number: 0 } };
-    const found = await planRestore(own, shelfOf(world), { to, skip: parseGtidSet(skip ?? "") });
+    const found = await planPointInTimeRecovery(own, buildCandidates(scenario), {
+      to,
+      skip: parseGtidSet(skip ?? ""),
+    });
     expect({
       gtids: formatGtidSet(found.gtids),
       base: found.base.path,
@@ -209,7 +222,7 @@ test.each(CASES)(
       end: found.end,
       skipped: formatGtidSet(found.skipped),
     }).toEqual({
-      gtids: setOf(world.all.slice(0, count)),
+      gtids: formatGtids(scenario.all.slice(0, count)),
       base: `id/base/${base}`,
       pieces,
       end,
@@ -224,7 +237,7 @@ test("reports the time of the last replayed commit as restoredTo", async () => {
   expect((await plan(USUAL, { latest: true })).restoredTo).toBe("2026-11-21T00:00:14.000000Z");
 });
 
-const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp, world?: World])[] = [
+const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp, world?: Scenario])[] = [
   [
     "the target is after the end of the archive",
     time(4_000),
@@ -277,8 +290,8 @@ const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp
   ["there is no backup", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
 ];
 
-test.each(REFUSED)("rejects a recovery when %s", async (_, to, says, world = USUAL) => {
-  await expect(plan(world, to)).rejects.toThrow(says);
+test.each(REFUSED)("rejects a recovery when %s", async (_, to, message, scenario = USUAL) => {
+  await expect(plan(scenario, to)).rejects.toThrow(message);
 });
 
 test("rejects skipping a transaction that is not archived or is in every backup", async () => {
@@ -296,17 +309,20 @@ test("reads only a few dozen of 2,000 segments to plan a recovery", async () => 
     committed: START + each * SECOND,
   }));
   const pieces = Array.from({ length: 2_000 }, (_, each) => [each * 2, each * 2 + 2] as const);
-  const world = { all, pieces, backups: [3_000], reachedAt: START + 4_000 * SECOND };
-  const history = historyOf(world);
-  const found = await planRestore(history, shelfOf(world), { to: time(3_011), skip: parseGtidSet("") });
+  const scenario = { all, pieces, backups: [3_000], reachedAt: START + 4_000 * SECOND };
+  const history = buildHistory(scenario);
+  const found = await planPointInTimeRecovery(history, buildCandidates(scenario), {
+    to: time(3_011),
+    skip: parseGtidSet(""),
+  });
   expect([found.pieces.length, history.reads < 60]).toEqual([6, true]);
 });
 
 describe("generated histories", () => {
   const SEEDS = Number(process.env["PLAN_RUNS"] ?? 400);
-  const below = (next: Random, count: number): number => Math.floor(next() * count);
+  const below = (next: RandomNumberSource, count: number): number => Math.floor(next() * count);
 
-  function worldOf(next: Random): World {
+  function generateScenario(next: RandomNumberSource): Scenario {
     let now = START;
     let [server, number] = [A, 0];
     const last = new Map<string, number>();
@@ -337,8 +353,11 @@ describe("generated histories", () => {
    * Returns the number of transactions that the cluster had at that time, or undefined if it is not
    * restorable.
    */
-  function expected({ all, pieces, backups, deleted = [] }: World, moment: number): number | undefined {
-    const count = all.filter(({ committed }) => committed <= moment).length;
+  function expected(
+    { all, pieces, backups, deleted = [] }: Scenario,
+    targetTime: number,
+  ): number | undefined {
+    const count = all.filter(({ committed }) => committed <= targetTime).length;
     const archived = new Set(
       pieces.flatMap(([from, to], each) =>
         deleted.includes(each + 1) ? [] : Array.from({ length: to - from }, (_, one) => from + one),
@@ -354,30 +373,35 @@ describe("generated histories", () => {
   test(`the plan contains exactly the transactions committed by the target time (${SEEDS} seeds)`, async () => {
     let [planned, refused] = [0, 0];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const next = random(seed);
-      const world = worldOf(next);
-      const moment = START + below(next, (world.reachedAt ?? 0) - START);
-      const count = expected(world, moment);
-      const found = await plan(world, { time: timeOf(moment) }).catch((error: Error) => error);
+      const next = createSeededRandom(seed);
+      const scenario = generateScenario(next);
+      const targetTime = START + below(next, (scenario.reachedAt ?? 0) - START);
+      const count = expected(scenario, targetTime);
+      const found = await plan(scenario, { time: formatCommitTime(targetTime) }).catch(
+        (error: Error) => error,
+      );
       if (found instanceof Error) {
         refused += 1;
-        expect([seed, count === undefined || isAtSeam(world, moment), found.message]).toEqual([
+        expect([seed, count === undefined || isAtSeam(scenario, targetTime), found.message]).toEqual([
           ...[seed, true, found.message],
         ]);
         continue;
       }
       planned += 1;
-      expect([seed, formatGtidSet(found.gtids)]).toEqual([seed, setOf(world.all.slice(0, count ?? -1))]);
+      expect([seed, formatGtidSet(found.gtids)]).toEqual([
+        seed,
+        formatGtids(scenario.all.slice(0, count ?? -1)),
+      ]);
     }
     expect([planned > SEEDS / 4, refused > SEEDS / 20]).toEqual([true, true]);
   });
 
   /** Checks whether the time lies between two commits that no segment shows to be consecutive. */
-  function isAtSeam({ all, pieces, deleted = [] }: World, moment: number): boolean {
-    const count = all.filter(({ committed }) => committed <= moment).length;
-    const there = pieces.filter((_, each) => !deleted.includes(each + 1));
-    return there.some(([from], each) => {
-      const until = there[each - 1]?.[1] ?? 0;
+  function isAtSeam({ all, pieces, deleted = [] }: Scenario, targetTime: number): boolean {
+    const count = all.filter(({ committed }) => committed <= targetTime).length;
+    const stored = pieces.filter((_, each) => !deleted.includes(each + 1));
+    return stored.some(([from], each) => {
+      const until = stored[each - 1]?.[1] ?? 0;
       return (each === 0 || from !== until) && until <= count && count <= from;
     });
   }

@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { formatGtidSet } from "../../api/mysql/gtid";
-import { timeOf } from "../binlogs/spool";
-import { judged } from "./applier";
-import { parseMoment } from "./moment";
-import { scanPiece, transactionsOf, type Placed } from "./transactions";
+import { formatCommitTime } from "../binlogs/spool";
+import { evaluateApplierStatus } from "./applier";
+import { parseTimestampMicros } from "./moment";
+import { scanBinlogSegment, readBinlogTransactions, type BinlogTransactionExtent } from "./transactions";
 
 const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
 /** Written by mysqld 9.7.4. */
@@ -16,15 +16,15 @@ async function* inChunks(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
-async function all(size: number): Promise<Placed[]> {
-  const found: Placed[] = [];
-  for await (const one of transactionsOf(inChunks(FILE, size))) found.push(one);
+async function readAll(size: number): Promise<BinlogTransactionExtent[]> {
+  const found: BinlogTransactionExtent[] = [];
+  for await (const one of readBinlogTransactions(inChunks(FILE, size))) found.push(one);
   return found;
 }
 
 describe("segment scanning", () => {
   test("finds tagged and untagged transactions however the stream is split", async () => {
-    const whole = await all(FILE.length);
+    const whole = await readAll(FILE.length);
     expect(whole.map(({ gtid, offset, end }) => [gtid.replace(SERVER, "own"), offset, end])).toEqual([
       ["own:1", 158, 334],
       ["own:2", 334, 528],
@@ -32,23 +32,25 @@ describe("segment scanning", () => {
       ["own:foo:1", 793, 1_058],
       ["aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7", 1_058, expect.any(Number)],
     ]);
-    for (const size of [1, 7, 100]) expect(await all(size)).toEqual(whole);
+    for (const size of [1, 7, 100]) expect(await readAll(size)).toEqual(whole);
   });
 
   test("stops at the first transaction beyond the target", async () => {
-    const [first, second, third] = await all(FILE.length);
-    const scan = (until?: Placed) =>
-      scanPiece(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(({ gtids, ...more }) => ({
-        gtids: formatGtidSet(gtids).replace(SERVER, "own"),
-        ...more,
-      }));
+    const [first, second, third] = await readAll(FILE.length);
+    const scan = (until?: BinlogTransactionExtent) =>
+      scanBinlogSegment(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(
+        ({ gtids, ...more }) => ({
+          gtids: formatGtidSet(gtids).replace(SERVER, "own"),
+          ...more,
+        }),
+      );
     expect(await scan(third)).toEqual({ gtids: "own:1-2", end: 528, lastCommit: second?.committed });
     expect(await scan(first)).toEqual({ gtids: "", end: 158 });
     expect((await scan()).end).toBeUndefined();
   });
 
   test("rejects data that is not a binary log", async () => {
-    await expect(scanPiece(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
+    await expect(scanBinlogSegment(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
       /not a binary log/,
     );
   });
@@ -59,18 +61,20 @@ test.each([
   ["2026-11-13T02:30:00.1234567+02:00", "2026-11-13T00:30:00.123456Z"],
   ["2026-11-13T02:30Z", "2026-11-13T02:30:00.000000Z"],
   ["2026-11-13t02:30:59.5z", "2026-11-13T02:30:59.500000Z"],
-])("parses the timestamp %s", (text, is) => expect(timeOf(parseMoment(text))).toBe(is));
+])("parses the timestamp %s", (text, is) => expect(formatCommitTime(parseTimestampMicros(text))).toBe(is));
 
 test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])(
   "rejects %s as a timestamp",
   (text) => {
-    expect(() => parseMoment(text)).toThrow(/is not a valid timestamp with a time zone\. Use the form/);
+    expect(() => parseTimestampMicros(text)).toThrow(
+      /is not a valid timestamp with a time zone\. Use the form/,
+    );
   },
 );
 
 test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])(
   "rejects %s, which cannot be represented in microseconds",
-  (text) => expect(() => parseMoment(text)).toThrow("is out of range. Use a year from 1685 to 2254"),
+  (text) => expect(() => parseTimestampMicros(text)).toThrow("is out of range. Use a year from 1685 to 2254"),
 );
 
 const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
@@ -105,5 +109,5 @@ test.each([
     { isIdle: false, failure: "the applier stopped without an error message" },
   ],
 ])("evaluates the applier's status when %s", (_, status, workers, is) =>
-  expect(judged(status, workers)).toEqual(is),
+  expect(evaluateApplierStatus(status, workers)).toEqual(is),
 );

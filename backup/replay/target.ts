@@ -2,26 +2,33 @@
  * Resolves the time or transaction that the user requested to a GTID set and a position in the archive. Log
  * order decides, because members' clocks differ.
  */
-import type { ArchivedPiece } from "../../api/wire/archive";
+import type { ArchiveSegment } from "../../api/wire/archive";
 import type { RestoreTarget } from "../../api/wire/backups";
 import {
-  containsGtid,
-  countGtid,
-  EMPTY,
+  containsGtidSet,
+  countGtids,
+  EMPTY_GTID_SET,
   formatGtidSet,
   hasGtid,
   parseGtidSet,
-  subtractGtid,
-  unionGtid,
+  subtractGtidSet,
+  unionGtidSets,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import { knownAfter } from "../binlogs/beginning";
-import { timeOf } from "../binlogs/spool";
-import { knownBefore } from "../binlogs/archiveProgress";
-import { firstPlace, follows, stretchesOf, type Committed, type History, type Scanned } from "./history";
-import { parseMoment, type Micros } from "./moment";
+import { getGtidsAfterSegment } from "../binlogs/beginning";
+import { formatCommitTime } from "../binlogs/spool";
+import { getGtidsBeforeSegment } from "../binlogs/archiveProgress";
+import {
+  findFirstSegmentIndex,
+  followsPreviousSegment,
+  splitArchiveAtGaps,
+  type ArchivedCommit,
+  type ArchiveHistory,
+  type SegmentScanResult,
+} from "./history";
+import { parseTimestampMicros, type EpochMicroseconds } from "./moment";
 
-export interface Target {
+export interface ResolvedRecoveryTarget {
   /** The exact set that the restored server will have executed. */
   readonly gtids: GtidSet;
   /** The index of the first segment that is not needed. */
@@ -29,137 +36,161 @@ export interface Target {
   /** The byte offset at which to stop in the last segment. Absent if all of it is needed. */
   readonly end?: number;
   /** The commit time of the last transaction. Absent if it precedes the archive. */
-  readonly lastCommit?: Micros;
+  readonly lastCommit?: EpochMicroseconds;
   /**
    * Set to the target time if the archive does not show when the cluster reached this GTID set. The target is
    * then valid only if a backup with exactly this set had finished by that time.
    */
-  readonly unprovenAt?: Micros;
+  readonly unprovenAt?: EpochMicroseconds;
 }
 
 /** @throws Error if the target is not in the archive */
-export async function findTarget(history: History, to: RestoreTarget): Promise<Target> {
-  if (to.time !== undefined) return atMoment(history, parseMoment(to.time));
-  if (to.gtid !== undefined) return upTo(history, parseGtidSet(to.gtid));
-  if (to.beforeGtid !== undefined) return before(history, parseGtidSet(to.beforeGtid));
-  return everything(history);
+export async function resolveRecoveryTarget(
+  history: ArchiveHistory,
+  to: RestoreTarget,
+): Promise<ResolvedRecoveryTarget> {
+  if (to.time !== undefined) return resolveTime(history, parseTimestampMicros(to.time));
+  if (to.gtid !== undefined) return resolveGtid(history, parseGtidSet(to.gtid));
+  if (to.beforeGtid !== undefined) return resolveBeforeGtid(history, parseGtidSet(to.beforeGtid));
+  return resolveLatest(history);
 }
 
-async function atMoment(history: History, moment: Micros): Promise<Target> {
+async function resolveTime(
+  history: ArchiveHistory,
+  moment: EpochMicroseconds,
+): Promise<ResolvedRecoveryTarget> {
   const { length } = history.numbers;
-  const place = await firstPlace(history, [0, length], ({ lastCommit }) => parseMoment(lastCommit) > moment);
+  const place = await findFirstSegmentIndex(
+    history,
+    [0, length],
+    ({ lastCommit }) => parseTimestampMicros(lastCommit) > moment,
+  );
   if (place < length)
-    return within(history, place, { isBeyond: ({ committed }) => committed > moment, moment });
-  const known = await knownUntil(history);
+    return resolveWithinSegment(history, place, { isBeyond: ({ committed }) => committed > moment, moment });
+  const known = await getLatestArchivedTime(history);
   if (known === undefined || moment > known)
     throw new Error(
-      `${timeOf(moment)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${timeOf(known)}`}. Choose an earlier time, or set latest: true`,
+      `${formatCommitTime(moment)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${formatCommitTime(known)}`}. Choose an earlier time, or set latest: true`,
     );
-  const all = await everything(history);
+  const all = await resolveLatest(history);
   return length === 0 ? { ...all, unprovenAt: moment } : all;
 }
 
 /** While the cluster is idle, the checkpoint extends the archive beyond its last commit. */
-async function knownUntil(history: History): Promise<Micros | undefined> {
-  const last = await lastPiece(history);
+async function getLatestArchivedTime(history: ArchiveHistory): Promise<EpochMicroseconds | undefined> {
+  const last = await readLastSegment(history);
   const known = [history.reached?.at, last?.lastCommit].flatMap((text) =>
-    text === undefined ? [] : parseMoment(text),
+    text === undefined ? [] : parseTimestampMicros(text),
   );
   return known.length === 0 ? undefined : Math.max(...known);
 }
 
-const lastPiece = async (history: History): Promise<ArchivedPiece | undefined> =>
-  history.numbers.length === 0 ? undefined : history.piece(history.numbers.length - 1);
+const readLastSegment = async (history: ArchiveHistory): Promise<ArchiveSegment | undefined> =>
+  history.numbers.length === 0 ? undefined : history.readSegment(history.numbers.length - 1);
 
-async function everything(history: History): Promise<Target> {
+async function resolveLatest(history: ArchiveHistory): Promise<ResolvedRecoveryTarget> {
   const { numbers, reached } = history;
-  const last = await lastPiece(history);
+  const last = await readLastSegment(history);
   // The checkpoint reveals missing segments at the end, unless it is older than the last segment.
-  const told = reached && reached.number >= (last?.number ?? 0) ? parseGtidSet(reached.gtids) : EMPTY;
-  const gtids = unionGtid(last ? knownAfter(last) : EMPTY, told);
-  return { gtids, places: numbers.length, ...(last && { lastCommit: parseMoment(last.lastCommit) }) };
+  const checkpointed =
+    reached && reached.number >= (last?.number ?? 0) ? parseGtidSet(reached.gtids) : EMPTY_GTID_SET;
+  const gtids = unionGtidSets(last ? getGtidsAfterSegment(last) : EMPTY_GTID_SET, checkpointed);
+  return {
+    gtids,
+    places: numbers.length,
+    ...(last && { lastCommit: parseTimestampMicros(last.lastCommit) }),
+  };
 }
 
 /** Returns every GTID that the archive accounts for. */
-export const knownTransactions = async (history: History): Promise<GtidSet> =>
-  (await everything(history)).gtids;
+export const readArchiveGtidSet = async (history: ArchiveHistory): Promise<GtidSet> =>
+  (await resolveLatest(history)).gtids;
 
-async function upTo(history: History, wanted: GtidSet): Promise<Target> {
-  const { place, here } = await pieceOf(history, wanted);
-  let left = countGtid(here);
+async function resolveGtid(history: ArchiveHistory, wanted: GtidSet): Promise<ResolvedRecoveryTarget> {
+  const { place, here } = await findSegment(history, wanted);
+  let left = countGtids(here);
   // Stops at the transaction after the last requested one.
-  const isBeyond = ({ gtid }: Committed): boolean => {
+  const isBeyond = ({ gtid }: ArchivedCommit): boolean => {
     if (left === 0) return true;
     if (hasGtid(here, gtid)) left -= 1;
     return false;
   };
-  return within(history, place, { isBeyond });
+  return resolveWithinSegment(history, place, { isBeyond });
 }
 
-async function before(history: History, wanted: GtidSet): Promise<Target> {
-  if (countGtid(wanted) > 1)
+async function resolveBeforeGtid(history: ArchiveHistory, wanted: GtidSet): Promise<ResolvedRecoveryTarget> {
+  if (countGtids(wanted) > 1)
     throw new Error(
       `beforeGtid ${formatGtidSet(wanted)} is more than one transaction. Specify the first one only`,
     );
-  const { place, here } = await pieceOf(history, wanted);
-  return within(history, place, { isBeyond: ({ gtid }) => hasGtid(here, gtid) });
+  const { place, here } = await findSegment(history, wanted);
+  return resolveWithinSegment(history, place, { isBeyond: ({ gtid }) => hasGtid(here, gtid) });
 }
 
-interface TargetPiece {
+interface TargetSegment {
   readonly place: number;
   /** The requested transactions that are in this segment. */
   readonly here: GtidSet;
 }
 
 /** Finds the segment that contains the last of these transactions. */
-async function pieceOf(history: History, wanted: GtidSet): Promise<TargetPiece> {
-  if (countGtid(wanted) === 0) throw new Error("the target GTID is empty. Specify it in the form uuid:23");
-  const place = await placeOf(history, wanted);
+async function findSegment(history: ArchiveHistory, wanted: GtidSet): Promise<TargetSegment> {
+  if (countGtids(wanted) === 0) throw new Error("the target GTID is empty. Specify it in the form uuid:23");
+  const place = await findSegmentIndex(history, wanted);
   if (place === undefined) {
-    const { gtids } = await everything(history);
-    const unknown = formatGtidSet(subtractGtid(wanted, gtids)) || formatGtidSet(wanted);
+    const { gtids } = await resolveLatest(history);
+    const unknown = formatGtidSet(subtractGtidSet(wanted, gtids)) || formatGtidSet(wanted);
     throw new Error(
       `the binary log archive does not contain ${unknown}. It covers ${formatGtidSet(gtids) || "no transactions"}`,
     );
   }
-  const piece = await history.piece(place);
-  const here = subtractGtid(wanted, knownBefore(piece));
+  const segment = await history.readSegment(place);
+  const here = subtractGtidSet(wanted, getGtidsBeforeSegment(segment));
   if (here.size === 0)
     throw new Error(
-      `${formatGtidSet(wanted)} was committed before the binary log archive ${place === 0 ? "starts" : "resumes after a gap"} at ${piece.firstCommit}, so only a backup can contain it. Choose a later transaction, or restore a backup without a target`,
+      `${formatGtidSet(wanted)} was committed before the binary log archive ${place === 0 ? "starts" : "resumes after a gap"} at ${segment.firstCommit}, so only a backup can contain it. Choose a later transaction, or restore a backup without a target`,
     );
   return { place, here };
 }
 
-async function placeOf(history: History, wanted: GtidSet): Promise<number | undefined> {
-  const isKnown = (piece: ArchivedPiece): boolean => containsGtid(knownAfter(piece), wanted);
-  for (const stretch of await stretchesOf(history)) {
-    const place = await firstPlace(history, stretch, isKnown);
-    if (place < stretch[1]) return place;
+async function findSegmentIndex(history: ArchiveHistory, wanted: GtidSet): Promise<number | undefined> {
+  const isKnown = (segment: ArchiveSegment): boolean =>
+    containsGtidSet(getGtidsAfterSegment(segment), wanted);
+  for (const range of await splitArchiveAtGaps(history)) {
+    const place = await findFirstSegmentIndex(history, range, isKnown);
+    if (place < range[1]) return place;
   }
   return undefined;
 }
 
-interface Until {
-  readonly isBeyond: (transaction: Committed) => boolean;
+interface StopCondition {
+  readonly isBeyond: (transaction: ArchivedCommit) => boolean;
   /** The target time, if the target is a time. */
-  readonly moment?: Micros;
+  readonly moment?: EpochMicroseconds;
 }
 
-async function within(history: History, place: number, { isBeyond, moment }: Until): Promise<Target> {
-  const piece = await history.piece(place);
-  const scanned = await history.scan(piece, isBeyond);
-  if (scanned.gtids.size > 0) return endingIn(piece, place, scanned);
-  const gtids = knownBefore(piece);
-  if (follows(history, place, piece)) {
-    const { lastCommit } = await history.piece(place - 1);
-    return { gtids, places: place, lastCommit: parseMoment(lastCommit) };
+async function resolveWithinSegment(
+  history: ArchiveHistory,
+  place: number,
+  { isBeyond, moment }: StopCondition,
+): Promise<ResolvedRecoveryTarget> {
+  const segment = await history.readSegment(place);
+  const scanned = await history.scan(segment, isBeyond);
+  if (scanned.gtids.size > 0) return buildTarget(segment, place, scanned);
+  const gtids = getGtidsBeforeSegment(segment);
+  if (followsPreviousSegment(history, place, segment)) {
+    const { lastCommit } = await history.readSegment(place - 1);
+    return { gtids, places: place, lastCommit: parseTimestampMicros(lastCommit) };
   }
   return { gtids, places: place, ...(moment !== undefined && { unprovenAt: moment }) };
 }
 
-const endingIn = (piece: ArchivedPiece, place: number, { gtids, end, lastCommit }: Scanned): Target => ({
-  gtids: unionGtid(knownBefore(piece), gtids),
+const buildTarget = (
+  segment: ArchiveSegment,
+  place: number,
+  { gtids, end, lastCommit }: SegmentScanResult,
+): ResolvedRecoveryTarget => ({
+  gtids: unionGtidSets(getGtidsBeforeSegment(segment), gtids),
   places: place + 1,
   ...(end !== undefined && { end }),
   ...(lastCommit !== undefined && { lastCommit }),

@@ -1,21 +1,22 @@
 /** Restores, retention and the archiver's decisions when two histories have used the same GTIDs. */
 import { describe, expect, test } from "vitest";
-import { EMPTY, parseGtidSet } from "../../api/mysql/gtid";
-import { windowOf } from "../../api/plan/retention";
-import type { ArchivedPiece } from "../../api/wire/archive";
-import type { Manifest, RestoreTarget } from "../../api/wire/backups";
-import { outlineOf } from "../binlogs/archiveProgress";
-import { decideContinuity, type ContinuityFacts } from "../binlogs/continuity";
-import { ForeignBackups } from "../binlogs/foreignBackups";
-import { timeOf } from "../binlogs/spool";
-import { firstNeeded } from "../binlogs/tidy";
-import type { History } from "./history";
-import { parseMoment } from "./moment";
-import { planRestore } from "./plan";
-import { followsCurrentTimeline, timelinesOf } from "./timelines";
+import { EMPTY_GTID_SET, parseGtidSet } from "../../api/mysql/gtid";
+import { computeRecoveryWindow } from "../../api/plan/retention";
+import type { ArchiveSegment } from "../../api/wire/archive";
+import type { BackupManifest, RestoreTarget } from "../../api/wire/backups";
+import { buildArchiveOutline } from "../binlogs/archiveProgress";
+import { decideArchiveContinuity, type ArchiveContinuityFacts } from "../binlogs/continuity";
+import { ForeignBackupDetector } from "../binlogs/foreignBackups";
+import { formatCommitTime } from "../binlogs/spool";
+import { findFirstNeededSegment } from "../binlogs/tidy";
+import type { ArchiveHistory } from "./history";
+import { parseTimestampMicros } from "./moment";
+import { planPointInTimeRecovery } from "./plan";
+import { followsCurrentTimeline, splitArchiveIntoTimelines } from "./timelines";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
-const at = (second: number): string => timeOf(parseMoment("2026-11-21T00:00:00Z") + second * 1e6);
+const at = (second: number): string =>
+  formatCommitTime(parseTimestampMicros("2026-11-21T00:00:00Z") + second * 1e6);
 const upTo = (number: number): string => `${A}:1-${number}`;
 
 /** In each history, transaction n was committed at second `offset + n`. */
@@ -26,7 +27,7 @@ const stamp = (offset: number, number: number) => ({
   committedAt: at(offset + number),
 });
 
-const piece = (number: number, offset: number, first: number, more = {}): ArchivedPiece =>
+const buildSegment = (number: number, offset: number, first: number, more = {}): ArchiveSegment =>
   ({
     number,
     before: upTo(first - 1),
@@ -35,7 +36,7 @@ const piece = (number: number, offset: number, first: number, more = {}): Archiv
     lastCommit: at(offset + first + 9),
     previous: stamp(offset, first - 1),
     ...more,
-  }) as ArchivedPiece;
+  }) as ArchiveSegment;
 
 const FORK = {
   gtids: upTo(15),
@@ -47,20 +48,20 @@ const FORK = {
 const SECOND = { timeline: { id: 2, startedAt: FORK.until }, gaps: [FORK] };
 /** Timeline 1 has transactions 11 to 30, and timeline 2 has others with the numbers 16 to 35. */
 const FORKED = [
-  piece(1, OLD, 11),
-  piece(2, OLD, 21),
-  piece(3, NEW, 16, { ...SECOND, before: "", lost: FORK.gtids }),
-  piece(4, NEW, 26, SECOND),
+  buildSegment(1, OLD, 11),
+  buildSegment(2, OLD, 21),
+  buildSegment(3, NEW, 16, { ...SECOND, before: "", lost: FORK.gtids }),
+  buildSegment(4, NEW, 26, SECOND),
 ];
 const ONLY_OLD = FORKED.slice(0, 2);
-const ONLY_NEW = [piece(1, NEW, 11), piece(2, NEW, 21)];
+const ONLY_NEW = [buildSegment(1, NEW, 11), buildSegment(2, NEW, 21)];
 
-const historyOf = (pieces: readonly ArchivedPiece[]): History => ({
+const buildHistory = (pieces: readonly ArchiveSegment[]): ArchiveHistory => ({
   numbers: pieces.map(({ number }) => number),
-  piece: async (place) => pieces[place],
+  readSegment: async (place) => pieces[place],
   async scan({ gtids, firstCommit }, isBeyond) {
     const [first, last] = parseGtidSet(gtids).get(A)![0];
-    const committed = (number: number): number => parseMoment(firstCommit) + (number - first) * 1e6;
+    const committed = (number: number): number => parseTimestampMicros(firstCommit) + (number - first) * 1e6;
     let next = first;
     while (next <= last && !isBeyond({ gtid: `${A}:${next}`, committed: committed(next) })) next += 1;
     return { gtids: parseGtidSet(`${A}:${first}-${next - 1}`), lastCommit: committed(next - 1) };
@@ -77,12 +78,15 @@ const backup = (offset: number, number: number, isStamped = true) => ({
 type Backup = ReturnType<typeof backup>;
 
 /** @returns the path of the chosen backup, then the numbers of the segments */
-async function plan(pieces: readonly ArchivedPiece[], backups: readonly Backup[], to: RestoreTarget) {
+async function plan(pieces: readonly ArchiveSegment[], backups: readonly Backup[], to: RestoreTarget) {
   const shelf = {
     paths: backups.map(({ path }) => path),
-    read: async (path: string) => ({ path, manifest: backups.find((one) => one.path === path) as Manifest }),
+    read: async (path: string) => ({
+      path,
+      manifest: backups.find((one) => one.path === path) as BackupManifest,
+    }),
   };
-  const planned = await planRestore(historyOf(pieces), shelf, { to, skip: EMPTY });
+  const planned = await planPointInTimeRecovery(buildHistory(pieces), shelf, { to, skip: EMPTY_GTID_SET });
   return [planned.base.path, ...planned.pieces.map(({ number }) => number)];
 }
 
@@ -130,7 +134,7 @@ describe("an archive that has seen only one of the histories", () => {
 
 describe("retention", () => {
   const since = new Date(at(0));
-  const progressOf = (pieces: readonly ArchivedPiece[]) => ({
+  const progressOf = (pieces: readonly ArchiveSegment[]) => ({
     first: pieces[0],
     last: pieces.at(-1),
     reached: { format: 1, at: at(140), gtids: "", number: pieces.length } as const,
@@ -138,9 +142,12 @@ describe("retention", () => {
   });
 
   test("reports the fork until a backup of the new timeline exists", () => {
-    const outline = outlineOf(progressOf(FORKED));
-    expect(windowOf([backup(OLD, 28)], outline, since)).toMatchObject({ gap: FORK, to: FORK.after });
-    expect(windowOf([backup(OLD, 28), backup(NEW, 18)], outline, since)).toEqual({
+    const outline = buildArchiveOutline(progressOf(FORKED));
+    expect(computeRecoveryWindow([backup(OLD, 28)], outline, since)).toMatchObject({
+      gap: FORK,
+      to: FORK.after,
+    });
+    expect(computeRecoveryWindow([backup(OLD, 28), backup(NEW, 18)], outline, since)).toEqual({
       from: at(118.5),
       to: at(140),
       needs: ["old-28", "new-18"],
@@ -149,27 +156,29 @@ describe("retention", () => {
 
   test("keeps the segments of the oldest backup's own timeline", async () => {
     const read = async (number: number) => FORKED[number - 1];
-    expect(await firstNeeded(read, progressOf(FORKED), backup(OLD, 28))).toBe(2);
-    expect(await firstNeeded(read, progressOf(FORKED), backup(NEW, 18))).toBe(3);
+    expect(await findFirstNeededSegment(read, progressOf(FORKED), backup(OLD, 28))).toBe(2);
+    expect(await findFirstNeededSegment(read, progressOf(FORKED), backup(NEW, 18))).toBe(3);
   });
 
   test("does not rely on abandoned backups", async () => {
     const backups = [backup(OLD, 14), backup(OLD, 20), backup(OLD, 33), backup(NEW, 24)];
-    const foreign = new ForeignBackups();
-    await foreign.check(backups, progressOf(ONLY_NEW), since, async () => historyOf(ONLY_NEW));
+    const foreign = new ForeignBackupDetector();
+    await foreign.check(backups, progressOf(ONLY_NEW), since, async () => buildHistory(ONLY_NEW));
     expect(foreign.exclude(backups, progressOf(ONLY_NEW))).toEqual([backup(NEW, 24)]);
   });
 });
 
 test("feeds a replica cluster from a forked archive only when its GTIDs cannot be those of timeline 1", async () => {
-  const timelines = await timelinesOf(historyOf(FORKED));
+  const timelines = await splitArchiveIntoTimelines(buildHistory(FORKED));
   expect([20, 30, 31].map((number) => followsCurrentTimeline(timelines, parseGtidSet(upTo(number))))).toEqual(
     [false, false, true],
   );
-  expect(followsCurrentTimeline(await timelinesOf(historyOf(ONLY_OLD)), EMPTY)).toBe(true);
+  expect(
+    followsCurrentTimeline(await splitArchiveIntoTimelines(buildHistory(ONLY_OLD)), EMPTY_GTID_SET),
+  ).toBe(true);
 });
 
-test.each<[Partial<ContinuityFacts>, object]>([
+test.each<[Partial<ArchiveContinuityFacts>, object]>([
   [{ search: "found" }, { action: "continue" }],
   [{ search: "different" }, { action: "fork", cause: "diverged" }],
   [{ missing: 3 }, { action: "wait" }],
@@ -184,5 +193,7 @@ test.each<[Partial<ContinuityFacts>, object]>([
     { action: "fork", cause: "unverified" },
   ],
 ])("given %j, the archiver decides %j", (facts, decision) => {
-  expect(decideContinuity({ missing: 0, hasGap: false, waitedMs: 0, ...facts })).toMatchObject(decision);
+  expect(decideArchiveContinuity({ missing: 0, hasGap: false, waitedMs: 0, ...facts })).toMatchObject(
+    decision,
+  );
 });

@@ -4,23 +4,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { Manifest, RestoreTarget } from "../../api/wire/backups";
-import { Pieces } from "../binlogs/pieces";
-import { sealed } from "../catalog/encryption";
-import { partName } from "../catalog/layout";
-import { openStore } from "../store/open";
-import type { Store } from "../store/store";
-import { findWay } from "./planReplay";
+import type { BackupManifest, RestoreTarget } from "../../api/wire/backups";
+import { BinlogSegmentStore } from "../binlogs/pieces";
+import { signManifest } from "../catalog/encryption";
+import { formatBackupPartName } from "../catalog/layout";
+import { openBackupStore } from "../store/open";
+import type { BackupObjectStore } from "../store/store";
+import { planBinlogReplay } from "./planReplay";
 
 const ID = "5e0c1f7a-0000-4000-8000-000000000001";
 const GTIDS = "aaaaaaaa-0000-4000-8000-000000000001:1-9";
 const PATH = `${ID}/base/20261121T023000Z-4b0c1a5e`;
 
 let directory: string;
-let store: Store;
+let store: BackupObjectStore;
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-way-"));
-  store = await openStore({ kind: "directory", path: directory });
+  store = await openBackupStore({ kind: "directory", path: directory });
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -28,8 +28,8 @@ const put = (key: string, value: object): Promise<void> =>
   store.put(key, Readable.from([Buffer.from(JSON.stringify(value))]));
 
 async function backUp(path: string, endedAt: Date, key?: Buffer): Promise<void> {
-  const part = { name: partName(0), bytes: 2, sha256: "0".repeat(64) };
-  const manifest: Manifest = {
+  const part = { name: formatBackupPartName(0), bytes: 2, sha256: "0".repeat(64) };
+  const manifest: BackupManifest = {
     format: 1,
     clusterId: ID,
     cluster: "shop",
@@ -49,14 +49,14 @@ async function backUp(path: string, endedAt: Date, key?: Buffer): Promise<void> 
   const iv = "0".repeat(32);
   await put(
     `${path}/manifest.json`,
-    key === undefined ? manifest : sealed({ ...manifest, parts: [{ ...part, iv }] }, key),
+    key === undefined ? manifest : signManifest({ ...manifest, parts: [{ ...part, iv }] }, key),
   );
 }
 
-const reach = (at: Date): Promise<void> =>
+const writeCheckpoint = (at: Date): Promise<void> =>
   put(`${ID}/log/reached.json`, { format: 1, at: at.toISOString(), gtids: GTIDS, number: 0 });
 const find = (path: string, time: Date) =>
-  findWay(
+  planBinlogReplay(
     { store: { kind: "directory", path: directory }, path, to: { time: time.toISOString() }, data: "/data" },
     { store, key: undefined, signal: AbortSignal.timeout(50_000) },
   );
@@ -64,15 +64,15 @@ const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
 
 test("waits for the archive to reach a very recent target time", async () => {
   await backUp(PATH, ago(600));
-  await reach(ago(30));
+  await writeCheckpoint(ago(30));
   const finding = find(ID, ago(1));
-  setTimeout(() => void reach(new Date()), 1_000);
+  setTimeout(() => void writeCheckpoint(new Date()), 1_000);
   expect((await finding).plan).toMatchObject({ base: { path: PATH }, pieces: [] });
 }, 30_000);
 
 test("does not wait for an archive that stopped long ago", async () => {
   await backUp(PATH, ago(6_000));
-  await reach(ago(3_000));
+  await writeCheckpoint(ago(3_000));
   await expect(find(PATH, ago(1))).rejects.toThrow(
     /is after the end of the binary log archive: the latest restorable time is/,
   );
@@ -82,10 +82,10 @@ test("skips an incomplete backup, and reports it if no other backup is usable", 
   const newer = `${ID}/base/20261122T023000Z-4b0c1a5e`;
   await backUp(PATH, ago(6_000));
   await backUp(newer, ago(3_000));
-  await reach(ago(10));
-  await store.delete([`${newer}/${partName(0)}`]);
+  await writeCheckpoint(ago(10));
+  await store.delete([`${newer}/${formatBackupPartName(0)}`]);
   expect((await find(ID, ago(60))).plan.base.path).toBe(PATH);
-  await store.delete([`${PATH}/${partName(0)}`]);
+  await store.delete([`${PATH}/${formatBackupPartName(0)}`]);
   await expect(find(ID, ago(60))).rejects.toThrow(
     new RegExp(
       `^no backup can be restored to the target: backup ${PATH} is incomplete: data\\.0000\\.tar\\.zst is missing; backup ${newer} is incomplete`,
@@ -97,9 +97,9 @@ const uuid = GTIDS.slice(0, 36);
 
 test("ignores a segment that is archived while a restore to latest is being planned", async () => {
   await backUp(PATH, ago(600));
-  await reach(ago(10));
+  await writeCheckpoint(ago(10));
   const reached = { format: 1, at: ago(1).toISOString(), gtids: `${uuid}:1-10`, number: 1 };
-  const busy: Store = Object.assign(Object.create(store) as Store, {
+  const busy: BackupObjectStore = Object.assign(Object.create(store) as BackupObjectStore, {
     async *list(prefix: string) {
       yield* store.list(prefix);
       if (prefix.endsWith("/log/")) await put(`${ID}/log/reached.json`, reached); // As if a segment was added.
@@ -107,7 +107,7 @@ test("ignores a segment that is archived while a restore to latest is being plan
   });
   const config = { store: { kind: "directory", path: directory }, path: ID, data: "/data" } as const;
   const access = { store: busy, key: undefined, signal: AbortSignal.timeout(50_000) };
-  const { plan } = await findWay({ ...config, to: { latest: true } }, access);
+  const { plan } = await planBinlogReplay({ ...config, to: { latest: true } }, access);
   expect(plan).toMatchObject({ base: { path: PATH }, pieces: [] });
 });
 
@@ -120,10 +120,10 @@ describe("archive whose encryption key was changed", () => {
   ) => {
     const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
     const facts = { ...none, ...gtids, serverUuid: uuid };
-    await new Pieces(store, ID, key).add(number, { data, facts });
+    await new BinlogSegmentStore(store, ID, key).add(number, { data, facts });
   };
   const latest = (key: Buffer | undefined) =>
-    findWay(
+    planBinlogReplay(
       { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
       { store, key, signal: AbortSignal.timeout(50_000) },
     );
@@ -138,7 +138,7 @@ describe("archive whose encryption key was changed", () => {
     await piece(6, { before: `${uuid}:1-9`, gtids: `${uuid}:10-12`, key: present });
     await backUp(PATH, ago(600), present); // It holds 1 to 9.
     const reached = { format: 1, at: ago(30).toISOString(), gtids: `${uuid}:1-12`, number: 6 } as const;
-    await new Pieces(store, ID, present).marks.write(reached);
+    await new BinlogSegmentStore(store, ID, present).marks.write(reached);
     const { plan } = await latest(present);
     expect(plan.pieces.map(({ number }) => number)).toEqual([6]);
     await expect(latest(former)).rejects.toThrow(
@@ -149,17 +149,17 @@ describe("archive whose encryption key was changed", () => {
 
 test("rejects latest, and any time after the last segment, for an encrypted archive without a signed checkpoint", async () => {
   const key = Buffer.alloc(32, 1);
-  const pieces = new Pieces(store, ID, key);
+  const pieces = new BinlogSegmentStore(store, ID, key);
   await backUp(PATH, ago(600), key);
   const at = ago(300).toISOString();
   const facts = { before: GTIDS, gtids: `${uuid}:10`, firstCommit: at, lastCommit: at, version: "9.7.4" };
   const data = Readable.from([Buffer.from("a piece")]) as AsyncIterable<Buffer>;
   await pieces.add(1, { data, facts: { ...facts, serverUuid: uuid } });
   // An unsigned checkpoint, as written by an attacker who has removed the later segments.
-  await reach(ago(10));
+  await writeCheckpoint(ago(10));
   const access = { store, key, signal: AbortSignal.timeout(50_000) };
   const find = (to: RestoreTarget) =>
-    findWay({ store: { kind: "directory", path: directory }, path: ID, to, data: "/data" }, access);
+    planBinlogReplay({ store: { kind: "directory", path: directory }, path: ID, to, data: "/data" }, access);
   await expect(find({ latest: true })).rejects.toThrow(
     /^cannot verify where the binary log archive of cluster \S+ ends/,
   );

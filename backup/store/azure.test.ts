@@ -1,15 +1,15 @@
 /** Tests the common spellings of Azure credentials. No requests are sent. */
 import { AnonymousCredential, StorageSharedKeyCredential } from "@azure/storage-blob";
 import { expect, test } from "vitest";
-import { Azure, serviceOf } from "./azure";
-import { credentialsOf } from "./credentials";
-import { LIMITS } from "./requests";
+import { AzureBlobBackend, createAzureBlobClient } from "./azure";
+import { parseStoreCredentials } from "./credentials";
+import { DEFAULT_STORE_LIMITS } from "./requests";
 
 const KEY = Buffer.from("a key").toString("base64");
 const serviceWith = (secret: Readonly<Record<string, string>>, endpoint?: string) =>
-  serviceOf(
+  createAzureBlobClient(
     { kind: "azure", container: "backups", prefix: "", endpoint },
-    credentialsOf(Object.entries(secret)),
+    parseStoreCredentials(Object.entries(secret)),
   );
 
 test.each([
@@ -58,14 +58,14 @@ test.each([
   // Azurite's message.
   ["AuthorizationFailure", "Server failed to authenticate the request. Make sure that …", "credentials"],
 ] as const)("classifies the Azure error %s: %s", (code, message, problem) => {
-  const secret = credentialsOf([["AZURE_STORAGE_KEY", KEY]]);
+  const secret = parseStoreCredentials([["AZURE_STORAGE_KEY", KEY]]);
   const config = {
     kind: "azure",
     container: "backups",
     prefix: "",
     endpoint: "https://shop.example",
   } as const;
-  const azure = Azure.open(config, { credentials: secret, limits: LIMITS });
+  const azure = AzureBlobBackend.open(config, { credentials: secret, limits: DEFAULT_STORE_LIMITS });
   const error = Object.assign(new Error(message), { name: "RestError", code, statusCode: 403 });
-  expect(azure.problemOf(error)).toBe(problem);
+  expect(azure.classifyError(error)).toBe(problem);
 });

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { NoIdentity, soughtOfAzure } from "./identity";
+import { WorkloadIdentityError, describeAzureIdentitySource } from "./identity";
 import { StoreError } from "./store";
 
 /** The token that the SDK expects from a credential. The SDK caches it until shortly before it expires. */
@@ -11,15 +11,15 @@ interface Token {
 /** Set in pods whose ServiceAccount has an identity: https://azure.github.io/azure-workload-identity/ */
 const VARIABLES = ["AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_FEDERATED_TOKEN_FILE"] as const;
 const PUBLIC_CLOUD = "https://login.microsoftonline.com/";
-const LIMIT_MS = 30_000;
+const TOKEN_TIMEOUT_MS = 30_000;
 
 /** Exchanges the token of the pod's ServiceAccount for an Azure access token. */
-export const workloadIdentity = (env: NodeJS.ProcessEnv = process.env) => ({
+export const createAzureWorkloadCredential = (env: NodeJS.ProcessEnv = process.env) => ({
   async getToken(scopes: string | string[]): Promise<Token> {
     const [client, tenant, file] = VARIABLES.map((name) => env[name]);
     if (client === undefined || tenant === undefined || file === undefined) {
       const missing = VARIABLES.filter((name) => env[name] === undefined);
-      throw new NoIdentity("Azure", soughtOfAzure(missing), new Error("not set"));
+      throw new WorkloadIdentityError("Azure", describeAzureIdentitySource(missing), new Error("not set"));
     }
     const form = new URLSearchParams({
       client_id: client,
@@ -30,16 +30,20 @@ export const workloadIdentity = (env: NodeJS.ProcessEnv = process.env) => ({
       client_assertion: (await readFile(file, "utf8")).trim(),
     });
     const url = new URL(`${tenant}/oauth2/v2.0/token`, env.AZURE_AUTHORITY_HOST ?? PUBLIC_CLOUD);
-    const answer = await fetch(url, { method: "POST", body: form, signal: AbortSignal.timeout(LIMIT_MS) });
-    const told = (await answer.json()) as {
+    const response = await fetch(url, {
+      method: "POST",
+      body: form,
+      signal: AbortSignal.timeout(TOKEN_TIMEOUT_MS),
+    });
+    const result = (await response.json()) as {
       access_token?: string;
       expires_in?: number;
       error_description?: string;
     };
-    if (told.access_token === undefined)
+    if (result.access_token === undefined)
       throw new StoreError(
-        `Azure rejected ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${told.error_description?.split(/[\r\n]/)[0] ?? answer.status}); check its federated credential`,
+        `Azure rejected ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${result.error_description?.split(/[\r\n]/)[0] ?? response.status}); check its federated credential`,
       );
-    return { token: told.access_token, expiresOnTimestamp: Date.now() + (told.expires_in ?? 0) * 1000 };
+    return { token: result.access_token, expiresOnTimestamp: Date.now() + (result.expires_in ?? 0) * 1000 };
   },
 });

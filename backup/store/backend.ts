@@ -1,37 +1,37 @@
 import type { Readable } from "node:stream";
-import type { Credentials } from "./credentials";
-import type { Problem } from "./problems";
-import type { Limits } from "./requests";
+import type { StoreCredentials } from "./credentials";
+import type { StoreErrorCategory } from "./problems";
+import type { StoreRequestLimits } from "./requests";
 import type { StoredObject } from "./store";
 
 /**
  * The operations that differ between kinds of store. The shared logic is in common.ts. Keys include the
  * prefix, and errors come straight from the SDK, to be interpreted by `classifyError`.
  */
-export interface Backend {
+export interface ObjectStoreBackend {
   /** For messages: `bucket shop at http://minio:9000`. */
   readonly place: string;
   /** Values that must be redacted from messages. */
   readonly secrets: readonly string[];
-  problemOf(error: unknown): Problem;
+  classifyError(error: unknown): StoreErrorCategory;
   put(key: string, body: Readable): Promise<void>;
   /** Writes once, without retrying. @returns false if the object already exists */
   create(key: string, body: Buffer): Promise<boolean>;
   /** Reads from the byte offset `from`. Pass `version` to continue reading the same version of the object. */
-  read(key: string, from: number, version?: string): Promise<Opened>;
+  read(key: string, from: number, version?: string): Promise<ObjectDownload>;
   list(prefix: string): AsyncIterable<StoredObject>;
   remove(key: string): Promise<void>;
 }
 
-export interface Opened {
+export interface ObjectDownload {
   readonly body: Readable;
   /** The size of the entire object. */
   readonly bytes: number;
   readonly version?: string;
 }
 
-export interface Opening {
+export interface StoreBackendOptions {
   /** If undefined, the pod's workload identity is used. */
-  readonly credentials: Credentials | undefined;
-  readonly limits: Limits;
+  readonly credentials: StoreCredentials | undefined;
+  readonly limits: StoreRequestLimits;
 }

@@ -1,29 +1,29 @@
 import { Readable } from "node:stream";
-import type { Backend, Opened } from "./backend";
-import { storeError } from "./problems";
-import { Requests, silence, type Limits } from "./requests";
-import { NoObject, StoreError, type Store, type StoredObject } from "./store";
+import type { ObjectStoreBackend, ObjectDownload } from "./backend";
+import { createStoreError } from "./problems";
+import { StoreRequestRunner, createStoreTimeoutError, type StoreRequestLimits } from "./requests";
+import { ObjectNotFoundError, StoreError, type BackupObjectStore, type StoredObject } from "./store";
 
 /** Each deletion is a separate request, because stores differ in their support for batch deletion. */
-const DELETED_AT_ONCE = 16;
+const MAX_CONCURRENT_DELETES = 16;
 /** How often a download is resumed without receiving a single byte. */
-const VAIN_ATTEMPTS = 5;
+const MAX_STALLED_RESUMES = 5;
 
 /** Adds a key prefix, readable errors and resumable downloads to any backend. */
-export class CommonStore implements Store {
+export class RetryingObjectStore implements BackupObjectStore {
   private readonly prefix: string;
 
   constructor(
-    private readonly backend: Backend,
+    private readonly backend: ObjectStoreBackend,
     prefix: string,
-    private readonly limits: Limits,
+    private readonly limits: StoreRequestLimits,
   ) {
     const folder = prefix.replace(/^\/+|\/+$/g, "");
     this.prefix = folder === "" ? "" : `${folder}/`;
   }
 
   async put(key: string, body: Readable): Promise<void> {
-    const whole = this.whole(key);
+    const fullKey = this.resolveKey(key);
     // A consumed stream would silently store an empty object.
     if (body.readableEnded || body.destroyed)
       throw new Error(`cannot upload ${key}: its stream has been read before`);
@@ -42,7 +42,7 @@ export class CommonStore implements Store {
     // A failing store closes the stream early, which Node.js reports as a stream error.
     body.on("error", () => undefined);
     try {
-      await this.backend.put(whole, Readable.from(chunks()));
+      await this.backend.put(fullKey, Readable.from(chunks()));
     } catch (error) {
       // If the source failed, the store is not at fault and the source's error is more useful.
       throw failure ? failure.error : this.explain(key, error);
@@ -52,14 +52,14 @@ export class CommonStore implements Store {
   }
 
   async putIfAbsent(key: string, body: Buffer): Promise<boolean> {
-    const whole = this.whole(key);
-    const requests = new Requests(this.limits, (error) => this.backend.problemOf(error));
+    const fullKey = this.resolveKey(key);
+    const requests = new StoreRequestRunner(this.limits, (error) => this.backend.classifyError(error));
     try {
-      return await requests.repeat(
+      return await requests.retry(
         async (attempt) =>
-          (await this.backend.create(whole, body)) ||
+          (await this.backend.create(fullKey, body)) ||
           // The response to an earlier attempt was lost, so the existing object may be this one.
-          (attempt > 1 && (await this.holds(key, body))),
+          (attempt > 1 && (await this.hasContent(key, body))),
       );
     } catch (error) {
       throw this.explain(key, error);
@@ -69,7 +69,7 @@ export class CommonStore implements Store {
   async get(key: string): Promise<Readable> {
     const first = await this.open(key, 0);
     first.body.on("error", () => undefined);
-    const stream = Readable.from(this.chunks(key, first), { objectMode: false });
+    const stream = Readable.from(this.download(key, first), { objectMode: false });
     // If the stream is closed without being read, nothing else would close the connection.
     return stream.once("close", () => first.body.destroy());
   }
@@ -84,7 +84,7 @@ export class CommonStore implements Store {
   }
 
   async delete(keys: readonly string[]): Promise<void> {
-    const left = keys.map((key) => this.whole(key));
+    const left = keys.map((key) => this.resolveKey(key));
     const worker = async (): Promise<void> => {
       for (let next = left.shift(); next !== undefined; next = left.shift())
         await this.remove(next).catch((error: unknown) => {
@@ -92,19 +92,19 @@ export class CommonStore implements Store {
           throw error;
         });
     };
-    await Promise.all(Array.from({ length: DELETED_AT_ONCE }, worker));
+    await Promise.all(Array.from({ length: MAX_CONCURRENT_DELETES }, worker));
   }
 
-  private async remove(whole: string): Promise<void> {
+  private async remove(fullKey: string): Promise<void> {
     try {
-      await this.backend.remove(whole);
+      await this.backend.remove(fullKey);
     } catch (error) {
-      if (this.backend.problemOf(error) !== "no object") throw this.explain(whole, error);
+      if (this.backend.classifyError(error) !== "no object") throw this.explain(fullKey, error);
     }
   }
 
   /** @throws StoreError for a key that some store would normalise to a different key */
-  private whole(key: string): string {
+  private resolveKey(key: string): string {
     if (key.split("/").some((part) => ["", ".", ".."].includes(part)))
       throw new StoreError(
         `${JSON.stringify(key)} is not a valid object key: path segments must not be empty, "." or ".."`,
@@ -112,15 +112,15 @@ export class CommonStore implements Store {
     return this.prefix + key;
   }
 
-  private async holds(key: string, body: Buffer): Promise<boolean> {
+  private async hasContent(key: string, body: Buffer): Promise<boolean> {
     const chunks: Buffer[] = [];
     for await (const chunk of await this.get(key)) chunks.push(chunk as Buffer);
     return Buffer.concat(chunks).equals(body);
   }
 
-  private async open(key: string, from: number, version?: string): Promise<Opened> {
+  private async open(key: string, from: number, version?: string): Promise<ObjectDownload> {
     try {
-      return await this.backend.read(this.whole(key), from, version);
+      return await this.backend.read(this.resolveKey(key), from, version);
     } catch (error) {
       throw this.explain(key, error);
     }
@@ -129,35 +129,35 @@ export class CommonStore implements Store {
   /**
    * Resumes after the last received byte if the connection breaks, because a restore may download for hours.
    */
-  private async *chunks(key: string, first: Opened): AsyncGenerator<Buffer, void, void> {
+  private async *download(key: string, first: ObjectDownload): AsyncGenerator<Buffer, void, void> {
     let { body } = first;
-    let at = 0;
-    for (let vain = 0; at < first.bytes;) {
+    let offset = 0;
+    for (let stalled = 0; offset < first.bytes;) {
       try {
-        for await (const chunk of unlessSilent(body, this.limits.requestMs)) {
-          at += chunk.length;
-          vain = 0;
+        for await (const chunk of withIdleTimeout(body, this.limits.requestMs)) {
+          offset += chunk.length;
+          stalled = 0;
           yield chunk;
         }
-        if (at >= first.bytes) return;
-        throw new Error(`the download ended at byte ${at} of ${first.bytes}`);
+        if (offset >= first.bytes) return;
+        throw new Error(`the download ended at byte ${offset} of ${first.bytes}`);
       } catch (error) {
-        if (++vain > VAIN_ATTEMPTS) throw this.explain(key, error);
-        ({ body } = await this.open(key, at, first.version));
+        if (++stalled > MAX_STALLED_RESUMES) throw this.explain(key, error);
+        ({ body } = await this.open(key, offset, first.version));
       }
     }
   }
 
   private explain(key: string, error: unknown): StoreError {
-    const problem = this.backend.problemOf(error);
-    if (problem === "no object") return new NoObject(key);
-    return storeError(this.backend.place, problem, error, this.backend.secrets);
+    const problem = this.backend.classifyError(error);
+    if (problem === "no object") return new ObjectNotFoundError(key);
+    return createStoreError(this.backend.place, problem, error, this.backend.secrets);
   }
 }
 
 /** Fails if no data arrives for `ms`. Time spent waiting for the consumer does not count. */
-async function* unlessSilent(body: Readable, ms: number): AsyncGenerator<Buffer, void, void> {
-  const watch = (): NodeJS.Timeout => setTimeout(() => body.destroy(silence(ms)), ms);
+async function* withIdleTimeout(body: Readable, ms: number): AsyncGenerator<Buffer, void, void> {
+  const watch = (): NodeJS.Timeout => setTimeout(() => body.destroy(createStoreTimeoutError(ms)), ms);
   let timer = watch();
   try {
     for await (const chunk of body) {

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { credentialsOf, lacking, readCredentials } from "./credentials";
-import { keysOf } from "./s3";
+import { parseStoreCredentials, createMissingCredentialsError, readStoreCredentials } from "./credentials";
+import { extractS3Credentials } from "./s3";
 
 const S3_SECRETS: readonly Readonly<Record<string, string>>[] = [
   { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "key" },
@@ -19,24 +19,26 @@ const S3_SECRETS: readonly Readonly<Record<string, string>>[] = [
 ];
 
 test.each(S3_SECRETS)("finds the S3 keys in %j", (secret) => {
-  const found = keysOf(credentialsOf(Object.entries(secret)));
+  const found = extractS3Credentials(parseStoreCredentials(Object.entries(secret)));
   expect(found).toEqual({ accessKeyId: "id", secretAccessKey: "key" });
 });
 
 test("passes on a session token with the S3 keys", () => {
   const session = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "key", AWS_SESSION_TOKEN: "token" };
-  expect(keysOf(credentialsOf(Object.entries(session)))).toMatchObject({ sessionToken: "token" });
+  expect(extractS3Credentials(parseStoreCredentials(Object.entries(session)))).toMatchObject({
+    sessionToken: "token",
+  });
 });
 
 test("lists the keys of an incomplete Secret, but not its values", () => {
-  const credentials = credentialsOf([
+  const credentials = parseStoreCredentials([
     ["user", "porpoise"],
     ["empty", "\n"],
   ]);
-  expect(lacking(credentials, "AWS_ACCESS_KEY_ID").message).toBe(
+  expect(createMissingCredentialsError(credentials, "AWS_ACCESS_KEY_ID").message).toBe(
     "the store's Secret has no usable credentials (keys found: user); add AWS_ACCESS_KEY_ID to it",
   );
-  expect(() => keysOf(credentialsOf([]))).toThrow(
+  expect(() => extractS3Credentials(parseStoreCredentials([]))).toThrow(
     "the store's Secret has no usable credentials (keys found: none); add AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to it",
   );
 });
@@ -47,7 +49,7 @@ test("a mounted Secret is read as Kubernetes lays it out", async () => {
   await writeFile(join(folder, "..2026_12_21/accessKeyId"), "id\n");
   await symlink("..2026_12_21", join(folder, "..data"));
   await symlink("..data/accessKeyId", join(folder, "accessKeyId"));
-  const credentials = await readCredentials(folder);
+  const credentials = await readStoreCredentials(folder);
   expect(credentials.names).toEqual(["accessKeyId"]);
   expect(credentials.find("awsaccesskeyid", "accesskeyid")).toBe("id");
   await rm(folder, { recursive: true });

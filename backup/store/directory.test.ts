@@ -5,28 +5,33 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { keepsItsPromises, keysOf, text, textOf } from "../../test/samples/storeContract";
-import { Directory } from "./directory";
-import { createLocked, lockOf } from "./lockFile";
-import { openStore } from "./open";
-import { storeError } from "./problems";
+import {
+  defineStoreContractTests,
+  listStoredKeys,
+  createTextStream,
+  readStoredText,
+} from "../../test/samples/storeContract";
+import { DirectoryStoreBackend } from "./directory";
+import { renameIfAbsentWithLock, getLockFilePath } from "./lockFile";
+import { openBackupStore } from "./open";
+import { createStoreError } from "./problems";
 
 /** Uses memory if possible, because syncing thousands of files to disk would take a minute. */
-const PLACE = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
+const TEMP_ROOT = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 let parent: string;
 beforeAll(async () => {
-  parent = await mkdtemp(join(PLACE, "store-"));
+  parent = await mkdtemp(join(TEMP_ROOT, "store-"));
 });
 afterAll(() => rm(parent, { recursive: true }));
 
-const open = (name: string) => openStore({ kind: "directory", path: join(parent, name) });
+const open = (name: string) => openBackupStore({ kind: "directory", path: join(parent, name) });
 
-describe("directory store", () => keepsItsPromises(() => open("contract")));
+describe("directory store", () => defineStoreContractTests(() => open("contract")));
 
 test("a directory store leaves no empty folders or unfinished files", async () => {
   const store = await open("tidy");
-  await store.put("cluster/base/one/data", text("data"));
-  await store.put("cluster/base/two", text("data"));
+  await store.put("cluster/base/one/data", createTextStream("data"));
+  await store.put("cluster/base/two", createTextStream("data"));
   await store.delete(["cluster/base/one/data"]);
   expect(await readdir(join(parent, "tidy/cluster/base"))).toEqual(["two"]);
   await store.delete(["cluster/base/two"]);
@@ -41,8 +46,8 @@ test("a directory store hides a killed process's unfinished files and removes th
   const before = new Date(Date.now() - 25 * 3_600_000);
   await utimes(join(folder, "old"), before, before);
   const store = await open("killed");
-  expect(await keysOf(store, "")).toEqual([]);
-  await store.put("a", text("a"));
+  expect(await listStoredKeys(store, "")).toEqual([]);
+  await store.put("a", createTextStream("a"));
   expect(await readdir(folder)).toEqual(["new"]);
 });
 
@@ -52,8 +57,8 @@ test("a directory store does not list the volume's own files", async () => {
     await mkdir(join(root, folder), { recursive: true });
   await writeFile(join(root, ".snapshot/daily/a"), "a");
   const store = await open("volume");
-  await store.put("a", text("a"));
-  expect(await keysOf(store, "")).toEqual(["a"]);
+  await store.put("a", createTextStream("a"));
+  expect(await listStoredKeys(store, "")).toEqual(["a"]);
 });
 
 test("a directory store tolerates folders being removed during concurrent writes", async () => {
@@ -62,8 +67,8 @@ test("a directory store tolerates folders being removed during concurrent writes
   await Promise.all(
     ["one", "two", "three"].map(async (name) => {
       for (const round of rounds) {
-        await store.put(`folder/deep/${name}`, text(String(round)));
-        expect(await textOf(store, `folder/deep/${name}`)).toBe(String(round));
+        await store.put(`folder/deep/${name}`, createTextStream(String(round)));
+        expect(await readStoredText(store, `folder/deep/${name}`)).toBe(String(round));
         await store.delete([`folder/deep/${name}`]);
       }
     }),
@@ -72,7 +77,7 @@ test("a directory store tolerates folders being removed during concurrent writes
 
 test("a directory store does not follow links or read special files", async () => {
   const store = await open("links");
-  await store.put("folder/a", text("a"));
+  await store.put("folder/a", createTextStream("a"));
   await writeFile(join(parent, "secret"), "a secret");
   await symlink(join(parent, "secret"), join(parent, "links/folder/link"));
   execFileSync("mkfifo", [join(parent, "links/folder/pipe")]);
@@ -84,10 +89,13 @@ test("a directory store does not follow links or read special files", async () =
 
 test("a directory store names the file in a permission error", async () => {
   const store = await open("foreign");
-  await store.put("folder/a", text("a"));
+  await store.put("folder/a", createTextStream("a"));
   const error = Object.assign(new Error("x"), { code: "EACCES", path: join(parent, "foreign/folder/a") });
-  const { place, problemOf } = new Directory({ kind: "directory", path: join(parent, "foreign") });
-  expect(storeError(place, problemOf(error), error, []).message).toBe(
+  const { place, classifyError: problemOf } = new DirectoryStoreBackend({
+    kind: "directory",
+    path: join(parent, "foreign"),
+  });
+  expect(createStoreError(place, problemOf(error), error, []).message).toBe(
     `directory ${parent}/foreign: permission denied (EACCES at ${parent}/foreign/folder/a); make the directory writable for user 999, which backup Jobs run as`,
   );
 });
@@ -95,7 +103,7 @@ test("a directory store names the file in a permission error", async () => {
 test("a directory store reports a readable error when its path is a file", async () => {
   await writeFile(join(parent, "file"), "");
   const store = await open("file");
-  await expect(store.put("a", text("a"))).rejects.toThrow(
+  await expect(store.put("a", createTextStream("a"))).rejects.toThrow(
     /^directory \S+file: the request failed \(.*\); fix/,
   );
 });
@@ -106,7 +114,7 @@ test("without hard links, exactly one concurrent writer creates the file", async
   const names = ["a", "b", "c", "d"];
   for (const name of names) await writeFile(join(folder, name), name);
   const target = join(folder, "target");
-  const created = await Promise.all(names.map((name) => createLocked(join(folder, name), target)));
+  const created = await Promise.all(names.map((name) => renameIfAbsentWithLock(join(folder, name), target)));
   expect(created.filter(Boolean)).toHaveLength(1);
   expect(await readFile(target, "utf8")).toBe(names[created.indexOf(true)]);
   const left = names.filter((_, index) => !created[index]);
@@ -118,7 +126,7 @@ test("without hard links, the lock of a killed process is removed", async () => 
   await mkdir(folder);
   for (const name of ["first", "second"]) await writeFile(join(folder, name), name);
   const target = join(folder, "target");
-  await writeFile(lockOf(join(folder, "first"), target), "");
-  expect(await createLocked(join(folder, "first"), target, 300)).toBe(true);
-  expect(await createLocked(join(folder, "second"), target, 300)).toBe(false);
+  await writeFile(getLockFilePath(join(folder, "first"), target), "");
+  expect(await renameIfAbsentWithLock(join(folder, "first"), target, 300)).toBe(true);
+  expect(await renameIfAbsentWithLock(join(folder, "second"), target, 300)).toBe(false);
 });

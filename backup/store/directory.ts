@@ -3,11 +3,11 @@ import { constants, type Dirent } from "node:fs";
 import { link, lstat, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
-import type { DirectoryConfig } from "../../api/wire/backups";
-import type { Backend, Opened } from "./backend";
-import { writeFlushed } from "./flushed";
-import { createLocked } from "./lockFile";
-import { codesOf, problemOf, type Problem } from "./problems";
+import type { DirectoryStoreConfig } from "../../api/wire/backups";
+import type { ObjectStoreBackend, ObjectDownload } from "./backend";
+import { writeFileWithBackgroundSync } from "./flushed";
+import { renameIfAbsentWithLock } from "./lockFile";
+import { collectErrorCodes, classifyStoreError, type StoreErrorCategory } from "./problems";
 import { StoreError, type StoredObject } from "./store";
 
 /** The subfolder that holds files until they are completely written. */
@@ -16,43 +16,43 @@ const UNFINISHED = ".unfinished";
 const ABANDONED_MS = 24 * 3_600_000;
 
 /** Matches a volume's own top-level entries, such as snapshots and `lost+found`. No key starts with them. */
-const isOfVolume = (name: string): boolean => name.startsWith(".") || name === "lost+found";
+const isVolumeMetadata = (name: string): boolean => name.startsWith(".") || name === "lost+found";
 
-const CHUNK_BYTES = 2 ** 18;
+const READ_CHUNK_BYTES = 2 ** 18;
 
 /**
  * Without these flags, anyone who can write to the volume could make a Job read a file in its own pod or
  * block on a pipe.
  */
-const READ = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-const noFile = (key: string): StoreError =>
+const READ_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+const createNotAFileError = (key: string): StoreError =>
   new StoreError(
     `${key} is not a regular file. If it is a symbolic link, replace it with the file that it points to`,
   );
 
 /** Limits the attempts to write into a folder that other processes are removing concurrently. */
-const MOST_ATTEMPTS = 20;
+const MAX_ATTEMPTS = 20;
 
 /** The errors of file systems without hard links, such as Azure Files over SMB and some FUSE file systems. */
 const NO_HARD_LINKS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
 
 const isCode = (error: unknown, ...codes: readonly string[]): boolean =>
-  codesOf(error).some((code) => codes.includes(code));
+  collectErrorCodes(error).some((code) => codes.includes(code));
 
 /** A directory on a volume that several pods may mount, including NFS. It is created if necessary. */
-export class Directory implements Backend {
+export class DirectoryStoreBackend implements ObjectStoreBackend {
   readonly place: string;
   readonly secrets: readonly string[] = [];
   private readonly root: string;
   private cleaned: Promise<void> | undefined;
 
-  constructor({ path }: DirectoryConfig) {
+  constructor({ path }: DirectoryStoreConfig) {
     this.root = path;
     this.place = `directory ${path}`;
   }
 
-  problemOf(error: unknown): Problem {
-    return problemOf(error, {
+  classifyError(error: unknown): StoreErrorCategory {
+    return classifyStoreError(error, {
       ENOENT: "no object",
       ESTALE: "no answer",
       EIO: "no answer",
@@ -72,7 +72,7 @@ export class Directory implements Backend {
           await link(file, target);
           return true;
         } catch (error) {
-          if (isCode(error, ...NO_HARD_LINKS)) return createLocked(file, target);
+          if (isCode(error, ...NO_HARD_LINKS)) return renameIfAbsentWithLock(file, target);
           if (!isCode(error, "EEXIST")) throw error;
           // NFS may have created the link and lost the response.
           return (await stat(file)).nlink > 1;
@@ -81,21 +81,21 @@ export class Directory implements Backend {
     );
   }
 
-  async read(key: string, from: number): Promise<Opened> {
-    const file = await open(join(this.root, key), READ).catch((error: unknown) => {
-      throw isCode(error, "ELOOP") ? noFile(key) : error;
+  async read(key: string, from: number): Promise<ObjectDownload> {
+    const file = await open(join(this.root, key), READ_FLAGS).catch((error: unknown) => {
+      throw isCode(error, "ELOOP") ? createNotAFileError(key) : error;
     });
-    const about = await file.stat();
-    if (!about.isFile()) {
+    const stats = await file.stat();
+    if (!stats.isFile()) {
       await file.close();
-      throw noFile(key);
+      throw createNotAFileError(key);
     }
-    const { size } = about;
-    return { body: file.createReadStream({ start: from, highWaterMark: CHUNK_BYTES }), bytes: size };
+    const { size } = stats;
+    return { body: file.createReadStream({ start: from, highWaterMark: READ_CHUNK_BYTES }), bytes: size };
   }
 
   async *list(prefix: string): AsyncGenerator<StoredObject, void, void> {
-    yield* this.below(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix);
+    yield* this.walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix);
   }
 
   /** Also removes any folders that become empty. */
@@ -109,13 +109,13 @@ export class Directory implements Backend {
     }
   }
 
-  private async *below(folder: string, prefix: string): AsyncGenerator<StoredObject, void, void> {
-    for (const entry of await entriesOf(join(this.root, folder))) {
-      if (folder === "" && isOfVolume(entry.name)) continue;
+  private async *walk(folder: string, prefix: string): AsyncGenerator<StoredObject, void, void> {
+    for (const entry of await listEntries(join(this.root, folder))) {
+      if (folder === "" && isVolumeMetadata(entry.name)) continue;
       const key = folder + entry.name;
       if (entry.isDirectory()) {
         const inside = `${key}/`;
-        if (inside.startsWith(prefix) || prefix.startsWith(inside)) yield* this.below(inside, prefix);
+        if (inside.startsWith(prefix) || prefix.startsWith(inside)) yield* this.walk(inside, prefix);
       } else if (key.startsWith(prefix)) {
         const found = await lstat(join(this.root, key)).catch(() => undefined);
         if (found) yield { key, bytes: found.size, storedAt: found.mtime };
@@ -131,7 +131,7 @@ export class Directory implements Backend {
     const path = join(folder, randomUUID());
     try {
       await (
-        await writeFlushed(path, body)
+        await writeFileWithBackgroundSync(path, body)
       ).onDisk;
       return await finish(path);
     } finally {
@@ -143,14 +143,14 @@ export class Directory implements Backend {
   private async inFolder<T>(key: string, name: (target: string) => Promise<T>): Promise<T> {
     const target = join(this.root, key);
     const folder = dirname(target);
-    const tried = async () => {
+    const tryOnce = async () => {
       const made = await mkdir(folder, { recursive: true });
       return { made, result: await name(target) };
     };
     for (let attempt = 1; ; attempt++) {
-      const done = await tried().catch((error: unknown) => {
+      const done = await tryOnce().catch((error: unknown) => {
         // Another process removed the folder in the meantime because it was empty.
-        if (isCode(error, "ENOENT") && attempt < MOST_ATTEMPTS) return undefined;
+        if (isCode(error, "ENOENT") && attempt < MAX_ATTEMPTS) return undefined;
         throw error;
       });
       if (done === undefined) continue;
@@ -167,7 +167,7 @@ async function syncFolders(folder: string, made = ""): Promise<void> {
 }
 
 /** Returns an empty list if the folder does not exist. */
-async function entriesOf(folder: string): Promise<Dirent[]> {
+async function listEntries(folder: string): Promise<Dirent[]> {
   try {
     return await readdir(folder, { withFileTypes: true });
   } catch (error) {

@@ -1,19 +1,19 @@
 import { open, type FileHandle } from "node:fs/promises";
 
 /** A background sync starts after this many new bytes. */
-const FLUSHED_BYTES = 32 * 2 ** 20;
+const SYNC_THRESHOLD_BYTES = 32 * 2 ** 20;
 
 /**
  * Writes a new file and syncs it in the background, so that the final sync is short. Resolves when all data
  * is written. The caller must await `onDisk`, or a sync error is lost.
  */
-export async function writeFlushed(
+export async function writeFileWithBackgroundSync(
   path: string,
   source: AsyncIterable<Buffer>,
   mode?: number,
 ): Promise<{ readonly onDisk: Promise<void> }> {
   const file = await open(path, "wx", mode);
-  const flushing = new Flushing(file);
+  const flushing = new BackgroundSync(file);
   try {
     for await (const chunk of source) {
       await writeAll(file, chunk);
@@ -33,9 +33,9 @@ async function writeAll(file: FileHandle, chunk: Buffer): Promise<void> {
   for (let at = 0; at < chunk.length;) at += (await file.write(chunk, at)).bytesWritten;
 }
 
-class Flushing {
+class BackgroundSync {
   private unflushed = 0;
-  private underWay: Promise<void> | undefined;
+  private pending: Promise<void> | undefined;
   /** The kernel reports a failed write only once, so a later sync would succeed. */
   private failure: { readonly error: unknown } | undefined;
 
@@ -43,18 +43,18 @@ class Flushing {
 
   add(bytes: number): void {
     this.unflushed += bytes;
-    if (this.unflushed < FLUSHED_BYTES || this.underWay) return;
+    if (this.unflushed < SYNC_THRESHOLD_BYTES || this.pending) return;
     this.unflushed = 0;
-    this.underWay = this.file
+    this.pending = this.file
       .datasync()
       .catch((error: unknown) => void (this.failure = { error }))
-      .finally(() => (this.underWay = undefined));
+      .finally(() => (this.pending = undefined));
   }
 
   /** @throws the error of any failed sync */
   async end(): Promise<void> {
     try {
-      await this.underWay;
+      await this.pending;
       await this.file.sync();
       if (this.failure) throw this.failure.error;
     } finally {

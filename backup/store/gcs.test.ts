@@ -3,7 +3,7 @@
  * server.
  */
 import { expect, test } from "vitest";
-import { rangeOf, takenOf } from "./gcs";
+import { formatContentRange, parseUploadedByteCount } from "./gcs";
 
 test.each([
   [0, 100, false, "bytes 0-99/*"],
@@ -11,12 +11,12 @@ test.each([
   [0, 0, true, "bytes */0"],
   [200, 0, true, "bytes */200"],
 ])("formats the Content-Range for offset %i and %i bytes (last part: %s)", (from, length, last, range) => {
-  expect(rangeOf(from, length, last)).toBe(range);
+  expect(formatContentRange(from, length, last)).toBe(range);
 });
 
 test.each([
   ["bytes=0-99", 100],
   [null, 0],
 ])("parses the uploaded byte count from the Range header %s", (range, bytes) => {
-  expect(takenOf(range)).toBe(bytes);
+  expect(parseUploadedByteCount(range)).toBe(bytes);
 });

@@ -3,40 +3,40 @@
  * which identity was tried and where, because users configure it in their cloud under the ServiceAccount's
  * name.
  */
-import { errorText } from "../../api/kinds/errorText";
-import { problemOf, type Problem } from "./problems";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { classifyStoreError, type StoreErrorCategory } from "./problems";
 import { StoreError } from "./store";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const REMEDY =
   "set the store's serviceAccountName to a ServiceAccount with a cloud identity, or its secretName to a Secret with credentials";
-const MOST_CHARACTERS = 300;
+const MAX_DETAIL_LENGTH = 300;
 
-export class NoIdentity extends StoreError {
+export class WorkloadIdentityError extends StoreError {
   /** @param identity describes which identity was tried, and where */
   constructor(
-    place: string,
-    sought: string,
+    location: string,
+    identity: string,
     readonly reason: unknown,
   ) {
-    const why = errorText(reason).split(/\s*\n\s*/)[0] ?? "";
+    const why = getErrorMessage(reason).split(/\s*\n\s*/)[0] ?? "";
     super(
-      `${place}: the pod has no credentials; looked for ${sought} (${why.slice(0, MOST_CHARACTERS)}); ${REMEDY}`,
+      `${location}: the pod has no credentials; looked for ${identity} (${why.slice(0, MAX_DETAIL_LENGTH)}); ${REMEDY}`,
     );
   }
 
   /**
    * Connection errors are retried, because a new pod may start before the identity service is ready for it.
    */
-  get problem(): Problem {
-    const problem = problemOf(this.reason);
+  get problem(): StoreErrorCategory {
+    const problem = classifyStoreError(this.reason);
     return problem === "no answer" || problem === "busy" ? problem : "credentials";
   }
 }
 
 /** Derives the identity from the variables that EKS sets in a pod. */
-export function soughtOfAmazon(env: Environment): string {
+export function describeAwsIdentitySource(env: Environment): string {
   const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: file } = env;
   const { AWS_CONTAINER_CREDENTIALS_FULL_URI: agent, AWS_ENDPOINT_URL_STS: sts = "Amazon STS" } = env;
   if (role !== undefined && file !== undefined)
@@ -45,12 +45,12 @@ export function soughtOfAmazon(env: Environment): string {
   return "AWS_ROLE_ARN (IRSA) and AWS_CONTAINER_CREDENTIALS_FULL_URI (EKS Pod Identity) in the pod's environment, which are not set, and the node's IAM role";
 }
 
-export function soughtOfGoogle(env: Environment): string {
+export function describeGoogleIdentitySource(env: Environment): string {
   const { GOOGLE_APPLICATION_CREDENTIALS: file, GCE_METADATA_HOST: host = "metadata.google.internal" } = env;
   if (file !== undefined) return `the identity that ${file} describes`;
   return `the Workload Identity of the pod's ServiceAccount at ${host}`;
 }
 
 /** @param missing the absent variables, which Azure sets in pods that have the workload identity label */
-export const soughtOfAzure = (missing: readonly string[]): string =>
+export const describeAzureIdentitySource = (missing: readonly string[]): string =>
   `${missing.join(", ")} (Azure Workload Identity) in the pod's environment`;

@@ -1,11 +1,14 @@
 /** Tests that streams are split into equal parts regardless of chunk boundaries, with bounded memory. */
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
-import { PART_BYTES, partsOf, sendParts } from "./parts";
+import { UPLOAD_PART_BYTES, splitIntoUploadParts, sendUploadParts } from "./parts";
 
 async function cut(chunks: readonly string[], size: number): Promise<string[]> {
   const parts: string[] = [];
-  for await (const { bytes, last } of partsOf(Readable.from(chunks.map((one) => Buffer.from(one))), size))
+  for await (const { bytes, last } of splitIntoUploadParts(
+    Readable.from(chunks.map((one) => Buffer.from(one))),
+    size,
+  ))
     parts.push(`${bytes}${last ? "." : ""}`);
   return parts;
 }
@@ -25,16 +28,17 @@ test.each([
 });
 
 test("a 1 GiB backup object has few enough upload parts for any store", () => {
-  expect(1024 ** 3 / PART_BYTES).toBeLessThan(1_000);
+  expect(1024 ** 3 / UPLOAD_PART_BYTES).toBeLessThan(1_000);
 });
 
 describe("multipart upload", () => {
-  const parts = () => partsOf(Readable.from(["abcd", "efgh", "ij"].map((one) => Buffer.from(one))), 4);
+  const parts = () =>
+    splitIntoUploadParts(Readable.from(["abcd", "efgh", "ij"].map((one) => Buffer.from(one))), 4);
 
   test("sends parts one at a time while reading the next", async () => {
     const sent: string[] = [];
     let sending = 0;
-    await sendParts(parts(), async ({ bytes }, number) => {
+    await sendUploadParts(parts(), async ({ bytes }, number) => {
       expect(++sending).toBe(1);
       const before = String(bytes);
       await new Promise((done) => setTimeout(done, 20));
@@ -57,7 +61,7 @@ describe("multipart upload", () => {
         sent[number - 1] = String(bytes);
         sending--;
       };
-      await sendParts(partsOf(Readable.from(texts), 4, atOnce), send, atOnce);
+      await sendUploadParts(splitIntoUploadParts(Readable.from(texts), 4, atOnce), send, atOnce);
       expect({ sent, most }).toEqual({ sent: texts, most: atOnce });
     },
   );
@@ -70,13 +74,13 @@ describe("multipart upload", () => {
       await new Promise((done) => setTimeout(done, 20));
       sending--;
     };
-    await expect(sendParts(parts(), send, 2)).rejects.toThrow("refused");
+    await expect(sendUploadParts(parts(), send, 2)).rejects.toThrow("refused");
     expect(sending).toBe(0);
   });
 
   test("stops when a part fails", async () => {
     const sent: number[] = [];
-    const sending = sendParts(parts(), async (_, number) => {
+    const sending = sendUploadParts(parts(), async (_, number) => {
       sent.push(number);
       if (number === 2) throw new Error("refused");
     });
@@ -92,7 +96,7 @@ describe("multipart upload", () => {
         throw new Error("the disk is gone");
       })(),
     );
-    const sending = sendParts(partsOf(source, 4), async () => {
+    const sending = sendUploadParts(splitIntoUploadParts(source, 4), async () => {
       await new Promise((done) => setTimeout(done, 20));
       sent++;
     });

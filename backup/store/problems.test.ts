@@ -1,6 +1,6 @@
 /** Tests that a store error gives the location, cause and remedy without revealing secrets. */
 import { expect, test } from "vitest";
-import { problemOf, storeError } from "./problems";
+import { classifyStoreError, createStoreError } from "./problems";
 
 const coded = (code: string, more: object = {}): Error =>
   Object.assign(new Error("as the library says"), { code, ...more });
@@ -18,11 +18,11 @@ test.each([
   [new Error("?"), "other"],
   ["a string", "other"],
 ])("classifies the store error %s as %s", (error, problem) => {
-  expect(problemOf(error, { Special: "full" })).toBe(problem);
+  expect(classifyStoreError(error, { Special: "full" })).toBe(problem);
 });
 
 test("a store error gives the location, cause, code and remedy", () => {
-  const error = storeError("bucket shop at http://minio:9000", "missing", coded("NoSuchBucket"), []);
+  const error = createStoreError("bucket shop at http://minio:9000", "missing", coded("NoSuchBucket"), []);
   expect(error.message).toBe(
     "bucket shop at http://minio:9000: it does not exist (NoSuchBucket); create it, or correct its name",
   );
@@ -32,7 +32,7 @@ test("redacts secrets and URL signatures from a store's own message", () => {
   const words = new Error(
     "GET https://a.example/b?sig=abc%2F refused for key hunter2hunter2\n  at somewhere",
   );
-  const { message } = storeError("bucket shop", "other", Object.assign(words, { status: 400 }), [
+  const { message } = createStoreError("bucket shop", "other", Object.assign(words, { status: 400 }), [
     "hunter2hunter2",
     "a",
   ]);

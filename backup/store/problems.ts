@@ -1,8 +1,8 @@
-import { errorText } from "../../api/kinds/errorText";
-import { Kept, StoreError } from "./store";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { RetentionPolicyError, StoreError } from "./store";
 
 /** The cause of a failed store request, which determines the message and whether the request is retried. */
-export type Problem =
+export type StoreErrorCategory =
   | "credentials"
   | "rights"
   | "missing"
@@ -19,7 +19,9 @@ export type Problem =
   | "certificate"
   | "other";
 
-const ADVICE: Readonly<Record<Exclude<Problem, "no object">, readonly [what: string, remedy: string]>> = {
+const ADVICE: Readonly<
+  Record<Exclude<StoreErrorCategory, "no object">, readonly [what: string, remedy: string]>
+> = {
   credentials: ["the credentials were rejected", "correct the store's Secret"],
   rights: ["access denied", "grant the credentials permission to read, write, list and delete objects"],
   missing: ["it does not exist", "create it, or correct its name"],
@@ -45,7 +47,7 @@ const ADVICE: Readonly<Record<Exclude<Problem, "no object">, readonly [what: str
   other: ["the request failed", "fix the reported cause, or check the store's logs"],
 };
 
-const PROBLEM_OF_CODE: Readonly<Record<string, Problem>> = {
+const CATEGORY_BY_CODE: Readonly<Record<string, StoreErrorCategory>> = {
   ECONNREFUSED: "no answer",
   ECONNRESET: "no answer",
   ECONNABORTED: "no answer",
@@ -73,7 +75,7 @@ const PROBLEM_OF_CODE: Readonly<Record<string, Problem>> = {
   EROFS: "read-only",
 };
 
-const PROBLEM_OF_STATUS: Readonly<Record<number, Problem>> = {
+const CATEGORY_BY_STATUS: Readonly<Record<number, StoreErrorCategory>> = {
   401: "credentials",
   403: "rights",
   404: "missing",
@@ -87,7 +89,7 @@ const PROBLEM_OF_STATUS: Readonly<Record<number, Problem>> = {
 };
 
 /** The fields that an error from any of the SDKs may have. */
-interface Told {
+interface SdkError {
   readonly name?: unknown;
   readonly code?: unknown;
   readonly Code?: unknown;
@@ -99,19 +101,19 @@ interface Told {
 }
 
 /** Yields an error and its causes, outermost first. */
-function* causesOf(error: unknown): Generator<Told> {
-  for (let at = error; typeof at === "object" && at !== null; at = (at as Told).cause) yield at;
+function* walkCauses(error: unknown): Generator<SdkError> {
+  for (let at = error; typeof at === "object" && at !== null; at = (at as SdkError).cause) yield at;
 }
 
 /** Returns the store codes, Node.js codes and names of an error and its causes. */
-export const codesOf = (error: unknown): string[] =>
-  [...causesOf(error)]
+export const collectErrorCodes = (error: unknown): string[] =>
+  [...walkCauses(error)]
     .flatMap(({ Code, code, name }) => [Code, code, name])
     .filter((one): one is string => typeof one === "string" && one !== "Error");
 
 /** Returns undefined if the store did not respond. */
-export function statusOf(error: unknown): number | undefined {
-  for (const { status, statusCode, code, $metadata } of causesOf(error)) {
+export function getErrorHttpStatus(error: unknown): number | undefined {
+  for (const { status, statusCode, code, $metadata } of walkCauses(error)) {
     const found = [$metadata?.httpStatusCode, statusCode, status, Number(code)].find(
       (one): one is number => typeof one === "number" && one >= 200 && one < 600,
     );
@@ -121,48 +123,53 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 /** @param known the codes that are specific to one kind of store */
-export function problemOf(error: unknown, known: Readonly<Record<string, Problem>> = {}): Problem {
-  const codes = codesOf(error);
+export function classifyStoreError(
+  error: unknown,
+  known: Readonly<Record<string, StoreErrorCategory>> = {},
+): StoreErrorCategory {
+  const codes = collectErrorCodes(error);
   for (const code of codes) {
-    const problem = known[code] ?? PROBLEM_OF_CODE[code];
+    const problem = known[code] ?? CATEGORY_BY_CODE[code];
     if (problem !== undefined) return problem;
   }
-  return PROBLEM_OF_STATUS[statusOf(error) ?? 0] ?? "other";
+  return CATEGORY_BY_STATUS[getErrorHttpStatus(error) ?? 0] ?? "other";
 }
 
-const MOST_CHARACTERS = 300;
+const MAX_DETAIL_LENGTH = 300;
 /** Shorter values in a Secret, such as names and regions, are not redacted. */
-const SHORTEST_SECRET = 8;
+const MIN_SECRET_LENGTH = 8;
 
 /**
  * Builds a message such as `bucket shop at http://minio:9000: it does not exist (NoSuchBucket); create it,
  * …`. The SDK's message is quoted only for unclassified errors, with `secrets` redacted.
  */
-export function storeError(
-  place: string,
+export function createStoreError(
+  location: string,
   problem: keyof typeof ADVICE,
   error: unknown,
   secrets: readonly string[],
 ): StoreError {
   if (error instanceof StoreError) return error;
   const [what, remedy] = ADVICE[problem];
-  const code = [codesOf(error)[0] ?? statusOf(error), ...fileOf(error)].join(" at ") || undefined;
+  const code =
+    [collectErrorCodes(error)[0] ?? getErrorHttpStatus(error), ...getErrorPath(error)].join(" at ") ||
+    undefined;
   const detail = problem === "other" ? quote(error, secrets) : code;
-  const Kind = problem === "kept" ? Kept : StoreError;
-  return new Kind(`${place}: ${what}${detail === undefined ? "" : ` (${detail})`}; ${remedy}`);
+  const Kind = problem === "kept" ? RetentionPolicyError : StoreError;
+  return new Kind(`${location}: ${what}${detail === undefined ? "" : ` (${detail})`}; ${remedy}`);
 }
 
 /** Returns the path from a file system error, if it has one. */
-const fileOf = (error: unknown): string[] =>
-  [...causesOf(error)].flatMap(({ path }) => (typeof path === "string" ? [path] : [])).slice(0, 1);
+const getErrorPath = (error: unknown): string[] =>
+  [...walkCauses(error)].flatMap(({ path }) => (typeof path === "string" ? [path] : [])).slice(0, 1);
 
 function quote(error: unknown, secrets: readonly string[]): string {
-  const status = statusOf(error);
-  const line = errorText(error).split(/\s*\n\s*/)[0] ?? "";
+  const status = getErrorHttpStatus(error);
+  const line = getErrorMessage(error).split(/\s*\n\s*/)[0] ?? "";
   // The query string of a signed URL is as sensitive as a password.
   const unsigned = line.replace(/\?[^\s"']*/g, "");
   const bare = secrets
-    .filter((one) => one.length >= SHORTEST_SECRET)
+    .filter((one) => one.length >= MIN_SECRET_LENGTH)
     .reduce((text, one) => text.replaceAll(one, "***"), unsigned);
-  return `${status === undefined ? "" : `${status} `}${bare}`.slice(0, MOST_CHARACTERS);
+  return `${status === undefined ? "" : `${status} `}${bare}`.slice(0, MAX_DETAIL_LENGTH);
 }

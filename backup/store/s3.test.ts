@@ -3,27 +3,33 @@
  */
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { ImitatedStore, md5, storeError, type Answer, type Asked } from "../../test/samples/imitatedStore";
-import { openStore } from "./open";
-import { PART_BYTES } from "./parts";
-import { isAmazons } from "./s3";
-import { Kept } from "./store";
+import {
+  FakeObjectStore,
+  computeMd5Base64,
+  buildStoreErrorResponse,
+  type FakeStoreResponse,
+  type FakeStoreRequest,
+} from "../../test/samples/imitatedStore";
+import { openBackupStore } from "./open";
+import { UPLOAD_PART_BYTES } from "./parts";
+import { isAwsEndpoint } from "./s3";
+import { RetentionPolicyError } from "./store";
 
-let server: ImitatedStore;
+let server: FakeObjectStore;
 beforeEach(async () => {
-  server = await ImitatedStore.start("s3");
+  server = await FakeObjectStore.start("s3");
 });
 afterEach(() => {
   vi.unstubAllEnvs();
   server.close();
 });
 
-const isWrite = ({ method }: Asked): boolean => method === "PUT";
+const isWrite = ({ method }: FakeStoreRequest): boolean => method === "PUT";
 const SMALL = Buffer.from("a manifest");
-const LARGE = Buffer.alloc(2 * PART_BYTES + 5, "data");
+const LARGE = Buffer.alloc(2 * UPLOAD_PART_BYTES + 5, "data");
 
 /** Accepts every request. */
-function taking({ method, url, headers }: Asked): Answer {
+function acceptRequest({ method, url, headers }: FakeStoreRequest): FakeStoreResponse {
   if (method === "HEAD") return { status: 404 };
   if (url.includes("uploads"))
     return {
@@ -40,33 +46,35 @@ function taking({ method, url, headers }: Asked): Answer {
 }
 
 test("sends Content-MD5 with every write, as buckets with Object Lock require", async () => {
-  server.answer = (asked) =>
-    isWrite(asked) && asked.headers["content-md5"] !== md5(asked.body)
-      ? storeError(400, "InvalidRequest")
-      : taking(asked);
-  const store = await openStore(server.config);
+  server.respond = (asked) =>
+    isWrite(asked) && asked.headers["content-md5"] !== computeMd5Base64(asked.body)
+      ? buildStoreErrorResponse(400, "InvalidRequest")
+      : acceptRequest(asked);
+  const store = await openBackupStore(server.config);
   await store.put("small", Readable.from([SMALL]));
   await store.put("large", Readable.from([LARGE]));
   expect(await store.putIfAbsent("manifest", SMALL)).toBe(true);
   expect(server.asked.filter(isWrite).map(({ body }) => body.length)).toEqual([
     SMALL.length,
-    ...[PART_BYTES, PART_BYTES, 5],
+    ...[UPLOAD_PART_BYTES, UPLOAD_PART_BYTES, 5],
     SMALL.length,
   ]);
 });
 
 test("sends CRC32 checksums to Amazon S3 at the start, with each part and on completion", async () => {
   vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
-  server.answer = taking;
+  server.respond = acceptRequest;
   const { endpoint: _, ...config } = server.config as { readonly endpoint?: string } & typeof server.config;
-  const store = await openStore(config);
+  const store = await openBackupStore(config);
   await store.put("large", Readable.from([LARGE]));
   const [begin, ...rest] = server.asked;
   expect(begin?.headers["x-amz-checksum-algorithm"]).toBe("CRC32");
   const sums = rest.filter(isWrite).map(({ headers }) => headers["x-amz-checksum-crc32"] ?? "none");
   expect(sums).toHaveLength(3);
-  const told = [...String(rest.at(-1)?.body).matchAll(/<ChecksumCRC32>([^<]+)/g)].map(([, sum]) => sum);
-  expect(told).toEqual(sums);
+  const completedSums = [...String(rest.at(-1)?.body).matchAll(/<ChecksumCRC32>([^<]+)/g)].map(
+    ([, sum]) => sum,
+  );
+  expect(completedSums).toEqual(sums);
 });
 
 test.each([
@@ -77,7 +85,9 @@ test.each([
   ["http://minio:9000", false],
   ["https://amazonaws.com.example", false],
   ["https://example/amazonaws.com", false],
-])("detects whether %s is an AWS endpoint: %s", (endpoint, itIs) => expect(isAmazons(endpoint)).toBe(itIs));
+])("detects whether %s is an AWS endpoint: %s", (endpoint, itIs) =>
+  expect(isAwsEndpoint(endpoint)).toBe(itIs),
+);
 
 test.each([
   [400, "RequestTimeout"],
@@ -89,15 +99,16 @@ test.each([
   [503, "SlowDown"],
 ])("retries after the S3 error %i %s", async (status, code) => {
   let refused = 0;
-  server.answer = (asked) => (isWrite(asked) && refused++ === 0 ? storeError(status, code) : taking(asked));
-  await (await openStore(server.config)).put("small", Readable.from([SMALL]));
+  server.respond = (asked) =>
+    isWrite(asked) && refused++ === 0 ? buildStoreErrorResponse(status, code) : acceptRequest(asked);
+  await (await openBackupStore(server.config)).put("small", Readable.from([SMALL]));
   expect(refused).toBe(2);
 });
 
 test("distinguishes an S3 retention policy from a missing permission", async () => {
-  server.answer = () => storeError(409, "ObjectLocked");
-  const store = await openStore(server.config);
-  await expect(store.delete(["a"])).rejects.toThrow(Kept);
+  server.respond = () => buildStoreErrorResponse(409, "ObjectLocked");
+  const store = await openBackupStore(server.config);
+  await expect(store.delete(["a"])).rejects.toThrow(RetentionPolicyError);
   await expect(store.put("a", Readable.from([SMALL]))).rejects.toThrow(
     /: a retention policy or hold prevents overwriting or deleting objects \(ObjectLocked\); wait until/,
   );

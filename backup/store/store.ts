@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
  * A backup location. Keys are slash-separated, with no leading slash and no segment that is empty, `.` or
  * `..`. Writes are atomic. Every method may throw a StoreError, whose message is meant for users.
  */
-export interface Store {
+export interface BackupObjectStore {
   /**
    * Creates or replaces an object from a stream of any length, using at most 150 MB of memory.
    * @throws RetentionPolicyError if the object may not be replaced
@@ -33,9 +33,9 @@ export interface StoredObject {
 export class StoreError extends Error {}
 
 /** A retention policy or hold prevents an object from being overwritten or deleted. */
-export class Kept extends StoreError {}
+export class RetentionPolicyError extends StoreError {}
 
-export class NoObject extends StoreError {
+export class ObjectNotFoundError extends StoreError {
   constructor(readonly key: string) {
     super(`${key} is not in the store`);
   }

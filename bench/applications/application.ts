@@ -3,35 +3,35 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { createWriteStream, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { run } from "../../sandbox/run";
+import { runHostCommand } from "../../sandbox/run";
 import { waitFor } from "../../testkit/waits";
-import type { Login, Target } from "../../testkit/applications/target";
+import type { ApplicationLogin, ApplicationTestCluster } from "../../testkit/applications/target";
 
 /** An application runs either with its installation defaults or with the settings of docs/drivers.md. */
-export const SETTINGS = ["as installed", "by drivers.md"] as const;
-export type Settings = (typeof SETTINGS)[number];
+export const DRIVER_SETTINGS_PROFILES = ["as installed", "by drivers.md"] as const;
+export type DriverSettingsProfile = (typeof DRIVER_SETTINGS_PROFILES)[number];
 
-export interface Application {
+export interface WebApplication {
   readonly name: string;
   /** Unpacks the application and creates its tables with its own installer. */
-  install(target: Target): Promise<void>;
+  install(target: ApplicationTestCluster): Promise<void>;
   /** Starts the application's web server. */
-  start(target: Target, settings: Settings): Promise<Site>;
+  start(target: ApplicationTestCluster, settings: DriverSettingsProfile): Promise<RunningWebsite>;
 }
 
-export interface Site {
+export interface RunningWebsite {
   /** Returns the error shown to the user, or undefined if the post was accepted. */
   post(user: number, text: string, signal: AbortSignal): Promise<string | undefined>;
   /** Returns all stored posts, including duplicates. */
-  posts(users: number): Promise<string[]>;
+  listPosts(users: number): Promise<string[]>;
   stop(): Promise<void>;
 }
 
 /** Runs commands in an application's unpacked root file system. */
-export class Root {
+export class ApplicationChroot {
   constructor(
     readonly dir: string,
-    private readonly target: Target,
+    private readonly target: ApplicationTestCluster,
   ) {
     const { host, ip } = target.login;
     this.write("etc/hosts", `127.0.0.1 localhost\n${ip} ${host}\n`);
@@ -44,8 +44,8 @@ export class Root {
 
   /** Runs a command in the chroot and waits for it to exit. */
   run(command: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
-    const [program = "", ...args] = this.inside(command);
-    return run(program, args, { timeoutMs: 600_000, env: { ...ENV, ...env } });
+    const [program = "", ...args] = this.buildChrootCommand(command);
+    return runHostCommand(program, args, { timeoutMs: 600_000, env: { ...ENV, ...env } });
   }
 
   /** Starts a server in the chroot and waits until it listens. Logs to out/applications-<name>.log. */
@@ -54,35 +54,35 @@ export class Root {
     command: readonly string[],
     { port, env = {} }: { port: number; env?: Readonly<Record<string, string>> },
   ): Promise<() => Promise<void>> {
-    const [program = "", ...args] = this.inside(command);
+    const [program = "", ...args] = this.buildChrootCommand(command);
     mkdirSync("out", { recursive: true });
     const log = createWriteStream(join("out", `applications-${name}.log`), { flags: "a" });
-    const unmount = await this.target.mount(join(this.dir, SECRET));
+    const unmount = await this.target.mount(join(this.dir, ACCOUNT_SECRET_MOUNT_PATH));
     const child = spawn(program, args, { detached: true, env: { ...ENV, ...env } });
     child.stdout.pipe(log, { end: false });
     child.stderr.pipe(log, { end: false });
     await waitFor(`${name} to listen on port ${port}`, { deadlineMs: 120_000 }, () => {
       if (child.exitCode !== null) throw new Error(`${name} exited with code ${child.exitCode}`);
-      return listens(this.target.listen, port);
+      return probePort(this.target.listen, port);
     });
     return async () => {
       unmount();
-      await end(child);
+      await killProcessGroup(child);
     };
   }
 
-  private inside(command: readonly string[]): string[] {
-    return this.target.beside(["chroot", this.dir, ...command]);
+  private buildChrootCommand(command: readonly string[]): string[] {
+    return this.target.wrapCommand(["chroot", this.dir, ...command]);
   }
 }
 
 /** The directory that holds the account's Secret, as if mounted in a pod. */
-export const SECRET = "/etc/porpoise";
+export const ACCOUNT_SECRET_MOUNT_PATH = "/etc/porpoise";
 const ENV = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/tmp", LANG: "C.UTF-8" };
 
-export const serverOf = ({ host, port }: Login): string => `${host}:${port}`;
+export const formatHostAndPort = ({ host, port }: ApplicationLogin): string => `${host}:${port}`;
 
-const listens = (host: string, port: number): Promise<{ value: undefined } | string> =>
+const probePort = (host: string, port: number): Promise<{ value: undefined } | string> =>
   new Promise((done) => {
     const socket = connect({ host, port });
     socket.on("connect", () => {
@@ -93,7 +93,7 @@ const listens = (host: string, port: number): Promise<{ value: undefined } | str
   });
 
 /** Kills the server together with its workers. */
-async function end(child: ChildProcess): Promise<void> {
+async function killProcessGroup(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null) return;
   const gone = new Promise((resolve) => child.once("exit", resolve));
   process.kill(-child.pid, "SIGKILL");

@@ -4,30 +4,42 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Root, SECRET, serverOf, type Application, type Settings, type Site } from "./application";
-import { rootOf } from "../../testkit/applications/packages";
+import {
+  ApplicationChroot,
+  ACCOUNT_SECRET_MOUNT_PATH,
+  formatHostAndPort,
+  type WebApplication,
+  type DriverSettingsProfile,
+  type RunningWebsite,
+} from "./application";
+import { prepareDebianChroot } from "../../testkit/applications/packages";
 import { setUpPhp } from "../../testkit/applications/php";
-import type { Target } from "../../testkit/applications/target";
+import type { ApplicationTestCluster } from "../../testkit/applications/target";
 
 const PACKAGES = ["mediawiki", "php-cli", "php-mysql", "php-mbstring", "php-xml", "php-intl"];
 const HOME = "/usr/share/mediawiki";
-const MADE = "/tmp/wiki";
+const CONFIG_DIR = "/tmp/wiki";
 const PORT = 8801;
 
-export const mediawiki: Application = {
+export const mediawikiApplication: WebApplication = {
   name: "MediaWiki",
 
   async install(target) {
-    const root = await open(target);
+    const root = await prepareChroot(target);
     const { login, listen } = target;
-    root.write(join(MADE, "password"), login.password);
+    root.write(join(CONFIG_DIR, "password"), login.password);
     await root.run([
-      ...["php", `${HOME}/maintenance/install.php`, "--dbtype=mysql", `--dbserver=${serverOf(login)}`],
-      ...[`--dbname=${login.database}`, `--dbuser=${login.username}`, `--dbpassfile=${MADE}/password`],
+      ...[
+        "php",
+        `${HOME}/maintenance/install.php`,
+        "--dbtype=mysql",
+        `--dbserver=${formatHostAndPort(login)}`,
+      ],
+      ...[`--dbname=${login.database}`, `--dbuser=${login.username}`, `--dbpassfile=${CONFIG_DIR}/password`],
       ...[
         `--server=http://${listen}:${PORT}`,
         "--scriptpath=",
-        `--confpath=${MADE}`,
+        `--confpath=${CONFIG_DIR}`,
         "--pass=not-a-secret-1",
       ],
       ...["Wiki", "Admin"],
@@ -35,41 +47,44 @@ export const mediawiki: Application = {
   },
 
   async start(target, settings) {
-    const root = await open(target);
-    const made = readFileSync(join(root.dir, MADE, "LocalSettings.php"), "utf8");
-    root.write(join(MADE, `${slug(settings)}.php`), `${made}\n${OPEN_TO_ALL}${serversOf(target, settings)}`);
-    const env = { MW_CONFIG_FILE: join(MADE, `${slug(settings)}.php`), PHP_CLI_SERVER_WORKERS: "6" };
+    const root = await prepareChroot(target);
+    const installedSettings = readFileSync(join(root.dir, CONFIG_DIR, "LocalSettings.php"), "utf8");
+    root.write(
+      join(CONFIG_DIR, `${slug(settings)}.php`),
+      `${installedSettings}\n${NO_RATE_LIMITS}${renderDatabaseSettings(target, settings)}`,
+    );
+    const env = { MW_CONFIG_FILE: join(CONFIG_DIR, `${slug(settings)}.php`), PHP_CLI_SERVER_WORKERS: "6" };
     const command = ["php", "-d", "opcache.enable_cli=1", "-S", `${target.listen}:${PORT}`, "-t", HOME];
     const stop = await root.serve("mediawiki", command, { port: PORT, env });
-    return { ...site(`http://${target.listen}:${PORT}/api.php`), stop };
+    return { ...createSiteClient(`http://${target.listen}:${PORT}/api.php`), stop };
   },
 };
 
-const slug = (settings: Settings): string => settings.replace(/\W/g, "-");
+const slug = (settings: DriverSettingsProfile): string => settings.replace(/\W/g, "-");
 
-async function open(target: Target): Promise<Root> {
-  const root = new Root(await rootOf("mediawiki", PACKAGES), target);
+async function prepareChroot(target: ApplicationTestCluster): Promise<ApplicationChroot> {
+  const root = new ApplicationChroot(await prepareDebianChroot("mediawiki", PACKAGES), target);
   setUpPhp(root.dir);
   return root;
 }
 
 /** MediaWiki's edit rate limit would distort the measurement. */
-const OPEN_TO_ALL = "$wgRateLimits = [];\n$wgMainCacheType = CACHE_NONE;\n";
+const NO_RATE_LIMITS = "$wgRateLimits = [];\n$wgMainCacheType = CACHE_NONE;\n";
 
-function serversOf({ login }: Target, settings: Settings): string {
+function renderDatabaseSettings({ login }: ApplicationTestCluster, settings: DriverSettingsProfile): string {
   if (settings === "as installed") return "";
   const { username, database } = login;
   return `$wgDBservers = [ [
-  'type' => 'mysql', 'host' => '${serverOf(login)}', 'dbname' => '${database}',
-  'user' => '${username}', 'password' => file_get_contents('${SECRET}/password'), 'load' => 1, 'flags' => DBO_DEFAULT,
-  'ssl' => true, 'sslCAFile' => '${SECRET}/ca.crt', 'connectTimeout' => 1, 'receiveTimeout' => 5,
+  'type' => 'mysql', 'host' => '${formatHostAndPort(login)}', 'dbname' => '${database}',
+  'user' => '${username}', 'password' => file_get_contents('${ACCOUNT_SECRET_MOUNT_PATH}/password'), 'load' => 1, 'flags' => DBO_DEFAULT,
+  'ssl' => true, 'sslCAFile' => '${ACCOUNT_SECRET_MOUNT_PATH}/ca.crt', 'connectTimeout' => 1, 'receiveTimeout' => 5,
 ] ];
 `;
 }
 
-const pageOf = (user: number): string => `Notes of user ${user}`;
+const formatPageTitle = (user: number): string => `Notes of user ${user}`;
 
-interface Answer {
+interface ApiResponse {
   readonly edit?: { readonly result: string };
   readonly error?: { readonly code: string; readonly info: string };
   readonly query?: { readonly pages: readonly { readonly revisions?: readonly Revision[] }[] };
@@ -78,8 +93,8 @@ interface Revision {
   readonly slots: { readonly main: { readonly content: string } };
 }
 
-function site(api: string): Omit<Site, "stop"> {
-  const ask = async (parameters: Record<string, string>, signal?: AbortSignal): Promise<Response> =>
+function createSiteClient(api: string): Omit<RunningWebsite, "stop"> {
+  const callApi = async (parameters: Record<string, string>, signal?: AbortSignal): Promise<Response> =>
     fetch(api, {
       method: "POST",
       body: new URLSearchParams({ format: "json", formatversion: "2", ...parameters }),
@@ -88,17 +103,17 @@ function site(api: string): Omit<Site, "stop"> {
   return {
     async post(user, text, signal) {
       // Anonymous users have a fixed edit token.
-      const edit = { action: "edit", title: pageOf(user), appendtext: `\n* ${text}`, token: "+\\" };
-      const response = await ask(edit, signal);
-      const said = await response.text();
-      const answer = said.startsWith("{") ? (JSON.parse(said) as Answer) : {};
+      const edit = { action: "edit", title: formatPageTitle(user), appendtext: `\n* ${text}`, token: "+\\" };
+      const response = await callApi(edit, signal);
+      const body = await response.text();
+      const answer = body.startsWith("{") ? (JSON.parse(body) as ApiResponse) : {};
       if (answer.edit?.result === "Success") return undefined;
-      return answer.error?.code ?? `${response.status} ${said.replace(/<[^>]*>|\s+/g, " ").slice(0, 200)}`;
+      return answer.error?.code ?? `${response.status} ${body.replace(/<[^>]*>|\s+/g, " ").slice(0, 200)}`;
     },
-    async posts(users) {
-      const titles = Array.from({ length: users }, (_, user) => pageOf(user)).join("|");
-      const wanted = { action: "query", prop: "revisions", rvprop: "content", rvslots: "main", titles };
-      const { query } = (await (await ask(wanted)).json()) as Answer;
+    async listPosts(users) {
+      const titles = Array.from({ length: users }, (_, user) => formatPageTitle(user)).join("|");
+      const parameters = { action: "query", prop: "revisions", rvprop: "content", rvslots: "main", titles };
+      const { query } = (await (await callApi(parameters)).json()) as ApiResponse;
       const contents = (query?.pages ?? []).flatMap(({ revisions = [] }) =>
         revisions.map(({ slots }) => slots.main.content),
       );

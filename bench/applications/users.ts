@@ -1,8 +1,8 @@
 /** Simulates users who submit posts one after another and retry after an error. */
 import { sleep } from "../../testkit/waits";
-import type { Site } from "./application";
+import type { RunningWebsite } from "./application";
 
-export interface Press {
+export interface PostAttempt {
   readonly user: number;
   readonly text: string;
   /** Start time, in epoch milliseconds. */
@@ -14,10 +14,10 @@ export interface Press {
 
 /** The pause between posts and before a retry. */
 const PAUSE_MS = 250;
-const PATIENCE_MS = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 
-export class Users {
-  readonly presses: Press[] = [];
+export class SimulatedUsers {
+  readonly presses: PostAttempt[] = [];
   private going = true;
   /** Distinguishes this run's posts from those of earlier runs. */
   private readonly run = Date.now().toString(36);
@@ -25,9 +25,9 @@ export class Users {
 
   constructor(
     readonly count: number,
-    private readonly site: Site,
+    private readonly site: RunningWebsite,
   ) {
-    this.done = Promise.all(Array.from({ length: count }, (_, user) => this.post(user)));
+    this.done = Promise.all(Array.from({ length: count }, (_, user) => this.postUntilStopped(user)));
   }
 
   /** Stops posting and waits for each user's last post to complete. */
@@ -36,25 +36,25 @@ export class Users {
     await this.done;
   }
 
-  private async post(user: number): Promise<void> {
+  private async postUntilStopped(user: number): Promise<void> {
     for (let number = 1; this.going; number++) {
       const text = `${this.run}.${user}.${number}`;
-      while ((await this.press(user, text)) !== undefined) await sleep(PAUSE_MS);
+      while ((await this.attemptPost(user, text)) !== undefined) await sleep(PAUSE_MS);
       await sleep(PAUSE_MS);
     }
   }
 
-  private async press(user: number, text: string): Promise<string | undefined> {
+  private async attemptPost(user: number, text: string): Promise<string | undefined> {
     const from = Date.now();
     const error = await this.site
-      .post(user, text, AbortSignal.timeout(PATIENCE_MS))
+      .post(user, text, AbortSignal.timeout(REQUEST_TIMEOUT_MS))
       .catch((cause: unknown) => String(cause instanceof Error ? (cause.cause ?? cause) : cause));
     this.presses.push({ user, text, from, to: Date.now(), error });
     return error;
   }
 }
 
-export interface Experience {
+export interface UserImpact {
   /** The longest period in which no post was accepted. */
   readonly silenceMs: number;
   /** The longest time from a post's first attempt until it was accepted. */
@@ -64,10 +64,13 @@ export interface Experience {
 }
 
 /** Summarises the attempts that completed within the window. */
-export function experience(presses: readonly Press[], window: { from: number; to: number }): Experience {
+export function computeUserImpact(
+  presses: readonly PostAttempt[],
+  window: { from: number; to: number },
+): UserImpact {
   const within = presses.filter(({ to }) => to >= window.from && to <= window.to);
-  const taken = within.filter(({ error }) => error === undefined).map(({ to }) => to);
-  const moments = [window.from, ...taken.sort((a, b) => a - b), window.to];
+  const acceptedTimes = within.filter(({ error }) => error === undefined).map(({ to }) => to);
+  const times = [window.from, ...acceptedTimes.sort((a, b) => a - b), window.to];
   const waits = within
     .filter(({ error }) => error === undefined)
     .map(
@@ -77,23 +80,23 @@ export function experience(presses: readonly Press[], window: { from: number; to
   const errors: Record<string, number> = {};
   for (const { error } of within) if (error !== undefined) errors[error] = (errors[error] ?? 0) + 1;
   return {
-    silenceMs: Math.max(...moments.slice(1).map((moment, at) => moment - (moments[at] ?? moment))),
+    silenceMs: Math.max(...times.slice(1).map((moment, at) => moment - (times[at] ?? moment))),
     waitMs: Math.max(0, ...waits),
     errors,
   };
 }
 
 /** Compares the accepted posts with those that the application has stored. */
-export function compare(
-  presses: readonly Press[],
-  there: readonly string[],
+export function findLostAndDuplicatePosts(
+  presses: readonly PostAttempt[],
+  storedPosts: readonly string[],
 ): { readonly posted: number; readonly lost: string[]; readonly doubled: string[] } {
-  const taken = new Set(presses.flatMap(({ text, error }) => (error === undefined ? [text] : [])));
+  const accepted = new Set(presses.flatMap(({ text, error }) => (error === undefined ? [text] : [])));
   const counts = new Map<string, number>();
-  for (const text of there) counts.set(text, (counts.get(text) ?? 0) + 1);
+  for (const text of storedPosts) counts.set(text, (counts.get(text) ?? 0) + 1);
   return {
-    posted: taken.size,
-    lost: [...taken].filter((text) => !counts.has(text)),
-    doubled: [...counts].flatMap(([text, count]) => (count > 1 && taken.has(text) ? [text] : [])),
+    posted: accepted.size,
+    lost: [...accepted].filter((text) => !counts.has(text)),
+    doubled: [...counts].flatMap(([text, count]) => (count > 1 && accepted.has(text) ? [text] : [])),
   };
 }

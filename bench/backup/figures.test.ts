@@ -1,8 +1,13 @@
 import { expect, test } from "vitest";
-import { isReached, ratiosOf, rowsOf, type BackupFigures } from "./figures";
+import {
+  meetsBackupGoal,
+  computeBackupRatios,
+  buildBackupResultRows,
+  type BackupMeasurements,
+} from "./figures";
 
 const MIB = 2 ** 20;
-const FOUND: BackupFigures = {
+const MEASUREMENTS: BackupMeasurements = {
   gib: 3,
   cp: [90 * MIB, 100 * MIB, 300 * MIB],
   backup: [40 * MIB, 60 * MIB],
@@ -16,7 +21,7 @@ const FOUND: BackupFigures = {
 };
 
 test("backup ratios compare medians, and memory is the peak of any Job", () => {
-  expect(ratiosOf(FOUND)).toEqual({
+  expect(computeBackupRatios(MEASUREMENTS)).toEqual({
     "backup / cp": 0.5,
     "restore / cp": 0.55,
     "writes beside a backup / alone": 0.8,
@@ -26,10 +31,10 @@ test("backup ratios compare medians, and memory is the peak of any Job", () => {
 });
 
 test("a missing measurement produces no row and meets no goal", () => {
-  const none = { ...FOUND, applied: [] };
-  expect(ratiosOf(none)["archive applied / written"]).toBeNaN();
-  expect(isReached("archive applied / written", NaN)).toBe(false);
-  expect(rowsOf(none).map(({ row }) => row)).not.toContain("3 GiB: applied from the archive");
+  const none = { ...MEASUREMENTS, applied: [] };
+  expect(computeBackupRatios(none)["archive applied / written"]).toBeNaN();
+  expect(meetsBackupGoal("archive applied / written", NaN)).toBe(false);
+  expect(buildBackupResultRows(none).map(({ row }) => row)).not.toContain("3 GiB: applied from the archive");
 });
 
 test.each([
@@ -38,5 +43,5 @@ test.each([
   ["memory of a Job, MiB", 512, true],
   ["memory of a Job, MiB", 513, false],
 ] as const)("goal '%s' is met by %d: %s", (what, value, reached) => {
-  expect(isReached(what, value)).toBe(reached);
+  expect(meetsBackupGoal(what, value)).toBe(reached);
 });

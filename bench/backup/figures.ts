@@ -1,16 +1,16 @@
 /** Converts the measurements of `make bench-backup` to result rows and ratios. */
-import { row, type Row } from "../../testkit/command/result";
+import { summariseMeasurements, type BenchmarkResultRow } from "../../testkit/command/result";
 
 const MIB = 2 ** 20;
 
 /** Bytes per second, with one value per round. */
-export interface Rates {
+export interface BackupTransferRates {
   readonly cp: readonly number[];
   readonly backup: readonly number[];
   readonly restore: readonly number[];
 }
 
-export interface BackupFigures extends Rates {
+export interface BackupMeasurements extends BackupTransferRates {
   readonly gib: number;
   /** Peak memory of the Job and its mysqld together, in bytes. */
   readonly backupMemory: readonly number[];
@@ -24,46 +24,48 @@ export interface BackupFigures extends Rates {
 }
 
 /** The minimum or maximum target for each result. */
-export const GOALS = {
+export const BACKUP_PERFORMANCE_GOALS = {
   "backup / cp": { least: 0.5 },
   "restore / cp": { least: 0.5 },
   "writes beside a backup / alone": { least: 0.9 },
   "archive applied / written": { least: 1.5 },
   "memory of a Job, MiB": { most: 512 },
 } as const;
-export type Ratio = keyof typeof GOALS;
+export type BackupGoalName = keyof typeof BACKUP_PERFORMANCE_GOALS;
 
-export function rowsOf(found: BackupFigures): readonly Row[] {
-  const name = (what: string): string => `${found.gib} GiB: ${what}`;
+export function buildBackupResultRows(measurements: BackupMeasurements): readonly BenchmarkResultRow[] {
+  const name = (what: string): string => `${measurements.gib} GiB: ${what}`;
   const mib = (values: readonly number[]): number[] => values.map((value) => value / MIB);
   return [
-    ...row(name("cp"), "MiB/s", mib(found.cp)),
-    ...row(name("backup"), "MiB/s", mib(found.backup)),
-    ...row(name("restore"), "MiB/s", mib(found.restore)),
-    ...row(name("memory of a backup"), "MiB", mib(found.backupMemory)),
-    ...row(name("memory of a restore"), "MiB", mib(found.restoreMemory)),
-    ...row(name("writes alone"), "1/s", found.alone),
-    ...row(name("writes beside a backup"), "1/s", found.beside),
-    ...row(name("written while archived"), "1/s", found.written),
-    ...row(name("applied from the archive"), "1/s", found.applied),
+    ...summariseMeasurements(name("cp"), "MiB/s", mib(measurements.cp)),
+    ...summariseMeasurements(name("backup"), "MiB/s", mib(measurements.backup)),
+    ...summariseMeasurements(name("restore"), "MiB/s", mib(measurements.restore)),
+    ...summariseMeasurements(name("memory of a backup"), "MiB", mib(measurements.backupMemory)),
+    ...summariseMeasurements(name("memory of a restore"), "MiB", mib(measurements.restoreMemory)),
+    ...summariseMeasurements(name("writes alone"), "1/s", measurements.alone),
+    ...summariseMeasurements(name("writes beside a backup"), "1/s", measurements.beside),
+    ...summariseMeasurements(name("written while archived"), "1/s", measurements.written),
+    ...summariseMeasurements(name("applied from the archive"), "1/s", measurements.applied),
   ];
 }
 
-export function ratiosOf(found: BackupFigures): Readonly<Record<Ratio, number>> {
-  const { cp, backup, restore, alone, beside, written, applied } = found;
-  const memory = Math.max(...found.backupMemory, ...found.restoreMemory) / MIB;
+export function computeBackupRatios(
+  measurements: BackupMeasurements,
+): Readonly<Record<BackupGoalName, number>> {
+  const { cp, backup, restore, alone, beside, written, applied } = measurements;
+  const memory = Math.max(...measurements.backupMemory, ...measurements.restoreMemory) / MIB;
   return {
-    "backup / cp": ratio(backup, cp),
-    "restore / cp": ratio(restore, cp),
-    "writes beside a backup / alone": ratio(beside, alone),
-    "archive applied / written": ratio(applied, written),
+    "backup / cp": divideMedians(backup, cp),
+    "restore / cp": divideMedians(restore, cp),
+    "writes beside a backup / alone": divideMedians(beside, alone),
+    "archive applied / written": divideMedians(applied, written),
     "memory of a Job, MiB": Math.round(memory),
   };
 }
 
 /** Rounds to two decimal places. */
-function ratio(one: readonly number[], other: readonly number[]): number {
-  return Math.round((100 * median(one)) / median(other)) / 100;
+function divideMedians(numerators: readonly number[], denominators: readonly number[]): number {
+  return Math.round((100 * median(numerators)) / median(denominators)) / 100;
 }
 
 /** Returns NaN for an empty list, so that a missing measurement cannot look like a result. */
@@ -73,7 +75,7 @@ function median(values: readonly number[]): number {
   return ((low ?? NaN) + (high ?? NaN)) / 2;
 }
 
-export function isReached(what: Ratio, value: number): boolean {
-  const goal: { readonly least?: number; readonly most?: number } = GOALS[what];
+export function meetsBackupGoal(name: BackupGoalName, value: number): boolean {
+  const goal: { readonly least?: number; readonly most?: number } = BACKUP_PERFORMANCE_GOALS[name];
   return value >= (goal.least ?? -Infinity) && value <= (goal.most ?? Infinity);
 }

@@ -10,64 +10,99 @@
  * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
  * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.
  */
-import { done, fail, note, step, table } from "../../testkit/command/terminal";
-import { publishResult, writeResult } from "../../testkit/command/result";
-import { setting } from "../../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  printProgressLine,
+  runTimedStep,
+  formatTextTable,
+} from "../../testkit/command/terminal";
+import { publishBenchmarkResult, writeBenchmarkResult } from "../../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../../testkit/command/setting";
 import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { GOALS, isReached, ratiosOf, rowsOf, type BackupFigures, type Ratio } from "./figures";
-import { archiveRates, compareCopies, compareWrites, isWhole } from "./measure";
-import { Subject } from "./subject";
+import {
+  BACKUP_PERFORMANCE_GOALS,
+  meetsBackupGoal,
+  computeBackupRatios,
+  buildBackupResultRows,
+  type BackupMeasurements,
+  type BackupGoalName,
+} from "./figures";
+import {
+  measureArchiveReplayRates,
+  measureBackupAndRestore,
+  measureBackupWriteImpact,
+  compareReplicaWithPrimary,
+} from "./measure";
+import { BackupBenchmarkCluster } from "./subject";
 
 const sizes = (process.env["GIB"] || "1").split(",").map(Number);
 
 async function main(): Promise<void> {
   if (sizes.some((gib) => !(gib > 0)))
     throw new Error(`GIB must be a comma-separated list of positive numbers; got ${process.env["GIB"]}`);
-  const archiveS = setting("ARCHIVE_S", 60);
+  const archiveS = readPositiveNumberFromEnv("ARCHIVE_S", 60);
   await installMysqlPackage();
-  const all: BackupFigures[] = [];
-  const end = { lost: 0, divergent: 0, falseFailovers: 0 };
+  const all: BackupMeasurements[] = [];
+  const totals = { lost: 0, divergent: 0, falseFailovers: 0 };
   for (const gib of sizes) {
-    const subject = await step(`creating two instances with ${gib} GiB of data`, () => Subject.make(gib));
+    const subject = await runTimedStep(`creating two instances with ${gib} GiB of data`, () =>
+      BackupBenchmarkCluster.create(gib),
+    );
     try {
       const term = (await subject.primary.status()).term;
-      const copies = await compareCopies(subject, setting("ROUNDS", roundsOf(gib)));
+      const copies = await measureBackupAndRestore(
+        subject,
+        readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(gib)),
+      );
       const isFirst = all.length === 0;
-      const writes = isFirst ? await compareWrites(subject) : { alone: [], beside: [] };
-      const archive = isFirst ? await archiveRates(subject, archiveS) : { written: [], applied: [] };
+      const writes = isFirst ? await measureBackupWriteImpact(subject) : { alone: [], beside: [] };
+      const archive = isFirst
+        ? await measureArchiveReplayRates(subject, archiveS)
+        : { written: [], applied: [] };
       all.push({ gib, ...copies, ...writes, ...archive });
       if (isFirst) {
-        const { lost, divergent } = await step("comparing the data of both instances", () =>
-          isWhole(subject),
+        const { lost, divergent } = await runTimedStep("comparing the data of both instances", () =>
+          compareReplicaWithPrimary(subject),
         );
-        end.lost += lost;
-        end.divergent += divergent;
+        totals.lost += lost;
+        totals.divergent += divergent;
       }
-      end.falseFailovers += (await subject.primary.status()).term - term;
+      totals.falseFailovers += (await subject.primary.status()).term - term;
     } finally {
       await subject.cluster.close();
     }
     // Publishes after each size, so that an interrupted run keeps its results.
-    writeResult({ name: "backup", seed: null, rows: all.flatMap(rowsOf), faults: 0, ...end });
-    publishResult("backup");
+    writeBenchmarkResult({
+      name: "backup",
+      seed: null,
+      rows: all.flatMap(buildBackupResultRows),
+      faults: 0,
+      ...totals,
+    });
+    publishBenchmarkResult("backup");
   }
-  tell(all);
+  printResults(all);
 }
 
 /** These defaults let all three sizes finish in half an hour. */
-const roundsOf = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 2 : 1);
+const chooseDefaultRounds = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 2 : 1);
 
-function tell(all: readonly BackupFigures[]): void {
-  const ratios = all.map(ratiosOf);
-  const names = Object.keys(GOALS) as Ratio[];
-  const cell = (of: (typeof ratios)[number], what: Ratio): string =>
-    Number.isNaN(of[what]) ? "" : `${of[what]}${isReached(what, of[what]) ? "" : " (missed)"}`;
+function printResults(all: readonly BackupMeasurements[]): void {
+  const ratios = all.map(computeBackupRatios);
+  const names = Object.keys(BACKUP_PERFORMANCE_GOALS) as BackupGoalName[];
+  const cell = (of: (typeof ratios)[number], what: BackupGoalName): string =>
+    Number.isNaN(of[what]) ? "" : `${of[what]}${meetsBackupGoal(what, of[what]) ? "" : " (missed)"}`;
   const rows = names.map((what) => [what, ...ratios.map((of) => cell(of, what))]);
-  table(["", ...all.map(({ gib, cp }) => `${gib} GiB, n=${cp.length}`)], rows).forEach(note);
-  const measured = ratios.flatMap((of) =>
-    names.filter((what) => !Number.isNaN(of[what])).map((what) => isReached(what, of[what])),
+  formatTextTable(["", ...all.map(({ gib, cp }) => `${gib} GiB, n=${cp.length}`)], rows).forEach(
+    printProgressLine,
   );
-  done(`${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`);
+  const measured = ratios.flatMap((of) =>
+    names.filter((what) => !Number.isNaN(of[what])).map((what) => meetsBackupGoal(what, of[what])),
+  );
+  printCompletedStep(
+    `${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`,
+  );
 }
 
-main().catch((error: unknown) => fail(error, ["Check out/ and the Job output above."]));
+main().catch((error: unknown) => reportCommandFailure(error, ["Check out/ and the Job output above."]));

@@ -1,10 +1,21 @@
 /** Runs two instances and a witness with a given amount of data as local processes, without Kubernetes. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { connect } from "../../agent/mysqld/connect";
-import type { StoreConfig } from "../../api/wire/backups";
-import { backupConfig, restoreConfig, startJob, type Job } from "../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp, PORTS, type Instance } from "../../testkit/process/cluster";
+import { connectToMysqld } from "../../agent/mysqld/connect";
+import type { BackupStoreConfig } from "../../api/wire/backups";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
 
 /** The memory settings of a 1 GiB pod, with agent timeouts that tolerate a heavily loaded machine. */
@@ -19,46 +30,46 @@ const OPTIONS = {
   env: { PORPOISE_PEER_TIMEOUT_MS: "4000" },
 };
 const NET = 90;
-const START_MS = 900_000;
+const START_TIMEOUT_MS = 900_000;
 /** Allows for cloning the second instance on a slow disk. */
-const COPY_MS_PER_GIB = 300_000;
+const CLONE_TIMEOUT_MS_PER_GIB = 300_000;
 
 /** Faster than any disk. Otherwise the benchmark would only measure the default limit of 64 MiB/s. */
-const UNLIMITED = 16 * 2 ** 30;
+const UNLIMITED_BYTES_PER_SECOND = 16 * 2 ** 30;
 
 const ROWS = 20_000;
 /** Each row holds 500 random bytes as 1,000 hexadecimal digits, so it compresses to half its size. */
 const FILL = `INSERT INTO app.filler (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT HEX(RANDOM_BYTES(500)) FROM n`;
 
-export class Subject {
+export class BackupBenchmarkCluster {
   private constructor(
-    readonly cluster: Cluster,
-    readonly primary: Instance,
-    readonly replica: Instance,
+    readonly cluster: LoopbackCluster,
+    readonly primary: LoopbackInstance,
+    readonly replica: LoopbackInstance,
   ) {}
 
-  static async make(gib: number): Promise<Subject> {
-    const cluster = await Cluster.start({ ...OPTIONS, net: NET, members: 1, template: true });
+  static async create(gib: number): Promise<BackupBenchmarkCluster> {
+    const cluster = await LoopbackCluster.start({ ...OPTIONS, net: NET, members: 1, template: true });
     try {
-      const primary = await cluster.settled({ limitMs: START_MS });
+      const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
       await cluster.putIntent({ initialised: true });
       await waitUntil("the application account to accept logins", async () => {
-        (await connectApp(primary.host)).destroy();
+        (await connectAsApplication(primary.host)).destroy();
         return true;
       });
-      await fill(primary, gib);
+      await loadTestData(primary, gib);
       const replica = await cluster.add({ role: "voter" });
       const witness = await cluster.add({ role: "witness" });
       const names = [primary, replica, witness].map(({ name }) => name);
-      await cluster.configured(names, START_MS + gib * COPY_MS_PER_GIB);
-      return new Subject(cluster, primary, replica);
+      await cluster.waitForVoters(names, START_TIMEOUT_MS + gib * CLONE_TIMEOUT_MS_PER_GIB);
+      return new BackupBenchmarkCluster(cluster, primary, replica);
     } catch (error) {
       await cluster.close();
       throw error;
     }
   }
 
-  get store(): StoreConfig & { readonly path: string } {
+  get store(): BackupStoreConfig & { readonly path: string } {
     return { kind: "directory", path: join(this.cluster.directory, "store") };
   }
 
@@ -68,18 +79,23 @@ export class Subject {
   }
 
   /** Starts a backup from the replica. `uid` has eight digits, and `unlimited` lifts the rate limit. */
-  backUp(uid: string, { unlimited = false } = {}): { readonly job: Job; readonly path: string } {
+  backUp(uid: string, { unlimited = false } = {}): { readonly job: BackupJobProcess; readonly path: string } {
     mkdirSync(this.store.path, { recursive: true });
-    const limit = unlimited ? { bytesPerSecond: UNLIMITED } : {};
-    const config = backupConfig(this.cluster, this.replica, { store: this.store, uid, ...limit });
-    return { job: startJob(this.cluster.directory, "backup", config), path: config.path };
+    const limit = unlimited ? { bytesPerSecond: UNLIMITED_BYTES_PER_SECOND } : {};
+    const config = prepareBackupJobConfig(this.cluster, this.replica, { store: this.store, uid, ...limit });
+    return { job: startBackupJobProcess(this.cluster.directory, "backup", config), path: config.path };
   }
 
   /** Starts a restore. With `latest`, it also replays all archived binary logs. */
-  restore(path: string, { latest = false } = {}): Job {
+  restore(path: string, { latest = false } = {}): BackupJobProcess {
     const to = latest ? { to: { latest } } : {};
-    const config = restoreConfig(this.cluster, { store: this.store, path, data: this.volume, ...to });
-    return startJob(this.cluster.directory, "restore", config);
+    const config = prepareRestoreJobConfig(this.cluster, {
+      store: this.store,
+      path,
+      data: this.volume,
+      ...to,
+    });
+    return startBackupJobProcess(this.cluster.directory, "restore", config);
   }
 
   get certificates(): string {
@@ -95,11 +111,11 @@ export class Subject {
  * Loads data with the binary log and redo log disabled, since each would be as large as the data. The second
  * instance receives the data by cloning.
  */
-async function fill(primary: Instance, gib: number): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
+async function loadTestData(primary: LoopbackInstance, gib: number): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(primary.directory, "run/mysqld.sock");
   if (!existsSync(socketPath)) throw new Error(`${primary.name} has no socket at ${socketPath}`);
-  const connection = await connect({ socketPath, user, password });
+  const connection = await connectToMysqld({ socketPath, user, password });
   try {
     await connection.query("SET sql_log_bin=0");
     await connection.query("SET cte_max_recursion_depth=1000000");
@@ -118,10 +134,10 @@ async function fill(primary: Instance, gib: number): Promise<void> {
   }
 }
 
-export const target = ({ primary }: Subject) => ({
+export const getPrimaryConnectionOptions = ({ primary }: BackupBenchmarkCluster) => ({
   host: primary.host,
-  port: PORTS.mysql,
-  user: ACCOUNTS.app.username,
-  password: ACCOUNTS.app.password,
-  database: ACCOUNTS.app.database,
+  port: LOOPBACK_PORTS.mysql,
+  user: TEST_MYSQL_ACCOUNTS.app.username,
+  password: TEST_MYSQL_ACCOUNTS.app.password,
+  database: TEST_MYSQL_ACCOUNTS.app.database,
 });

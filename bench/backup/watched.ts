@@ -2,21 +2,21 @@
 import { readFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { JobProgress } from "../../api/wire/jobProgress";
-import type { JobResult } from "../../api/wire/backups";
-import type { Job } from "../../testkit/process/backupJob";
+import type { BackupJobResult } from "../../api/wire/backups";
+import type { BackupJobProcess } from "../../testkit/process/backupJob";
 import { sleep } from "../../testkit/waits";
 
-const LOOK_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /**
  * A Job's pod requests a fifth of a member's CPU, so it gets a fifth as much under contention. Adding 7 to
  * mysqld's nice value of 5 has the same effect.
  */
-const PRIORITY = 12;
+const JOB_NICE_VALUE = 12;
 
 type Phase = JobProgress["phase"];
 
-export interface Watched {
-  readonly result: Extract<JobResult, { path: string }>;
+export interface JobProfile {
+  readonly result: Extract<BackupJobResult, { path: string }>;
   readonly ms: number;
   /** Peak anonymous (unreclaimable) memory of all the Job's processes. */
   readonly peakBytes: number;
@@ -25,41 +25,47 @@ export interface Watched {
 }
 
 /** Profiles the Job until it exits. Throws with the Job's error if it fails. */
-export async function watch(job: Job): Promise<Watched> {
+export async function profileJob(job: BackupJobProcess): Promise<JobProfile> {
   const { pid } = job.child;
   if (pid === undefined) throw new Error("the Job did not start");
-  setPriority(pid, PRIORITY);
+  setPriority(pid, JOB_NICE_VALUE);
   const from = performance.now();
-  const begins = new Map<Phase, number>();
+  const phaseStarts = new Map<Phase, number>();
   let [peakBytes, isRunning] = [0, true];
   const ended = job.ended.finally(() => (isRunning = false));
   while (isRunning) {
-    peakBytes = Math.max(peakBytes, memoryOf(familyOf(pid)));
-    const now = job.lines().at(-1) as Partial<JobProgress> | undefined;
-    if (now?.phase !== undefined && !begins.has(now.phase)) begins.set(now.phase, performance.now() - from);
-    await Promise.race([ended, sleep(LOOK_MS)]);
+    peakBytes = Math.max(peakBytes, readAnonymousMemory(listProcessTree(pid)));
+    const progress = job.lines().at(-1) as Partial<JobProgress> | undefined;
+    if (progress?.phase !== undefined && !phaseStarts.has(progress.phase))
+      phaseStarts.set(progress.phase, performance.now() - from);
+    await Promise.race([ended, sleep(POLL_INTERVAL_MS)]);
   }
   const { code, result } = await ended;
   if (code !== 0 || "error" in result) throw new Error(`the Job failed: ${JSON.stringify(result)}`);
   const ms = performance.now() - from;
-  return { result, ms, peakBytes, phasesMs: lengths([...begins], ms) };
+  return { result, ms, peakBytes, phasesMs: computePhaseDurations([...phaseStarts], ms) };
 }
 
-function lengths(begins: readonly (readonly [Phase, number])[], end: number): Watched["phasesMs"] {
-  return Object.fromEntries(begins.map(([phase, at], n) => [phase, (begins[n + 1]?.[1] ?? end) - at]));
+function computePhaseDurations(
+  phaseStarts: readonly (readonly [Phase, number])[],
+  end: number,
+): JobProfile["phasesMs"] {
+  return Object.fromEntries(
+    phaseStarts.map(([phase, at], n) => [phase, (phaseStarts[n + 1]?.[1] ?? end) - at]),
+  );
 }
 
-function familyOf(pid: number): readonly number[] {
-  const children = read(`/proc/${pid}/task/${pid}/children`).split(" ").map(Number);
-  return [pid, ...children.filter((child) => child > 0).flatMap(familyOf)];
+function listProcessTree(pid: number): readonly number[] {
+  const children = readProcFile(`/proc/${pid}/task/${pid}/children`).split(" ").map(Number);
+  return [pid, ...children.filter((child) => child > 0).flatMap(listProcessTree)];
 }
 
-const memoryOf = (pids: readonly number[]): number =>
+const readAnonymousMemory = (pids: readonly number[]): number =>
   pids
-    .map((pid) => 1_024 * Number(/^RssAnon:\s*(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1] ?? 0))
+    .map((pid) => 1_024 * Number(/^RssAnon:\s*(\d+)/m.exec(readProcFile(`/proc/${pid}/status`))?.[1] ?? 0))
     .reduce((sum, bytes) => sum + bytes, 0);
 
-function read(file: string): string {
+function readProcFile(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch {

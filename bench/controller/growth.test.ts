@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { Row } from "../../testkit/command/result";
-import { growth } from "./growth";
+import type { BenchmarkResultRow } from "../../testkit/command/result";
+import { computeGrowthRatios } from "./growth";
 
-const row = (name: string, value: number): Row => {
+const row = (name: string, value: number): BenchmarkResultRow => {
   return { row: name, unit: "1/s", n: 1, p50: value, p95: value, p99: value, max: value };
 };
 
@@ -14,7 +14,7 @@ test("the growth ratio is 1 when a result scales linearly with the number of clu
     row("idle/10", 0),
     row("idle/100", 1),
   ];
-  const found = growth(rows, [10, 100, 1000]).map(({ row: name, p50 }) => [name, p50]);
+  const found = computeGrowthRatios(rows, [10, 100, 1000]).map(({ row: name, p50 }) => [name, p50]);
   expect(found).toEqual([
     ["growth CPU/10-100", 1],
     ["growth CPU/100-1000", 3],

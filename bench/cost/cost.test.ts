@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sumSamples } from "./exposition";
-import { order, ratios, type Sample } from "./rounds";
+import { sumMetricSamples } from "./exposition";
+import { scheduleThroughputRound, computeThroughputRatios, type ThroughputSample } from "./rounds";
 
 const TEXT = `# HELP calls_total what
 # TYPE calls_total counter
@@ -12,13 +12,13 @@ other 7
 `;
 
 test("sums the samples of a counter whose labels match", () => {
-  expect(sumSamples(TEXT, "calls_total", ({ verb }) => verb !== "WATCH")).toBe(5.5);
-  expect(sumSamples(TEXT, "other", () => true)).toBe(7);
-  expect(sumSamples(TEXT, "absent", () => true)).toBe(0);
+  expect(sumMetricSamples(TEXT, "calls_total", ({ verb }) => verb !== "WATCH")).toBe(5.5);
+  expect(sumMetricSamples(TEXT, "other", () => true)).toBe(7);
+  expect(sumMetricSamples(TEXT, "absent", () => true)).toBe(0);
 });
 
 test("a round runs every setup once per writer count, and rotates which setup goes first", () => {
-  expect(order(["a", "b", "c"], [1, 8], 1)).toEqual([
+  expect(scheduleThroughputRound(["a", "b", "c"], [1, 8], 1)).toEqual([
     ["b", 1],
     ["c", 1],
     ["a", 1],
@@ -30,14 +30,14 @@ test("a round runs every setup once per writer count, and rotates which setup go
 
 test("each setup follows every other setup once, which balances carry-over effects", () => {
   const pairs = [0, 1, 2, 3].flatMap((round) => {
-    const turns = order(["a", "b", "c", "d"], [8], round).map(([who]) => who);
+    const turns = scheduleThroughputRound(["a", "b", "c", "d"], [8], round).map(([who]) => who);
     return turns.slice(1).map((who, at) => `${turns[at]}${who}`);
   });
   expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
 });
 
 test("throughput ratios compare samples from the same round", () => {
-  const sample = (who: string, round: number, perSecond: number): Sample => ({
+  const sample = (who: string, round: number, perSecond: number): ThroughputSample => ({
     who,
     writers: 8,
     round,
@@ -53,5 +53,5 @@ test("throughput ratios compare samples from the same round", () => {
     sample("porpoise", 1, 45),
     sample("porpoise", 2, 9),
   ];
-  expect(ratios(samples, "porpoise", "alone", 8)).toEqual([0.8, 0.9]);
+  expect(computeThroughputRatios(samples, "porpoise", "alone", 8)).toEqual([0.8, 0.9]);
 });

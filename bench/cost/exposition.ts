@@ -3,12 +3,16 @@
 type Labels = Readonly<Record<string, string>>;
 
 /** Sums the samples of a metric whose labels match the predicate. */
-export function sumSamples(text: string, metric: string, wanted: (labels: Labels) => boolean): number {
+export function sumMetricSamples(
+  text: string,
+  metric: string,
+  matchesLabels: (labels: Labels) => boolean,
+): number {
   let sum = 0;
   for (const line of text.split("\n")) {
     const match = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/.exec(line);
     if (!match || match[1] !== metric) continue;
-    if (wanted(parseLabels(match[2] ?? ""))) sum += Number(match[3]);
+    if (matchesLabels(parseLabels(match[2] ?? ""))) sum += Number(match[3]);
   }
   return sum;
 }

@@ -1,23 +1,23 @@
 /** Measures an idle cluster's CPU and memory usage, heartbeats and API server calls. */
-import { HEALTH_PORT } from "../../api/wire/agent";
+import { AGENT_HEALTH_PORT } from "../../api/wire/agent";
 import { kubectl } from "../../sandbox/kube";
-import { row, type Row } from "../../testkit/command/result";
-import { cpuPercent, podUsage } from "../../testkit/cluster/usage";
-import { PROCESSES } from "../../sandbox/faults";
-import type { PodView } from "../../testkit/cluster/view";
+import { summariseMeasurements, type BenchmarkResultRow } from "../../testkit/command/result";
+import { computeCpuPercent, readPodProcessUsage } from "../../testkit/cluster/usage";
+import { MYSQL_POD_PROCESSES } from "../../sandbox/faults";
+import type { InstancePodSnapshot } from "../../testkit/cluster/view";
 import { sleep } from "../../testkit/waits";
-import { sumSamples } from "./exposition";
+import { sumMetricSamples } from "./exposition";
 
 const MIB = 1024 ** 2;
 
 /** Includes Kubernetes' own calls. Subtract the rate without a MySQL cluster to get that cluster's share. */
-export interface Calls {
+export interface ApiCallRate {
   /** Reads and writes per second, excluding watches. */
   readonly perSecond: number;
 }
 
 /** Measures the call rate over `ms`. WATCH and CONNECT requests are excluded because they rarely complete. */
-export async function apiCalls(ms: number): Promise<Calls> {
+export async function measureApiCallRate(ms: number): Promise<ApiCallRate> {
   const before = await countCalls();
   const from = Date.now();
   await sleep(ms);
@@ -28,26 +28,36 @@ export async function apiCalls(ms: number): Promise<Calls> {
 
 async function countCalls(): Promise<number> {
   const text = await kubectl(["get", "--raw", "/metrics"]);
-  return sumSamples(text, "apiserver_request_total", ({ verb }) => verb !== "WATCH" && verb !== "CONNECT");
+  return sumMetricSamples(
+    text,
+    "apiserver_request_total",
+    ({ verb }) => verb !== "WATCH" && verb !== "CONNECT",
+  );
 }
 
 /** Measures the agents' heartbeat rate and each process's resource usage over `ms` without writes. */
-export async function idleRows(namespace: string, pods: readonly PodView[], ms: number): Promise<Row[]> {
-  const read = (): Promise<Awaited<ReturnType<typeof podUsage>>[]> =>
-    Promise.all(pods.map(({ name }) => podUsage(`${namespace}/${name}`)));
-  const [usageBefore, beatsBefore, from] = [await read(), await heartbeats(pods), Date.now()];
+export async function measureIdleCluster(
+  namespace: string,
+  pods: readonly InstancePodSnapshot[],
+  ms: number,
+): Promise<BenchmarkResultRow[]> {
+  const read = (): Promise<Awaited<ReturnType<typeof readPodProcessUsage>>[]> =>
+    Promise.all(pods.map(({ name }) => readPodProcessUsage(`${namespace}/${name}`)));
+  const [usageBefore, beatsBefore, from] = [await read(), await countHeartbeats(pods), Date.now()];
   await sleep(ms);
-  const [usage, beats] = [await read(), await heartbeats(pods)];
-  const passed = Date.now() - from;
+  const [usage, beats] = [await read(), await countHeartbeats(pods)];
+  const elapsedMs = Date.now() - from;
   return [
-    ...row("heartbeats of the cluster", "1/s", [(beats - beatsBefore) / (passed / 1000)]),
-    ...PROCESSES.flatMap((kind) => [
-      ...row(
+    ...summariseMeasurements("heartbeats of the cluster", "1/s", [
+      (beats - beatsBefore) / (elapsedMs / 1000),
+    ]),
+    ...MYSQL_POD_PROCESSES.flatMap((kind) => [
+      ...summariseMeasurements(
         `${kind} CPU`,
         "% of a core",
-        usage.flatMap((one, i) => cpuPercent(usageBefore[i]?.[kind], one[kind], passed) ?? []),
+        usage.flatMap((one, i) => computeCpuPercent(usageBefore[i]?.[kind], one[kind], elapsedMs) ?? []),
       ),
-      ...row(
+      ...summariseMeasurements(
         `${kind} memory`,
         "MiB",
         usage.flatMap((one) => (one[kind] ? [one[kind].rssBytes / MIB] : [])),
@@ -56,12 +66,12 @@ export async function idleRows(namespace: string, pods: readonly PodView[], ms: 
   ];
 }
 
-async function heartbeats(pods: readonly PodView[]): Promise<number> {
+async function countHeartbeats(pods: readonly InstancePodSnapshot[]): Promise<number> {
   const texts = await Promise.all(
-    pods.map(async ({ ip = "" }) => (await fetch(`http://${ip}:${HEALTH_PORT}/metrics`)).text()),
+    pods.map(async ({ ip = "" }) => (await fetch(`http://${ip}:${AGENT_HEALTH_PORT}/metrics`)).text()),
   );
   const sent = (text: string): number =>
-    sumSamples(
+    sumMetricSamples(
       text,
       "porpoise_messages_total",
       ({ type, direction }) => type === "heartbeat" && direction === "out",

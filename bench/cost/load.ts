@@ -6,9 +6,9 @@
 import { createInterface } from "node:readline";
 import { performance } from "node:perf_hooks";
 import { createConnection, type Connection } from "mysql2/promise";
-import { percentiles, type Percentiles } from "../../testkit/command/percentiles";
+import { computePercentiles, type Percentiles } from "../../testkit/command/percentiles";
 
-export interface LoadOrder {
+export interface WriteLoadRequest {
   readonly host: string;
   readonly port: number;
   readonly user: string;
@@ -22,7 +22,7 @@ export interface LoadOrder {
   readonly ms: number;
 }
 
-export interface LoadAnswer {
+export interface WriteLoadResult {
   /** Commits per second. */
   readonly perSecond: number;
   /** Commit latency in milliseconds. */
@@ -33,28 +33,28 @@ const TABLE = "porpoise_load";
 const FILL = "x".repeat(80);
 
 /** Throws if any writer fails, because a partial load would give a misleading result. */
-export async function load(order: LoadOrder): Promise<LoadAnswer> {
-  const { host, port, user, password, database, ca } = order;
+export async function runWriteLoad(request: WriteLoadRequest): Promise<WriteLoadResult> {
+  const { host, port, user, password, database, ca } = request;
   const open = (): Promise<Connection> =>
     createConnection({ host, port, user, password, database, ssl: { ca }, connectTimeout: 5000 });
-  const connections = await Promise.all(Array.from({ length: order.writers }, open));
+  const connections = await Promise.all(Array.from({ length: request.writers }, open));
   try {
     await connections[0]?.query(
       `CREATE TABLE IF NOT EXISTS ${TABLE} (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill CHAR(80))`,
     );
-    const from = performance.now() + order.warmMs;
-    const to = from + order.ms;
-    const latencies = (await Promise.all(connections.map((one) => write(one, from, to)))).flat();
-    const latency = percentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
+    const from = performance.now() + request.warmMs;
+    const to = from + request.ms;
+    const latencies = (await Promise.all(connections.map((one) => runWriter(one, from, to)))).flat();
+    const latency = computePercentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
     if (!latency) throw new Error("no transaction committed during the measurement");
-    return { perSecond: Math.round((latencies.length / order.ms) * 1000 * 10) / 10, latency };
+    return { perSecond: Math.round((latencies.length / request.ms) * 1000 * 10) / 10, latency };
   } finally {
     for (const connection of connections) connection.destroy();
   }
 }
 
 /** Returns the latencies of the commits that started in [from, to). */
-async function write(connection: Connection, from: number, to: number): Promise<number[]> {
+async function runWriter(connection: Connection, from: number, to: number): Promise<number[]> {
   const latencies: number[] = [];
   for (let now = performance.now(); now < to; now = performance.now()) {
     await connection.query(`INSERT INTO ${TABLE} (fill) VALUES (?)`, [FILL]);
@@ -68,7 +68,7 @@ function main(): void {
   createInterface({ input: process.stdin })
     .on("line", (line) => {
       last = last
-        .then(() => load(JSON.parse(line) as LoadOrder))
+        .then(() => runWriteLoad(JSON.parse(line) as WriteLoadRequest))
         .then((answer) => console.log(JSON.stringify(answer)))
         .catch((cause: unknown) => {
           console.error(cause);

@@ -1,15 +1,15 @@
 /** Runs load.ts as a child process and sends it one request at a time. */
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { CONTROL_PLANE } from "../../sandbox/config";
-import { inNamespace } from "../../sandbox/kube";
-import { limit } from "../../testkit/waits";
-import type { LoadAnswer, LoadOrder } from "./load";
+import { SANDBOX_CONTROL_PLANE } from "../../sandbox/config";
+import { spawnInNetns } from "../../sandbox/kube";
+import { awaitWithTimeout } from "../../testkit/waits";
+import type { WriteLoadResult, WriteLoadRequest } from "./load";
 
 /** The load generator process, which runs in the cluster's network. */
-export class Loader {
-  private readonly child = inNamespace(
-    CONTROL_PLANE.netns,
+export class WriteLoadProcess {
+  private readonly child = spawnInNetns(
+    SANDBOX_CONTROL_PLANE.netns,
     [process.execPath, "--import", "tsx", join(__dirname, "load.ts")],
     { cwd: join(__dirname, "..", "..") },
   );
@@ -27,13 +27,15 @@ export class Loader {
     }
   }
 
-  async load(wanted: LoadOrder): Promise<LoadAnswer> {
-    const answer = new Promise<string>((done, fail) => {
+  async load(request: WriteLoadRequest): Promise<WriteLoadResult> {
+    const response = new Promise<string>((done, fail) => {
       this.waiting = done;
       this.broken = fail;
     });
-    this.child.stdin?.write(`${JSON.stringify(wanted)}\n`);
-    return JSON.parse(await limit(wanted.ms + wanted.warmMs + 30_000, answer)) as LoadAnswer;
+    this.child.stdin?.write(`${JSON.stringify(request)}\n`);
+    return JSON.parse(
+      await awaitWithTimeout(request.ms + request.warmMs + 30_000, response),
+    ) as WriteLoadResult;
   }
 
   end(): void {

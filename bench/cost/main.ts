@@ -5,90 +5,112 @@
  * Writes out/cost.json and docs/figures/cost.json.
  */
 import { MYSQL_PORT } from "../../api/wire/agent";
-import { APP_USER, DATABASE } from "../group/config";
-import { Group } from "../group/group";
-import { install } from "../../testkit/cluster/install";
-import { publishResult, row, writeResult, type Row } from "../../testkit/command/result";
-import { setting } from "../../testkit/command/setting";
-import { done, fail, LOOK, note, step, table } from "../../testkit/command/terminal";
-import { Porpoise } from "../trials/porpoise";
-import type { Target } from "../trials/subject";
+import { BASELINE_APP_USER, BASELINE_DATABASE } from "../group/config";
+import { GroupReplicationBaseline } from "../group/group";
+import { ensureInstalledInSandbox } from "../../testkit/cluster/install";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+  formatTextTable,
+} from "../../testkit/command/terminal";
+import { PorpoiseTrialCluster } from "../trials/porpoise";
+import type { ClientConnectionOptions } from "../trials/subject";
 import { sleep } from "../../testkit/waits";
-import { apiCalls, idleRows } from "./idle";
-import { Loader } from "./loader";
-import { makePlain } from "./plain";
-import { busyFor, untilRest } from "./rest";
-import { order, ratios, type Sample } from "./rounds";
+import { measureApiCallRate, measureIdleCluster } from "./idle";
+import { WriteLoadProcess } from "./loader";
+import { createBaselineServers } from "./plain";
+import { measureCpuUtilisation, waitForIdleCpu } from "./rest";
+import { scheduleThroughputRound, computeThroughputRatios, type ThroughputSample } from "./rounds";
 
 const WRITERS = [1, 8, 32] as const;
-const NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
-type Name = (typeof NAMES)[number];
+const SETUP_NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
+type SetupName = (typeof SETUP_NAMES)[number];
 const WARM_MS = 1_000;
 /** Newly created servers are still doing background work. */
-const FIRST_REST_MS = 10_000;
+const INITIAL_SETTLE_MS = 10_000;
 
-interface Contest {
-  readonly targets: Readonly<Record<Name, Target>>;
-  readonly porpoise: Porpoise;
-  readonly removeRest: () => Promise<void>;
+interface Setups {
+  readonly targets: Readonly<Record<SetupName, ClientConnectionOptions>>;
+  readonly porpoise: PorpoiseTrialCluster;
+  readonly removeBaselines: () => Promise<void>;
 }
 
 async function main(): Promise<void> {
-  const rounds = setting("ROUNDS", 40);
-  const ms = setting("MS", 2_000);
-  const idleMs = setting("IDLE_S", 60) * 1000;
-  await install(step);
-  const without = await step("measuring API calls without a MySQL cluster", () =>
-    apiCalls(Math.min(idleMs, 30_000)),
+  const rounds = readPositiveNumberFromEnv("ROUNDS", 40);
+  const ms = readPositiveNumberFromEnv("MS", 2_000);
+  const idleMs = readPositiveNumberFromEnv("IDLE_S", 60) * 1000;
+  await ensureInstalledInSandbox(runTimedStep);
+  const baselineCalls = await runTimedStep("measuring API calls without a MySQL cluster", () =>
+    measureApiCallRate(Math.min(idleMs, 30_000)),
   );
-  const contest = await begin();
-  const samples: Sample[] = [];
+  const setups = await createSetups();
+  const samples: ThroughputSample[] = [];
   try {
-    await compare(contest, { rounds, ms }, samples);
-    await contest.removeRest();
+    await compareThroughput(setups, { rounds, ms }, samples);
+    await setups.removeBaselines();
     await sleep(10_000); // Lets Kubernetes finish cleaning up the deleted objects.
-    const pods = await contest.porpoise.pods();
-    const idle = await step("measuring the idle cluster", () =>
-      Promise.all([idleRows("bench-porpoise", pods, idleMs), apiCalls(idleMs)]),
+    const pods = await setups.porpoise.listPods();
+    const idle = await runTimedStep("measuring the idle cluster", () =>
+      Promise.all([measureIdleCluster("bench-porpoise", pods, idleMs), measureApiCallRate(idleMs)]),
     );
-    const calls = idle[1].perSecond - without.perSecond;
-    publish([...figures(samples), ...idle[0], ...row("API calls of the cluster", "1/s", [calls])]);
+    const calls = idle[1].perSecond - baselineCalls.perSecond;
+    publish([
+      ...buildResultRows(samples),
+      ...idle[0],
+      ...summariseMeasurements("API calls of the cluster", "1/s", [calls]),
+    ]);
   } finally {
-    await contest.porpoise.remove();
+    await setups.porpoise.remove();
   }
 }
 
-async function begin(): Promise<Contest> {
-  const porpoise = await step("creating the Porpoise cluster", () => Porpoise.start());
-  const alone = await step("creating a standalone MySQL server", () => makePlain("alone", 1));
-  const three = await step("creating three semi-synchronous MySQL servers", () => makePlain("semi-sync", 3));
-  const group = await step("creating the Group Replication baseline", () => Group.make());
-  await group.become("tuned"); // Disables flow control, so that writers are not throttled.
+async function createSetups(): Promise<Setups> {
+  const porpoise = await runTimedStep("creating the Porpoise cluster", () => PorpoiseTrialCluster.start());
+  const alone = await runTimedStep("creating a standalone MySQL server", () =>
+    createBaselineServers("alone", 1),
+  );
+  const three = await runTimedStep("creating three semi-synchronous MySQL servers", () =>
+    createBaselineServers("semi-sync", 3),
+  );
+  const group = await runTimedStep("creating the Group Replication baseline", () =>
+    GroupReplicationBaseline.create(),
+  );
+  await group.applyProfile("tuned"); // Disables flow control, so that writers are not throttled.
   const { host, password, ca } = group.access;
-  const theirs = { host, password, ca, user: APP_USER, database: DATABASE };
+  const groupTarget = { host, password, ca, user: BASELINE_APP_USER, database: BASELINE_DATABASE };
   return {
     targets: {
       porpoise: porpoise.target,
       alone: alone.target,
       "semi-sync": three.target,
-      "group-replication": theirs,
+      "group-replication": groupTarget,
     },
     porpoise,
-    removeRest: async () => void (await Promise.all([alone.remove(), three.remove(), group.remove()])),
+    removeBaselines: async () => void (await Promise.all([alone.remove(), three.remove(), group.remove()])),
   };
 }
 
-async function compare(
-  { targets }: Contest,
+async function compareThroughput(
+  { targets }: Setups,
   { rounds, ms }: { readonly rounds: number; readonly ms: number },
-  samples: Sample[],
+  samples: ThroughputSample[],
 ): Promise<void> {
-  const loader = new Loader();
+  const loader = new WriteLoadProcess();
   try {
-    await sleep(FIRST_REST_MS);
-    const atRest = await busyFor(FIRST_REST_MS);
+    await sleep(INITIAL_SETTLE_MS);
+    const idleUtilisation = await measureCpuUtilisation(INITIAL_SETTLE_MS);
     for (let round = 0; round < rounds; round++) {
-      for (const [who, writers] of order(NAMES, WRITERS, round)) {
+      for (const [who, writers] of scheduleThroughputRound(SETUP_NAMES, WRITERS, round)) {
         const { perSecond, latency } = await loader.load({
           ...targets[who],
           port: MYSQL_PORT,
@@ -96,9 +118,9 @@ async function compare(
           warmMs: WARM_MS,
           ms,
         });
-        const restMs = await untilRest(atRest);
+        const restMs = await waitForIdleCpu(idleUtilisation);
         samples.push({ who, writers, round, perSecond, p50: latency.p50, p99: latency.p99, restMs });
-        note(
+        printProgressLine(
           `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms  idle after ${restMs} ms`,
         );
       }
@@ -109,51 +131,56 @@ async function compare(
 }
 
 /** Summarises the rounds for each setup and writer count. */
-function figures(samples: readonly Sample[]): Row[] {
+function buildResultRows(samples: readonly ThroughputSample[]): BenchmarkResultRow[] {
   return WRITERS.flatMap((writers) => {
-    const words = `${writers} writer${writers === 1 ? "" : "s"}`;
-    const own = NAMES.flatMap((who) => {
-      const of = samples.filter((one) => one.who === who && one.writers === writers);
-      const name = `${who}, ${words}`;
+    const writersLabel = `${writers} writer${writers === 1 ? "" : "s"}`;
+    const own = SETUP_NAMES.flatMap((who) => {
+      const matching = samples.filter((one) => one.who === who && one.writers === writers);
+      const name = `${who}, ${writersLabel}`;
       return [
-        ...row(
+        ...summariseMeasurements(
           `${name}: commits`,
           "1/s",
-          of.map(({ perSecond }) => perSecond),
+          matching.map(({ perSecond }) => perSecond),
         ),
-        ...row(
+        ...summariseMeasurements(
           `${name}: latency p50`,
           "ms",
-          of.map(({ p50 }) => p50),
+          matching.map(({ p50 }) => p50),
         ),
-        ...row(
+        ...summariseMeasurements(
           `${name}: latency p99`,
           "ms",
-          of.map(({ p99 }) => p99),
+          matching.map(({ p99 }) => p99),
         ),
-        ...row(
+        ...summariseMeasurements(
           `${name}: until the cores rest`,
           "ms",
-          of.map(({ restMs }) => restMs),
+          matching.map(({ restMs }) => restMs),
         ),
       ];
     });
-    const compared = NAMES.slice(1).flatMap((to) =>
-      row(`porpoise / ${to}, ${words}`, "ratio", ratios(samples, "porpoise", to, writers)),
+    const compared = SETUP_NAMES.slice(1).flatMap((to) =>
+      summariseMeasurements(
+        `porpoise / ${to}, ${writersLabel}`,
+        "ratio",
+        computeThroughputRatios(samples, "porpoise", to, writers),
+      ),
     );
     return [...own, ...compared];
   });
 }
 
-function publish(rows: readonly Row[]): void {
+function publish(rows: readonly BenchmarkResultRow[]): void {
   const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-  const path = writeResult({ name: "cost", seed: null, rows, ...none });
-  publishResult("cost");
+  const path = writeBenchmarkResult({ name: "cost", seed: null, rows, ...none });
+  publishBenchmarkResult("cost");
   const cells = rows.map((one) => [one.row, one.unit, ...[one.n, one.p50, one.max].map(String)]);
-  for (const line of table(["", "unit", "n", "p50", "max"], cells, [2, 3, 4])) note(line);
-  done(`results: ${path}`);
+  for (const line of formatTextTable(["", "unit", "n", "p50", "max"], cells, [2, 3, 4]))
+    printProgressLine(line);
+  printCompletedStep(`results: ${path}`);
 }
 
 main()
-  .catch((cause: unknown) => fail(cause, LOOK))
+  .catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS))
   .finally(() => process.exit());

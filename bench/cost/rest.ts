@@ -1,26 +1,26 @@
 /** Waits between measurements, so that replicas applying a backlog do not take CPU from the next setup. */
 import { sleep } from "../../testkit/waits";
-import { busyShare, readTicks } from "../ticks";
+import { computeCpuUtilisation, readCpuTicks } from "../ticks";
 
-const LOOK_MS = 500;
+const SAMPLE_MS = 500;
 /** Tolerated utilisation above the idle level. One busy applier adds 0.5 on two cores. */
 const MARGIN = 0.15;
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Returns the CPU utilisation over the next `ms`, from 0 to 1. */
-export async function busyFor(ms: number): Promise<number> {
-  const before = readTicks();
+export async function measureCpuUtilisation(ms: number): Promise<number> {
+  const before = readCpuTicks();
   await sleep(ms);
-  return busyShare(before, readTicks());
+  return computeCpuUtilisation(before, readCpuTicks());
 }
 
 /**
  * Waits until utilisation is close to the idle level and returns the elapsed milliseconds. Throws on timeout.
  */
-export async function untilRest(atRest: number): Promise<number> {
+export async function waitForIdleCpu(idleUtilisation: number): Promise<number> {
   const began = performance.now();
-  while ((await busyFor(LOOK_MS)) > atRest + MARGIN)
-    if (performance.now() - began > LIMIT_MS)
+  while ((await measureCpuUtilisation(SAMPLE_MS)) > idleUtilisation + MARGIN)
+    if (performance.now() - began > TIMEOUT_MS)
       throw new Error(
         "the CPU is still busy a minute after the load stopped; run the benchmark on an idle machine",
       );

@@ -1,6 +1,6 @@
 /** Schedules the rounds of a throughput comparison and computes its ratios. */
 
-export interface Sample {
+export interface ThroughputSample {
   /** The name of the measured setup. */
   readonly who: string;
   readonly writers: number;
@@ -18,26 +18,31 @@ export interface Sample {
  * setups, each goes first once and, if their number is even, follows every other setup once (a Williams
  * design).
  */
-export function order<Who>(
-  contestants: readonly Who[],
+export function scheduleThroughputRound<Who>(
+  setups: readonly Who[],
   writers: readonly number[],
   round: number,
 ): [Who, number][] {
-  const { length } = contestants;
-  const turned = contestants.flatMap((_, place) => {
-    const ahead = place % 2 === 1 ? (place + 1) / 2 : length - place / 2;
-    return contestants[(round + ahead) % length] ?? [];
+  const { length } = setups;
+  const ordered = setups.flatMap((_, position) => {
+    const ahead = position % 2 === 1 ? (position + 1) / 2 : length - position / 2;
+    return setups[(round + ahead) % length] ?? [];
   });
-  return writers.flatMap((count) => turned.map((who): [Who, number] => [who, count]));
+  return writers.flatMap((count) => ordered.map((who): [Who, number] => [who, count]));
 }
 
 /** Compares two setups within each round, so that background load affects both equally. */
-export function ratios(samples: readonly Sample[], who: string, to: string, writers: number): number[] {
+export function computeThroughputRatios(
+  samples: readonly ThroughputSample[],
+  setup: string,
+  baseline: string,
+  writers: number,
+): number[] {
   const at = (name: string, round: number): number | undefined =>
     samples.find((one) => one.who === name && one.writers === writers && one.round === round)?.perSecond;
   const rounds = [...new Set(samples.map(({ round }) => round))];
   return rounds.flatMap((round) => {
-    const [own, other] = [at(who, round), at(to, round)];
+    const [own, other] = [at(setup, round), at(baseline, round)];
     return own === undefined || other === undefined ? [] : [Math.round((own / other) * 1000) / 1000];
   });
 }

@@ -1,7 +1,7 @@
 /** Generates the configuration, SQL and start script of the baseline servers, which run without Porpoise. */
 
 /** Identifies the StatefulSet of a baseline. Its members find each other by this name. */
-export interface GroupRef {
+export interface BaselineClusterRef {
   readonly namespace: string;
   readonly name: string;
   readonly members: number;
@@ -9,16 +9,17 @@ export interface GroupRef {
   readonly cpu?: string;
 }
 
-export const PORT = 3306;
-export const DATABASE = "app";
-export const APP_USER = "app";
+export const BASELINE_MYSQL_PORT = 3306;
+export const BASELINE_DATABASE = "app";
+export const BASELINE_APP_USER = "app";
 /** The benchmark uses this account to query members, change their settings and rejoin them. */
-export const ADMIN_USER = "bench";
+export const BASELINE_ADMIN_USER = "bench";
 /** This account has no password, which avoids a key exchange. It exists only in the sandbox. */
-export const REPL_USER = "repl";
+export const BASELINE_REPLICATION_USER = "repl";
 
-export const memberName = ({ name }: GroupRef, ordinal: number): string => `${name}-${ordinal}`;
-export const hostOf = ({ name, namespace }: GroupRef, member: string): string =>
+export const formatBaselinePodName = ({ name }: BaselineClusterRef, ordinal: number): string =>
+  `${name}-${ordinal}`;
+export const formatBaselineHostname = ({ name, namespace }: BaselineClusterRef, member: string): string =>
   `${member}.${name}.${namespace}.svc.cluster.local`;
 
 type Settings = Readonly<Record<string, string>>;
@@ -26,11 +27,11 @@ type Settings = Readonly<Record<string, string>>;
 /**
  * Matches the agent's settings (agent/mysqld/config.ts) for a MySQLCluster with the default 1 GiB of memory.
  */
-const COMMON: Settings = {
+const COMMON_SETTINGS: Settings = {
   datadir: "/data/mysql",
   socket: "/run/mysqld/mysqld.sock",
   pid_file: "/run/mysqld/mysqld.pid",
-  port: String(PORT),
+  port: String(BASELINE_MYSQL_PORT),
   skip_name_resolve: "ON",
   mysqlx: "0",
   secure_file_priv: "NULL",
@@ -52,24 +53,29 @@ const COMMON: Settings = {
 };
 
 /** Returns my.cnf for servers without Group Replication. */
-export const plainConfig = ({ members }: GroupRef): string =>
-  myCnf({ ...COMMON, ...(members > 1 && { plugin_load_add: "semisync_source.so;semisync_replica.so" }) });
+export const renderBaselineMyCnf = ({ members }: BaselineClusterRef): string =>
+  formatMyCnf({
+    ...COMMON_SETTINGS,
+    ...(members > 1 && { plugin_load_add: "semisync_source.so;semisync_replica.so" }),
+  });
 
 /** Configures a semi-synchronous replica as the agent does: with TLS, and without flushing each commit. */
-export const replicaSql = (source: string): string[] => [
+export const buildSemiSyncReplicaSql = (source: string): string[] => [
   "SET GLOBAL sync_binlog=0, innodb_flush_log_at_trx_commit=2, rpl_semi_sync_replica_enabled=ON",
-  `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source}', SOURCE_USER='${REPL_USER}', SOURCE_AUTO_POSITION=1, SOURCE_SSL=1`,
+  `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source}', SOURCE_USER='${BASELINE_REPLICATION_USER}', SOURCE_AUTO_POSITION=1, SOURCE_SSL=1`,
   "START REPLICA",
 ];
 
 /** The long timeout prevents a fallback to asynchronous replication. */
-export const SOURCE_SQL =
+export const ENABLE_SEMI_SYNC_SOURCE_SQL =
   "SET GLOBAL rpl_semi_sync_source_timeout=4000000000, rpl_semi_sync_source_enabled=ON";
 
 /** Returns my.cnf for a group member, which stays read-only until the group elects it. */
-export function groupConfig(ref: GroupRef, groupName: string): string {
+export function renderGroupReplicationMyCnf(ref: BaselineClusterRef, groupName: string): string {
   const ordinals = Array.from({ length: ref.members }, (_, i) => i);
-  const seeds = ordinals.map((i) => `${hostOf(ref, memberName(ref, i))}:${PORT}`).join(",");
+  const seeds = ordinals
+    .map((i) => `${formatBaselineHostname(ref, formatBaselinePodName(ref, i))}:${BASELINE_MYSQL_PORT}`)
+    .join(",");
   const group: Settings = {
     group_name: groupName,
     start_on_boot: "OFF",
@@ -79,8 +85,8 @@ export function groupConfig(ref: GroupRef, groupName: string): string {
     exit_state_action: "OFFLINE_MODE",
   };
   const prefixed = Object.entries(group).map(([key, value]) => [`loose_group_replication_${key}`, value]);
-  return myCnf({
-    ...COMMON,
+  return formatMyCnf({
+    ...COMMON_SETTINGS,
     read_only: "ON",
     super_read_only: "ON",
     plugin_load_add: "group_replication.so;mysql_clone.so",
@@ -88,11 +94,11 @@ export function groupConfig(ref: GroupRef, groupName: string): string {
   });
 }
 
-const myCnf = (settings: Settings): string =>
+const formatMyCnf = (settings: Settings): string =>
   ["[mysqld]", ...Object.entries(settings).map(([key, value]) => `${key}=${value}`), ""].join("\n");
 
 /** The settings that distinguish the two baselines. All take effect immediately in a running group. */
-export const FLAVOURS = {
+export const GROUP_REPLICATION_PROFILES = {
   /** Tuned for the fastest failover (mysql.md, Group Replication). */
   tuned: {
     group_replication_member_expel_timeout: 0,
@@ -108,34 +114,37 @@ export const FLAVOURS = {
     group_replication_flow_control_mode: "'QUOTA'",
   },
 } as const;
-export type Flavour = keyof typeof FLAVOURS;
+export type GroupReplicationProfile = keyof typeof GROUP_REPLICATION_PROFILES;
 
 /** Creates the accounts separately in each data directory, so that no member has errant transactions. */
-export function initSql(adminPassword: string): string {
+export function buildBaselineInitSql(adminPassword: string): string {
   const grants = "REPLICATION SLAVE, CONNECTION_ADMIN, BACKUP_ADMIN, GROUP_REPLICATION_STREAM";
   return [
-    `CREATE USER ${ADMIN_USER}@'%' IDENTIFIED BY '${adminPassword}';`,
-    `GRANT ALL ON *.* TO ${ADMIN_USER}@'%' WITH GRANT OPTION;`,
-    `CREATE USER ${REPL_USER}@'%' IDENTIFIED BY '';`,
-    `GRANT ${grants} ON *.* TO ${REPL_USER}@'%';`,
+    `CREATE USER ${BASELINE_ADMIN_USER}@'%' IDENTIFIED BY '${adminPassword}';`,
+    `GRANT ALL ON *.* TO ${BASELINE_ADMIN_USER}@'%' WITH GRANT OPTION;`,
+    `CREATE USER ${BASELINE_REPLICATION_USER}@'%' IDENTIFIED BY '';`,
+    `GRANT ${grants} ON *.* TO ${BASELINE_REPLICATION_USER}@'%';`,
     "",
   ].join("\n");
 }
 
 /** Creates the application's database and account. Runs on the primary once replication is set up. */
-export const appSql = (password: string): string[] => [
-  `CREATE DATABASE IF NOT EXISTS ${DATABASE}`,
-  `CREATE USER IF NOT EXISTS ${APP_USER}@'%' IDENTIFIED BY '${password}'`,
-  `GRANT ALL ON ${DATABASE}.* TO ${APP_USER}@'%'`,
+export const buildApplicationSetupSql = (password: string): string[] => [
+  `CREATE DATABASE IF NOT EXISTS ${BASELINE_DATABASE}`,
+  `CREATE USER IF NOT EXISTS ${BASELINE_APP_USER}@'%' IDENTIFIED BY '${password}'`,
+  `GRANT ALL ON ${BASELINE_DATABASE}.* TO ${BASELINE_APP_USER}@'%'`,
 ];
 
 /**
  * Returns the container's command. For a fair comparison it restarts mysqld immediately, as Porpoise's
  * supervisor does, instead of waiting for the kubelet's restart backoff.
  */
-export function startScript(ref: GroupRef, { group }: { readonly group: boolean }): string {
+export function renderBaselineStartScript(
+  ref: BaselineClusterRef,
+  { group }: { readonly group: boolean },
+): string {
   const host = `$HOSTNAME.${ref.name}.${ref.namespace}.svc.cluster.local`;
-  const address = group ? ` --loose-group-replication-local-address=${host}:${PORT}` : "";
+  const address = group ? ` --loose-group-replication-local-address=${host}:${BASELINE_MYSQL_PORT}` : "";
   return `#!/bin/bash
 stopping=
 trap 'stopping=1; kill -TERM "$child" 2>/dev/null' TERM

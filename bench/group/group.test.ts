@@ -1,13 +1,29 @@
 import { describe, expect, test } from "vitest";
-import { groupConfig, hostOf, initSql, startScript, type GroupRef } from "./config";
-import { manifests, primarySlice } from "./manifests";
-import { groupTrouble, inMajority, mayJoin, primaryBy, type Report } from "./reports";
+import {
+  renderGroupReplicationMyCnf,
+  formatBaselineHostname,
+  buildBaselineInitSql,
+  renderBaselineStartScript,
+  type BaselineClusterRef,
+} from "./config";
+import { buildBaselineManifests, buildBaselineEndpointSlice } from "./manifests";
+import {
+  findGroupHealthProblem,
+  isInGroupMajority,
+  canRejoinGroup,
+  choosePrimaryToPublish,
+  type ReportedGroupView,
+} from "./reports";
 
-const ref: GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
+const ref: BaselineClusterRef = { namespace: "bench-group", name: "gr", members: 3 };
 const NAMES = ["gr-0", "gr-1", "gr-2"];
 
 /** Builds a group view with the given primary. Members are ONLINE unless `states` overrides that. */
-function report(by: string, primary: string, { states = {}, writable = by === primary }: Seen = {}): Report {
+function report(
+  by: string,
+  primary: string,
+  { states = {}, writable = by === primary }: ViewOverrides = {},
+): ReportedGroupView {
   const seen: Readonly<Record<string, string>> = states;
   const members = NAMES.filter((name) => seen[name] !== "gone").map((name) => ({
     id: `id-${name}`,
@@ -17,14 +33,14 @@ function report(by: string, primary: string, { states = {}, writable = by === pr
   }));
   return { by, members, writable };
 }
-interface Seen {
+interface ViewOverrides {
   readonly states?: Readonly<Record<string, string>>;
   readonly writable?: boolean;
 }
 
 describe("choosing the primary for the baseline's Service", () => {
   const published = "gr-0";
-  const cases: { name: string; report: Report; published?: string; wanted?: string }[] = [
+  const cases: { name: string; report: ReportedGroupView; published?: string; wanted?: string }[] = [
     {
       name: "immediately accepts a writable primary's own report",
       report: report("gr-1", "gr-1"),
@@ -56,62 +72,64 @@ describe("choosing the primary for the baseline's Service", () => {
     },
   ];
   test.each(cases)("$name", ({ report: one, published: now = published, wanted }) => {
-    expect(primaryBy(one, { published: now === "" ? undefined : now, size: 3 })).toBe(wanted);
+    expect(choosePrimaryToPublish(one, { published: now === "" ? undefined : now, size: 3 })).toBe(wanted);
   });
 });
 
 test("a member that is not ONLINE does not count as part of the majority", () => {
-  expect(inMajority(report("gr-0", "gr-1", { states: { "gr-0": "RECOVERING" } }), 3)).toBe(false);
-  expect(inMajority(report("gr-2", "gr-1", { states: { "gr-0": "gone" } }), 3)).toBe(true);
+  expect(isInGroupMajority(report("gr-0", "gr-1", { states: { "gr-0": "RECOVERING" } }), 3)).toBe(false);
+  expect(isInGroupMajority(report("gr-2", "gr-1", { states: { "gr-0": "gone" } }), 3)).toBe(true);
 });
 
 test("a member may rejoin once the group no longer lists its previous process", () => {
-  const out: Report = { by: "gr-0", members: [], writable: false };
+  const out: ReportedGroupView = { by: "gr-0", members: [], writable: false };
   const still = [out, report("gr-1", "gr-1", { states: { "gr-0": "UNREACHABLE" } }), report("gr-2", "gr-1")];
-  expect(mayJoin(still, "gr-0")).toBe(false);
+  expect(canRejoinGroup(still, "gr-0")).toBe(false);
   const gone = NAMES.slice(1).map((name) => report(name, "gr-1", { states: { "gr-0": "gone" } }));
-  expect(mayJoin([out, ...gone], "gr-0")).toBe(true);
-  expect(mayJoin([out, undefined, undefined], "gr-0")).toBe(false);
+  expect(canRejoinGroup([out, ...gone], "gr-0")).toBe(true);
+  expect(canRejoinGroup([out, undefined, undefined], "gr-0")).toBe(false);
 });
 
 test("a group is healthy when every member sees all members ONLINE and the same writable primary", () => {
   const all = NAMES.map((name) => report(name, "gr-1"));
-  expect(groupTrouble(all, 3)).toBeUndefined();
-  expect(groupTrouble([...all.slice(0, 2), undefined], 3)).toBe("2 of 3 members respond");
-  expect(groupTrouble([...all.slice(0, 2), report("gr-2", "gr-0")], 3)).toBe(
+  expect(findGroupHealthProblem(all, 3)).toBeUndefined();
+  expect(findGroupHealthProblem([...all.slice(0, 2), undefined], 3)).toBe("2 of 3 members respond");
+  expect(findGroupHealthProblem([...all.slice(0, 2), report("gr-2", "gr-0")], 3)).toBe(
     "the members disagree on the primary",
   );
-  expect(groupTrouble([all[0], report("gr-1", "gr-1", { writable: false }), all[2]], 3)).toContain(
+  expect(findGroupHealthProblem([all[0], report("gr-1", "gr-1", { writable: false }), all[2]], 3)).toContain(
     "does not accept writes",
   );
 });
 
 test("a baseline member starts read-only with the group name, seeds and local address configured", () => {
-  const config = groupConfig(ref, "u-u-i-d");
+  const config = renderGroupReplicationMyCnf(ref, "u-u-i-d");
   expect(config).toContain("super_read_only=ON");
   expect(config).toContain("loose_group_replication_group_name=u-u-i-d");
-  expect(config).toContain(`${hostOf(ref, "gr-2")}:3306`);
-  expect(startScript(ref, { group: true })).toContain(
+  expect(config).toContain(`${formatBaselineHostname(ref, "gr-2")}:3306`);
+  expect(renderBaselineStartScript(ref, { group: true })).toContain(
     "--loose-group-replication-local-address=$HOSTNAME.gr.bench-group",
   );
-  expect(startScript(ref, { group: false })).not.toContain("group-replication");
+  expect(renderBaselineStartScript(ref, { group: false })).not.toContain("group-replication");
 });
 
 test("the baseline's password appears only in a Secret", () => {
   const content = {
     config: "",
-    script: startScript(ref, { group: true }),
-    secret: { "init.sql": initSql("pw-1") },
+    script: renderBaselineStartScript(ref, { group: true }),
+    secret: { "init.sql": buildBaselineInitSql("pw-1") },
   };
-  const withIt = manifests(ref, content).filter((object) => JSON.stringify(object).includes("pw-1"));
+  const withIt = buildBaselineManifests(ref, content).filter((object) =>
+    JSON.stringify(object).includes("pw-1"),
+  );
   expect(withIt.map(({ kind }) => kind)).toEqual(["Secret"]);
 });
 
 test("the baseline's primary Service has no selector, and its EndpointSlice has one address", () => {
-  const objects = manifests(ref, { config: "", script: "", secret: {} });
+  const objects = buildBaselineManifests(ref, { config: "", script: "", secret: {} });
   const service = objects.find(({ metadata }) => metadata.name === "gr-primary");
   expect(service).not.toHaveProperty("spec.selector");
-  expect(primarySlice(ref, "10.0.0.1")).toMatchObject({
+  expect(buildBaselineEndpointSlice(ref, "10.0.0.1")).toMatchObject({
     metadata: { labels: { "kubernetes.io/service-name": "gr-primary" } },
     endpoints: [{ addresses: ["10.0.0.1"] }],
   });

@@ -1,56 +1,75 @@
 /** Runs a three-member group and performs the tasks that Group Replication leaves to an administrator. */
 import { randomBytes, randomUUID } from "node:crypto";
-import { issue, makeAuthority } from "../../capabilities/cluster/certificates";
-import { kube, serviceIp } from "../../testkit/cluster/read";
+import { issueCertificate, createCertificateAuthority } from "../../capabilities/cluster/certificates";
+import { getSandboxKubeClient, readServiceIp } from "../../testkit/cluster/read";
 import { ensureNamespace, deleteNamespace } from "../../testkit/cluster/create";
 import { sleep, waitFor } from "../../testkit/waits";
-import { errorLine } from "../../testkit/errors";
+import { getFirstErrorLine } from "../../testkit/errors";
 import * as config from "./config";
-import { manifests, primaryService, primarySlice } from "./manifests";
-import { Member, readGroupPods, type Pod } from "./member";
-import { groupTrouble, mayJoin, primaryBy, primaryIn, stateOf, type Report } from "./reports";
+import { buildBaselineManifests, formatBaselineServiceName, buildBaselineEndpointSlice } from "./manifests";
+import { BaselineMemberSession, listBaselinePods, type BaselinePod } from "./member";
+import {
+  findGroupHealthProblem,
+  canRejoinGroup,
+  choosePrimaryToPublish,
+  findPrimaryInView,
+  getGroupMemberState,
+  type ReportedGroupView,
+} from "./reports";
 
-export const REF: config.GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
-const MADE_MS = 180_000;
+export const BASELINE_GROUP_REF: config.BaselineClusterRef = {
+  namespace: "bench-group",
+  name: "gr",
+  members: 3,
+};
+const CREATION_TIMEOUT_MS = 180_000;
 /** A switchover takes 0.3 s, so polling every 10 ms adds little delay, and it uses little CPU. */
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
-const VIEW = `SELECT member_id AS id, SUBSTRING_INDEX(member_host, '.', 1) AS name, member_state AS state,
+const GROUP_VIEW_SQL = `SELECT member_id AS id, SUBSTRING_INDEX(member_host, '.', 1) AS name, member_state AS state,
   member_role AS role, @@GLOBAL.read_only = 0 AND @@GLOBAL.offline_mode = 0 AS writable
   FROM performance_schema.replication_group_members`;
 
-export interface Publication {
+export interface PublishedPrimary {
   readonly primary: string;
   /** When a member reported this primary, in epoch milliseconds. */
   readonly reportedAt: number;
 }
 
-export class Group {
-  readonly ref = REF;
+export class GroupReplicationBaseline {
+  readonly ref = BASELINE_GROUP_REF;
   private watching = false;
   private published: string | undefined;
-  private readonly publications: Publication[] = [];
+  private readonly publications: PublishedPrimary[] = [];
 
   private constructor(
-    readonly members: readonly Member[],
+    readonly members: readonly BaselineMemberSession[],
     readonly access: { readonly host: string; readonly password: string; readonly ca: string },
   ) {}
 
   /** Creates the pods, the group and the application account in about 30 s. */
-  static async make(): Promise<Group> {
-    await deleteNamespace(REF.namespace);
-    await ensureNamespace(REF.namespace);
+  static async create(): Promise<GroupReplicationBaseline> {
+    await deleteNamespace(BASELINE_GROUP_REF.namespace);
+    await ensureNamespace(BASELINE_GROUP_REF.namespace);
     const password = randomBytes(16).toString("hex");
-    const { tls, ca } = await certificates();
-    const secret = { ...tls, "init.sql": config.initSql(password) };
-    const script = config.startScript(REF, { group: true });
-    const content = { config: config.groupConfig(REF, randomUUID()), script, secret };
-    for (const object of manifests(REF, content)) await kube().apply(object);
+    const { tls, ca } = await createBaselineCertificates();
+    const secret = { ...tls, "init.sql": config.buildBaselineInitSql(password) };
+    const script = config.renderBaselineStartScript(BASELINE_GROUP_REF, { group: true });
+    const content = {
+      config: config.renderGroupReplicationMyCnf(BASELINE_GROUP_REF, randomUUID()),
+      script,
+      secret,
+    };
+    for (const object of buildBaselineManifests(BASELINE_GROUP_REF, content))
+      await getSandboxKubeClient().apply(object);
     const pods = await awaitPods();
-    const members = pods.map(({ name, ip }) => new Member(name, ip, { password, ca }));
-    const host = await serviceIp(REF.namespace, primaryService(REF));
-    const group = new Group(members, { host, password, ca });
-    await group.form();
+    const members = pods.map(({ name, ip }) => new BaselineMemberSession(name, ip, { password, ca }));
+    const host = await readServiceIp(
+      BASELINE_GROUP_REF.namespace,
+      formatBaselineServiceName(BASELINE_GROUP_REF),
+    );
+    const group = new GroupReplicationBaseline(members, { host, password, ca });
+    await group.bootstrap();
     return group;
   }
 
@@ -61,65 +80,67 @@ export class Group {
 
   async remove(): Promise<void> {
     this.close();
-    await deleteNamespace(REF.namespace);
+    await deleteNamespace(BASELINE_GROUP_REF.namespace);
   }
 
   /** Bootstraps the group on the first member and joins the others. */
-  private async form(): Promise<void> {
+  private async bootstrap(): Promise<void> {
     const [first] = this.members;
     if (!first) throw new Error("cannot bootstrap a group that has no members");
     for (const member of this.members) await awaitMysqld(member);
     await first.query("SET GLOBAL group_replication_bootstrap_group = ON");
     await first
-      .query(START, 60_000)
+      .query(START_GROUP_SQL, 60_000)
       .finally(() => first.query("SET GLOBAL group_replication_bootstrap_group = OFF"));
     await waitFor("the first member to become writable", { deadlineMs: 30_000 }, async () => {
-      return (await this.report(first))?.writable === true ? { value: undefined } : "still read-only";
+      return (await this.readView(first))?.writable === true ? { value: undefined } : "still read-only";
     });
-    for (const sql of config.appSql(this.access.password)) await first.query(sql);
-    await this.awaitWhole(MADE_MS);
+    for (const sql of config.buildApplicationSetupSql(this.access.password)) await first.query(sql);
+    await this.waitUntilHealthy(CREATION_TIMEOUT_MS);
   }
 
   /** Waits until all members are ONLINE, rejoining them if necessary, and returns the primary's name. */
-  async awaitWhole(deadlineMs: number): Promise<string> {
+  async waitUntilHealthy(deadlineMs: number): Promise<string> {
     return waitFor("all three members to be ONLINE", { deadlineMs, everyMs: 50 }, async () => {
-      await this.relocate();
-      const reports = await this.reports();
-      const trouble = groupTrouble(reports, REF.members);
-      const primary = reports.flatMap((report) => (report ? [primaryIn(report)] : []))[0];
-      if (trouble === undefined && primary !== undefined) {
+      await this.refreshAddresses();
+      const reports = await this.readViews();
+      const problem = findGroupHealthProblem(reports, BASELINE_GROUP_REF.members);
+      const primary = reports.flatMap((report) => (report ? [findPrimaryInView(report)] : []))[0];
+      if (problem === undefined && primary !== undefined) {
         await this.publish(primary);
         return { value: primary };
       }
       await this.repair(reports);
-      return trouble ?? "no primary";
+      return problem ?? "no primary";
     });
   }
 
   /** Applies the profile's settings to every member. */
-  async become(flavour: config.Flavour): Promise<void> {
-    const settings = Object.entries(config.FLAVOURS[flavour]).map(([key, value]) => `${key} = ${value}`);
+  async applyProfile(profile: config.GroupReplicationProfile): Promise<void> {
+    const settings = Object.entries(config.GROUP_REPLICATION_PROFILES[profile]).map(
+      ([key, value]) => `${key} = ${value}`,
+    );
     for (const member of this.members) await member.query(`SET GLOBAL ${settings.join(", GLOBAL ")}`);
   }
 
-  pods(): Promise<Pod[]> {
-    return readGroupPods(REF);
+  listPods(): Promise<BaselinePod[]> {
+    return listBaselinePods(BASELINE_GROUP_REF);
   }
 
-  member(name: string): Member {
+  getMember(name: string): BaselineMemberSession {
     const found = this.members.find((member) => member.name === name);
     if (!found) throw new Error(`the group has no member named ${name}`);
     return found;
   }
 
-  reports(): Promise<(Report | undefined)[]> {
-    return Promise.all(this.members.map((member) => this.report(member)));
+  readViews(): Promise<(ReportedGroupView | undefined)[]> {
+    return Promise.all(this.members.map((member) => this.readView(member)));
   }
 
   /** Returns undefined if the member does not respond. */
-  async report(member: Member): Promise<Report | undefined> {
+  async readView(member: BaselineMemberSession): Promise<ReportedGroupView | undefined> {
     try {
-      const rows = await member.query(VIEW, 500);
+      const rows = await member.query(GROUP_VIEW_SQL, 500);
       const members = rows.map(({ id, name, state, role }) => ({
         id: String(id),
         name: String(name),
@@ -133,23 +154,24 @@ export class Group {
   }
 
   /** Picks up the new addresses of recreated pods. */
-  async relocate(): Promise<Pod[]> {
-    const pods = await this.pods();
-    for (const { name, ip, deleting } of pods) if (ip !== "" && !deleting) this.member(name).moveTo(ip);
+  async refreshAddresses(): Promise<BaselinePod[]> {
+    const pods = await this.listPods();
+    for (const { name, ip, deleting } of pods)
+      if (ip !== "" && !deleting) this.getMember(name).setAddress(ip);
     return pods;
   }
 
   /** Rejoins members that left the group and turns off offline_mode, as an administrator would. */
-  async repair(reports: readonly (Report | undefined)[]): Promise<void> {
+  async repair(reports: readonly (ReportedGroupView | undefined)[]): Promise<void> {
     await Promise.all(
       this.members.map(async (member, i) => {
-        const state = stateOf(reports[i], member.name);
+        const state = getGroupMemberState(reports[i], member.name);
         if (reports[i] === undefined || state === "RECOVERING") return;
-        if (state === "ONLINE") return void (await reopen(member));
-        if (!mayJoin(reports, member.name)) return;
+        if (state === "ONLINE") return void (await disableOfflineMode(member));
+        if (!canRejoinGroup(reports, member.name)) return;
         if (state === "ERROR") await member.query("STOP GROUP_REPLICATION", 30_000).catch(() => undefined);
-        await member.query(START, 60_000).catch(() => undefined);
-        await reopen(member);
+        await member.query(START_GROUP_SQL, 60_000).catch(() => undefined);
+        await disableOfflineMode(member);
       }),
     );
   }
@@ -158,7 +180,7 @@ export class Group {
   watch(): void {
     if (this.watching) return;
     this.watching = true;
-    for (const member of this.members) void this.follow(member);
+    for (const member of this.members) void this.pollMember(member);
   }
 
   unwatch(): void {
@@ -166,21 +188,23 @@ export class Group {
   }
 
   /** Finds the first report of this primary at or after `since`. */
-  reportOf(primary: string, since: number): Publication | undefined {
+  findPublication(primary: string, since: number): PublishedPrimary | undefined {
     return this.publications.find((one) => one.primary === primary && one.reportedAt >= since);
   }
 
-  private async follow(member: Member): Promise<void> {
+  private async pollMember(member: BaselineMemberSession): Promise<void> {
     // Uses a separate session because the query may hang.
-    const own = new Member(member.name, member.address, this.access);
+    const session = new BaselineMemberSession(member.name, member.address, this.access);
     while (this.watching) {
-      own.moveTo(member.address);
-      const report = await this.report(own);
-      const primary = report && primaryBy(report, { published: this.published, size: REF.members });
+      session.setAddress(member.address);
+      const report = await this.readView(session);
+      const primary =
+        report &&
+        choosePrimaryToPublish(report, { published: this.published, size: BASELINE_GROUP_REF.members });
       if (primary !== undefined) await this.publish(primary).catch(() => undefined);
-      await sleep(LOOK_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
-    own.close();
+    session.close();
   }
 
   private async publish(primary: string): Promise<void> {
@@ -188,32 +212,40 @@ export class Group {
     this.published = primary;
     this.publications.push({ primary, reportedAt: Date.now() });
     try {
-      await kube().apply(primarySlice(REF, this.member(primary).address));
+      await getSandboxKubeClient().apply(
+        buildBaselineEndpointSlice(BASELINE_GROUP_REF, this.getMember(primary).address),
+      );
     } catch (cause) {
       this.published = undefined;
-      throw new Error(`failed to update the primary's EndpointSlice: ${errorLine(cause)}`, { cause });
+      throw new Error(`failed to update the primary's EndpointSlice: ${getFirstErrorLine(cause)}`, { cause });
     }
   }
 }
 
-const START = `START GROUP_REPLICATION USER='${config.REPL_USER}', PASSWORD=''`;
+const START_GROUP_SQL = `START GROUP_REPLICATION USER='${config.BASELINE_REPLICATION_USER}', PASSWORD=''`;
 
-async function reopen(member: Member): Promise<void> {
+async function disableOfflineMode(member: BaselineMemberSession): Promise<void> {
   await member.query("SET GLOBAL offline_mode = OFF").catch(() => undefined);
 }
 
-function awaitPods(): Promise<Pod[]> {
-  return waitFor("three pods to have an IP address", { deadlineMs: MADE_MS, everyMs: 250 }, async () => {
-    const pods = await readGroupPods(REF);
-    const placed = pods.filter(({ ip }) => ip !== "");
-    return placed.length === REF.members ? { value: placed } : `${placed.length} of ${pods.length} pods`;
-  });
+function awaitPods(): Promise<BaselinePod[]> {
+  return waitFor(
+    "three pods to have an IP address",
+    { deadlineMs: CREATION_TIMEOUT_MS, everyMs: 250 },
+    async () => {
+      const pods = await listBaselinePods(BASELINE_GROUP_REF);
+      const placed = pods.filter(({ ip }) => ip !== "");
+      return placed.length === BASELINE_GROUP_REF.members
+        ? { value: placed }
+        : `${placed.length} of ${pods.length} pods`;
+    },
+  );
 }
 
-async function awaitMysqld(member: Member): Promise<void> {
+async function awaitMysqld(member: BaselineMemberSession): Promise<void> {
   await waitFor(
     `mysqld on ${member.name} to accept connections`,
-    { deadlineMs: MADE_MS, everyMs: 250 },
+    { deadlineMs: CREATION_TIMEOUT_MS, everyMs: 250 },
     async () => {
       await member.query("DO 1");
       return { value: undefined };
@@ -224,11 +256,11 @@ async function awaitMysqld(member: Member): Promise<void> {
 /**
  * Issues one certificate for all members from a new CA, so that clients verify it as they do with Porpoise.
  */
-export async function certificates(): Promise<{ tls: Record<string, string>; ca: string }> {
+export async function createBaselineCertificates(): Promise<{ tls: Record<string, string>; ca: string }> {
   const notBefore = new Date(Date.now() - 3600_000);
   const notAfter = new Date(Date.now() + 30 * 24 * 3600_000);
-  const authority = await makeAuthority("bench", notBefore, notAfter);
-  const leaf = await issue(authority, {
+  const authority = await createCertificateAuthority("bench", notBefore, notAfter);
+  const leaf = await issueCertificate(authority, {
     commonName: "mysql",
     dnsNames: ["localhost"],
     usages: ["server", "client"],

@@ -1,25 +1,27 @@
 /** Builds the Kubernetes objects of the baseline servers. */
 import type { KubeObject } from "../../kube/objects";
-import { IMAGES } from "../../images/names";
-import { PORT, type GroupRef } from "./config";
+import { LOCAL_IMAGE_NAMES } from "../../images/names";
+import { BASELINE_MYSQL_PORT, type BaselineClusterRef } from "./config";
 
-export interface Content {
+export interface BaselinePodFiles {
   readonly config: string;
   readonly script: string;
   /** init.sql and the TLS files. */
   readonly secret: Readonly<Record<string, string>>;
 }
 
-export const primaryService = ({ name }: GroupRef): string => `${name}-primary`;
-export const podLabels = ({ name }: GroupRef): Record<string, string> => ({ app: name });
+export const formatBaselineServiceName = ({ name }: BaselineClusterRef): string => `${name}-primary`;
+export const buildBaselinePodLabels = ({ name }: BaselineClusterRef): Record<string, string> => ({
+  app: name,
+});
 
 /** Returns all objects except the namespace and the EndpointSlice, in the order in which they are applied. */
-export function manifests(ref: GroupRef, content: Content): KubeObject[] {
+export function buildBaselineManifests(ref: BaselineClusterRef, content: BaselinePodFiles): KubeObject[] {
   const { namespace, name } = ref;
-  const object = (kind: string, apiVersion: string, own: string, rest: object): KubeObject => ({
+  const object = (kind: string, apiVersion: string, objectName: string, rest: object): KubeObject => ({
     apiVersion,
     kind,
-    metadata: { name: own, namespace },
+    metadata: { name: objectName, namespace },
     ...rest,
   });
   const files = { "my.cnf": content.config, "start.sh": content.script };
@@ -32,26 +34,26 @@ export function manifests(ref: GroupRef, content: Content): KubeObject[] {
         // A member's own name must resolve before it joins, or it gets error 3096 (mysql.md, Group
         // Replication).
         publishNotReadyAddresses: true,
-        selector: podLabels(ref),
+        selector: buildBaselinePodLabels(ref),
         ports: [port],
       },
     }),
     // This Service has no selector. The benchmark writes its EndpointSlice, as Porpoise's agent does.
-    object("Service", "v1", primaryService(ref), { spec: { type: "ClusterIP", ports: [port] } }),
-    object("StatefulSet", "apps/v1", name, { spec: statefulSet(ref) }),
+    object("Service", "v1", formatBaselineServiceName(ref), { spec: { type: "ClusterIP", ports: [port] } }),
+    object("StatefulSet", "apps/v1", name, { spec: buildStatefulSetSpec(ref) }),
   ];
 }
 
-const port = { name: "mysql", port: PORT, targetPort: PORT, protocol: "TCP" };
+const port = { name: "mysql", port: BASELINE_MYSQL_PORT, targetPort: BASELINE_MYSQL_PORT, protocol: "TCP" };
 
-function statefulSet(ref: GroupRef): object {
+function buildStatefulSetSpec(ref: BaselineClusterRef): object {
   return {
     replicas: ref.members,
     serviceName: ref.name,
     podManagementPolicy: "Parallel",
-    selector: { matchLabels: podLabels(ref) },
+    selector: { matchLabels: buildBaselinePodLabels(ref) },
     persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete", whenScaled: "Delete" },
-    template: { metadata: { labels: podLabels(ref) }, spec: podSpec(ref) },
+    template: { metadata: { labels: buildBaselinePodLabels(ref) }, spec: buildPodSpec(ref) },
     volumeClaimTemplates: [
       {
         apiVersion: "v1",
@@ -66,21 +68,24 @@ function statefulSet(ref: GroupRef): object {
 /** The UID of the "mysql" user in the MySQL image. */
 const MYSQL_UID = 999;
 
-function podSpec(ref: GroupRef): object {
-  const apart = { labelSelector: { matchLabels: podLabels(ref) }, topologyKey: "kubernetes.io/hostname" };
+function buildPodSpec(ref: BaselineClusterRef): object {
+  const antiAffinityTerm = {
+    labelSelector: { matchLabels: buildBaselinePodLabels(ref) },
+    topologyKey: "kubernetes.io/hostname",
+  };
   return {
     securityContext: { runAsUser: MYSQL_UID, runAsGroup: MYSQL_UID, fsGroup: MYSQL_UID },
     // A member with hung commits does not stop on SIGTERM (mysql.md, Group Replication), so a longer grace
     // period would delay the trial.
     terminationGracePeriodSeconds: 10,
-    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } },
+    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [antiAffinityTerm] } },
     containers: [
       {
         name: "mysql",
-        image: IMAGES.official,
+        image: LOCAL_IMAGE_NAMES.official,
         imagePullPolicy: "IfNotPresent",
         command: ["/bin/bash", "/config/start.sh"],
-        ports: [{ name: "mysql", containerPort: PORT }],
+        ports: [{ name: "mysql", containerPort: BASELINE_MYSQL_PORT }],
         resources: { requests: { cpu: ref.cpu ?? "500m", memory: "1Gi" } },
         volumeMounts: [
           { name: "data", mountPath: "/data" },
@@ -97,8 +102,8 @@ function podSpec(ref: GroupRef): object {
 }
 
 /** Builds the primary Service's EndpointSlice, which has at most one address. */
-export function primarySlice(ref: GroupRef, ip: string | undefined): KubeObject {
-  const name = primaryService(ref);
+export function buildBaselineEndpointSlice(ref: BaselineClusterRef, ip: string | undefined): KubeObject {
+  const name = formatBaselineServiceName(ref);
   const slice = {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -111,7 +116,7 @@ export function primarySlice(ref: GroupRef, ip: string | undefined): KubeObject 
       },
     },
     addressType: "IPv4",
-    ports: [{ name: "mysql", port: PORT, protocol: "TCP" }],
+    ports: [{ name: "mysql", port: BASELINE_MYSQL_PORT, protocol: "TCP" }],
     endpoints: ip === undefined ? [] : [{ addresses: [ip], conditions: { ready: true } }],
   };
   return slice;

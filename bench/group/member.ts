@@ -1,11 +1,11 @@
 /** Lists the pods of a baseline and queries their MySQL servers by pod IP address. */
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
-import { kube } from "../../testkit/cluster/read";
+import { getSandboxKubeClient } from "../../testkit/cluster/read";
 import type { KubeObject } from "../../kube/objects";
-import { ADMIN_USER, PORT, type GroupRef } from "./config";
-import { podLabels } from "./manifests";
+import { BASELINE_ADMIN_USER, BASELINE_MYSQL_PORT, type BaselineClusterRef } from "./config";
+import { buildBaselinePodLabels } from "./manifests";
 
-export interface Pod {
+export interface BaselinePod {
   readonly name: string;
   readonly uid: string;
   readonly ip: string;
@@ -19,9 +19,14 @@ interface PodObject extends KubeObject {
 }
 
 /** Returns the pods sorted by name. */
-export async function readGroupPods(ref: GroupRef): Promise<Pod[]> {
-  const query = { apiVersion: "v1", kind: "Pod", namespace: ref.namespace, labels: podLabels(ref) };
-  const pods = await kube().list<PodObject>(query);
+export async function listBaselinePods(ref: BaselineClusterRef): Promise<BaselinePod[]> {
+  const query = {
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace: ref.namespace,
+    labels: buildBaselinePodLabels(ref),
+  };
+  const pods = await getSandboxKubeClient().list<PodObject>(query);
   return pods
     .map(({ metadata, spec, status }) => ({
       name: metadata.name,
@@ -33,19 +38,19 @@ export async function readGroupPods(ref: GroupRef): Promise<Pod[]> {
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 
-export interface Credentials {
+export interface BaselineCredentials {
   readonly password: string;
   readonly ca: string;
 }
 
 /** A session that connects on demand, and reconnects after an error or a change of the pod's address. */
-export class Member {
+export class BaselineMemberSession {
   private connection: Connection | undefined;
 
   constructor(
     readonly name: string,
     private ip: string,
-    private readonly credentials: Credentials,
+    private readonly credentials: BaselineCredentials,
   ) {}
 
   get address(): string {
@@ -53,7 +58,7 @@ export class Member {
   }
 
   /** Updates the address after the pod was recreated. */
-  moveTo(ip: string): void {
+  setAddress(ip: string): void {
     if (ip === this.ip) return;
     this.ip = ip;
     this.close();
@@ -78,8 +83,8 @@ export class Member {
 
   private async open(connectTimeout: number): Promise<Connection> {
     const { password, ca } = this.credentials;
-    const user = ADMIN_USER;
-    const access = { host: this.ip, port: PORT, user, password, ssl: { ca }, connectTimeout };
+    const user = BASELINE_ADMIN_USER;
+    const access = { host: this.ip, port: BASELINE_MYSQL_PORT, user, password, ssl: { ca }, connectTimeout };
     const connection = await createConnection(access);
     connection.on("error", () => undefined); // The next query reports it.
     return connection;

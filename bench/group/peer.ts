@@ -2,25 +2,29 @@
  * Runs failover trials on Group Replication with one of two settings profiles. Both share the same three
  * servers.
  */
-import { readCopy, type DataCopy } from "../../testkit/clients/member";
+import { readInstanceData, type InstanceDataSnapshot } from "../../testkit/clients/member";
 import { waitFor } from "../../testkit/waits";
-import type { Mark } from "../trials/phases";
-import { isCommon, type TrialFault } from "../trials/rows";
-import { SliceWatch } from "../trials/slices";
-import { prepareFault, undoAll } from "../../testkit/faults/inject";
-import { BACK_LOOK_MS, type Subject, type Target } from "../trials/subject";
-import type { Leadership } from "../../testkit/faults/incident";
+import type { OutagePhaseBoundary } from "../trials/phases";
+import { isFaultSupportedByBaseline, type FailoverTrialFault } from "../trials/rows";
+import { EndpointSliceWatch } from "../trials/slices";
+import { preparePodFault, revertAllPodFaults } from "../../testkit/faults/inject";
+import {
+  REJOIN_POLL_INTERVAL_MS,
+  type FailoverTrialCluster,
+  type ClientConnectionOptions,
+} from "../trials/subject";
+import type { PrimaryAndTerm } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
-import { APP_USER, DATABASE, type Flavour } from "./config";
-import { Group } from "./group";
-import { primaryService } from "./manifests";
-import { primaryIn, stateOf } from "./reports";
+import { BASELINE_APP_USER, BASELINE_DATABASE, type GroupReplicationProfile } from "./config";
+import { GroupReplicationBaseline } from "./group";
+import { formatBaselineServiceName } from "./manifests";
+import { findPrimaryInView, getGroupMemberState } from "./reports";
 
-const READY_MS = 180_000;
+const READY_TIMEOUT_MS = 180_000;
 
-export class Peer implements Subject {
-  readonly target: Target;
-  private readonly slice: SliceWatch;
+export class GroupReplicationTrialCluster implements FailoverTrialCluster {
+  readonly target: ClientConnectionOptions;
+  private readonly slice: EndpointSliceWatch;
   /** Group Replication has no terms, so this counts changes of primary instead. */
   private term = 0;
   private last: string | undefined;
@@ -28,73 +32,86 @@ export class Peer implements Subject {
   private deleted: string | undefined;
 
   constructor(
-    readonly name: Flavour,
-    private readonly group: Group,
+    readonly name: GroupReplicationProfile,
+    private readonly group: GroupReplicationBaseline,
   ) {
     const { host, password, ca } = group.access;
-    this.target = { host, user: APP_USER, password, database: DATABASE, ca };
-    this.slice = new SliceWatch(group.ref.namespace, primaryService(group.ref));
+    this.target = { host, user: BASELINE_APP_USER, password, database: BASELINE_DATABASE, ca };
+    this.slice = new EndpointSliceWatch(group.ref.namespace, formatBaselineServiceName(group.ref));
   }
 
   close(): void {
     this.slice.close();
   }
 
-  async awaitWhole(deadlineMs: number): Promise<Leadership> {
-    const primary = await this.group.awaitWhole(deadlineMs);
-    await this.group.become(this.name);
-    return this.leadership(primary);
+  async waitUntilHealthy(deadlineMs: number): Promise<PrimaryAndTerm> {
+    const primary = await this.group.waitUntilHealthy(deadlineMs);
+    await this.group.applyProfile(this.name);
+    return this.recordPrimary(primary);
   }
 
-  changedAt(): number {
+  getLastEndpointChange(): number {
     return this.slice.changedAt;
   }
 
-  async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
-    if (!isCommon(fault))
+  async prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
+    if (!isFaultSupportedByBaseline(fault))
       throw new Error(`fault ${fault} is not supported on the Group Replication baseline`);
     this.group.watch();
-    const pod = (await this.group.pods()).find(({ name }) => name === primary);
+    const pod = (await this.group.listPods()).find(({ name }) => name === primary);
     if (!pod) throw new Error(`pod ${primary} was not found`);
     this.deleted = fault === "pod-deleted" ? pod.uid : undefined;
-    if (fault === "transfer") return () => this.handOver(primary);
+    if (fault === "transfer") return () => this.switchOver(primary);
     const { namespace } = this.group.ref;
     const target = { namespace, pod: pod.name, node: pod.node, processes: ["mysqld"] as const };
-    const inject = await prepareFault(fault, target);
+    const inject = await preparePodFault(fault, target);
     // The tuned profile switches over before deleting the primary's pod, as a careful administrator would.
-    if (fault === "pod-deleted" && this.name === "tuned") return () => this.handOverFirst(primary, inject);
+    if (fault === "pod-deleted" && this.name === "tuned")
+      return () => this.switchOverAndInject(primary, inject);
     return inject;
   }
 
-  async awaitSuccessor(before: Leadership, _faultAt: number, deadlineMs: number): Promise<Leadership> {
+  async waitForNewPrimary(
+    before: PrimaryAndTerm,
+    _faultAt: number,
+    deadlineMs: number,
+  ): Promise<PrimaryAndTerm> {
     return waitFor("the group to elect a new primary", { deadlineMs, everyMs: 50 }, async () => {
-      for (const report of await this.group.reports()) {
-        const primary = report && stateOf(report, report.by) === "ONLINE" ? primaryIn(report) : undefined;
-        if (primary !== undefined && primary !== before.primary) return { value: this.leadership(primary) };
+      for (const report of await this.group.readViews()) {
+        const primary =
+          report && getGroupMemberState(report, report.by) === "ONLINE"
+            ? findPrimaryInView(report)
+            : undefined;
+        if (primary !== undefined && primary !== before.primary)
+          return { value: this.recordPrimary(primary) };
       }
       return `${before.primary} is still the primary`;
     });
   }
 
-  async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} to be ONLINE again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
-      const pods = await this.group.relocate();
-      if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
-      const reports = await this.group.reports();
-      const others = reports.filter((report) => report && report.by !== instance);
-      const own = reports.find((report) => report?.by === instance);
-      // All views must agree: the member's own view may be stale, but only it shows that the member has
-      // caught up.
-      const back = [...others, own].every((report) => stateOf(report, instance) === "ONLINE");
-      if (back && others.length === reports.length - 1) return { value: undefined };
-      await this.group.repair(reports);
-      return `${instance} is ${stateOf(own, instance)}`;
-    });
+  async waitForRejoin(instance: string, deadlineMs: number): Promise<void> {
+    await waitFor(
+      `${instance} to be ONLINE again`,
+      { deadlineMs, everyMs: REJOIN_POLL_INTERVAL_MS },
+      async () => {
+        const pods = await this.group.refreshAddresses();
+        if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
+        const reports = await this.group.readViews();
+        const others = reports.filter((report) => report && report.by !== instance);
+        const own = reports.find((report) => report?.by === instance);
+        // All views must agree: the member's own view may be stale, but only it shows that the member has
+        // caught up.
+        const back = [...others, own].every((report) => getGroupMemberState(report, instance) === "ONLINE");
+        if (back && others.length === reports.length - 1) return { value: undefined };
+        await this.group.repair(reports);
+        return `${instance} is ${getGroupMemberState(own, instance)}`;
+      },
+    );
   }
 
-  marks(since: number, { primary }: Leadership): Promise<readonly Mark[]> {
-    const reported = this.group.reportOf(primary, since);
-    const seen = this.slice.firstOf(this.group.member(primary).address, since);
+  readPhaseBoundaries(since: number, { primary }: PrimaryAndTerm): Promise<readonly OutagePhaseBoundary[]> {
+    const reported = this.group.findPublication(primary, since);
+    const seen = this.slice.findFirstWithAddress(this.group.getMember(primary).address, since);
     this.group.unwatch();
     return Promise.resolve([
       ...(reported === undefined ? [] : [{ phase: "detection", until: reported.reportedAt } as const]),
@@ -102,38 +119,46 @@ export class Peer implements Subject {
     ]);
   }
 
-  copies(run: string, { checksums }: { readonly checksums: boolean }): Promise<DataCopy[]> {
+  readMemberData(
+    run: string,
+    { checksums }: { readonly checksums: boolean },
+  ): Promise<InstanceDataSnapshot[]> {
     return Promise.all(
       this.group.members.map(({ name, address }) =>
-        readCopy(this.target, { instance: name, ip: address, runs: [run], checksums }),
+        readInstanceData(this.target, { instance: name, ip: address, runs: [run], checksums }),
       ),
     );
   }
 
   async repair(): Promise<void> {
-    const pods = await this.group.pods();
+    const pods = await this.group.listPods();
     const { namespace } = this.group.ref;
-    await undoAll(pods.map(({ name, node }) => ({ namespace, pod: name, node })));
-    await this.group.awaitWhole(READY_MS);
+    await revertAllPodFaults(pods.map(({ name, node }) => ({ namespace, pod: name, node })));
+    await this.group.waitUntilHealthy(READY_TIMEOUT_MS);
   }
 
-  private leadership(primary: string): Leadership {
+  private recordPrimary(primary: string): PrimaryAndTerm {
     if (primary !== this.last) this.term++;
     this.last = primary;
     return { primary, term: this.term };
   }
 
-  private async handOver(primary: string): Promise<InjectedFault> {
-    const report = await this.group.report(this.group.member(primary));
+  private async switchOver(primary: string): Promise<InjectedFault> {
+    const report = await this.group.readView(this.group.getMember(primary));
     const next = report?.members.find(({ name, state }) => name !== primary && state === "ONLINE");
     if (!next) throw new Error("no ONLINE secondary is available for the switchover");
     const at = Date.now();
-    await this.group.member(primary).query(`SELECT group_replication_set_as_primary('${next.id}')`, 30_000);
+    await this.group
+      .getMember(primary)
+      .query(`SELECT group_replication_set_as_primary('${next.id}')`, 30_000);
     return { at };
   }
 
-  private async handOverFirst(primary: string, inject: () => Promise<InjectedFault>): Promise<InjectedFault> {
-    const { at } = await this.handOver(primary);
+  private async switchOverAndInject(
+    primary: string,
+    inject: () => Promise<InjectedFault>,
+  ): Promise<InjectedFault> {
+    const { at } = await this.switchOver(primary);
     await inject();
     return { at };
   }

@@ -1,7 +1,7 @@
 /** Evaluates the members' views of the group to decide where the Service should route. */
 
 /** One row of performance_schema.replication_group_members on one member. */
-export interface Seen {
+export interface GroupMemberRow {
   readonly id: string;
   /** Pod name: the first label of the host. */
   readonly name: string;
@@ -9,25 +9,26 @@ export interface Seen {
   readonly role: string;
 }
 
-export interface Report {
+export interface ReportedGroupView {
   /** The name of the reporting member. */
   readonly by: string;
-  readonly members: readonly Seen[];
+  readonly members: readonly GroupMemberRow[];
   /** True if the reporting member accepts writes. */
   readonly writable: boolean;
 }
 
 /** Returns OFFLINE for a member that is not in the view. */
-export function stateOf(report: Report | undefined, name: string): string {
+export function getGroupMemberState(report: ReportedGroupView | undefined, name: string): string {
   return report?.members.find((member) => member.name === name)?.state ?? "OFFLINE";
 }
 
-const online = (report: Report): Seen[] => report.members.filter(({ state }) => state === "ONLINE");
+const listOnlineMembers = (report: ReportedGroupView): GroupMemberRow[] =>
+  report.members.filter(({ state }) => state === "ONLINE");
 
 /** Returns true if more than half of `size` members are ONLINE, including the reporting member. */
-export function inMajority(report: Report, size: number): boolean {
-  const well = online(report);
-  return well.length * 2 > size && well.some(({ name }) => name === report.by);
+export function isInGroupMajority(report: ReportedGroupView, size: number): boolean {
+  const onlineMembers = listOnlineMembers(report);
+  return onlineMembers.length * 2 > size && onlineMembers.some(({ name }) => name === report.by);
 }
 
 /**
@@ -35,25 +36,27 @@ export function inMajority(report: Report, size: number): boolean {
  * primary's own report counts immediately. Another member's view may be stale, so it counts only when it no
  * longer lists the published primary as ONLINE.
  */
-export function primaryBy(
-  report: Report,
+export function choosePrimaryToPublish(
+  report: ReportedGroupView,
   { published, size }: { readonly published: string | undefined; readonly size: number },
 ): string | undefined {
-  if (!inMajority(report, size)) return undefined;
-  const primary = online(report).find(({ role }) => role === "PRIMARY")?.name;
+  if (!isInGroupMajority(report, size)) return undefined;
+  const primary = listOnlineMembers(report).find(({ role }) => role === "PRIMARY")?.name;
   if (primary === undefined || primary === published) return undefined;
   if (primary === report.by) return report.writable ? primary : undefined;
-  return published === undefined || stateOf(report, published) !== "ONLINE" ? primary : undefined;
+  return published === undefined || getGroupMemberState(report, published) !== "ONLINE" ? primary : undefined;
 }
 
 /**
  * A member can rejoin when the group has a primary and no longer lists the member's previous process. An
  * earlier attempt fails and is not retried for 5 s.
  */
-export function mayJoin(reports: readonly (Report | undefined)[], name: string): boolean {
-  const inside = reports.filter((report) => report !== undefined && stateOf(report, report.by) === "ONLINE");
+export function canRejoinGroup(reports: readonly (ReportedGroupView | undefined)[], name: string): boolean {
+  const inside = reports.filter(
+    (report) => report !== undefined && getGroupMemberState(report, report.by) === "ONLINE",
+  );
   return (
-    inside.some((report) => report && primaryIn(report) !== undefined) &&
+    inside.some((report) => report && findPrimaryInView(report) !== undefined) &&
     inside.every((report) => report?.members.every((member) => member.name !== name))
   );
 }
@@ -62,18 +65,21 @@ export function mayJoin(reports: readonly (Report | undefined)[], name: string):
  * Returns why the group is unhealthy, or undefined if every view has all members ONLINE and the same writable
  * primary.
  */
-export function groupTrouble(reports: readonly (Report | undefined)[], size: number): string | undefined {
+export function findGroupHealthProblem(
+  reports: readonly (ReportedGroupView | undefined)[],
+  size: number,
+): string | undefined {
   const present = reports.filter((report) => report !== undefined);
   if (present.length !== size) return `${present.length} of ${size} members respond`;
   for (const report of present) {
-    const well = online(report).length;
-    if (well !== size) return `${report.by} sees ${well} of ${size} members ONLINE`;
+    const onlineCount = listOnlineMembers(report).length;
+    if (onlineCount !== size) return `${report.by} sees ${onlineCount} of ${size} members ONLINE`;
   }
-  const primaries = new Set(present.map((report) => primaryIn(report)));
+  const primaries = new Set(present.map((report) => findPrimaryInView(report)));
   if (primaries.size !== 1 || primaries.has(undefined)) return "the members disagree on the primary";
-  const [primary] = present.filter((report) => primaryIn(report) === report.by);
+  const [primary] = present.filter((report) => findPrimaryInView(report) === report.by);
   return primary?.writable === true ? undefined : "the primary does not accept writes";
 }
 
-export const primaryIn = (report: Report): string | undefined =>
+export const findPrimaryInView = (report: ReportedGroupView): string | undefined =>
   report.members.find(({ role, state }) => role === "PRIMARY" && state === "ONLINE")?.name;

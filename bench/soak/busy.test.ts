@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { busyShare, parseTicks } from "../ticks";
-import { nextDuty } from "./busy";
+import { computeCpuUtilisation, parseCpuTicks } from "../ticks";
+import { computeNextDutyCycle } from "./busy";
 
 const STAT = "cpu  100 10 50 800 40 0 0 0 7 0\ncpu0 50 5 25 400 20 0 0 0 3 0\nintr 1\n";
 
 test("counts I/O wait as idle CPU time and does not count guest time twice", () => {
-  expect(parseTicks(STAT)).toEqual({ idle: 840, total: 1000 });
+  expect(parseCpuTicks(STAT)).toEqual({ idle: 840, total: 1000 });
 });
 
 test("computes CPU utilisation between two readings", () => {
-  expect(busyShare({ idle: 100, total: 1000 }, { idle: 120, total: 1200 })).toBeCloseTo(0.9);
-  expect(busyShare({ idle: 100, total: 1000 }, { idle: 100, total: 1000 })).toBe(0);
+  expect(computeCpuUtilisation({ idle: 100, total: 1000 }, { idle: 120, total: 1200 })).toBeCloseTo(0.9);
+  expect(computeCpuUtilisation({ idle: 100, total: 1000 }, { idle: 100, total: 1000 })).toBe(0);
 });
 
 describe("the duty cycle of the background load", () => {
@@ -19,5 +19,5 @@ describe("the duty cycle of the background load", () => {
     ["falls while utilisation is above the target", 0.4, 1, 0.375],
     ["never falls below 0", 0, 1, 0],
     ["never exceeds 1", 1, 0.1, 1],
-  ])("%s", (_, duty, busy, next) => expect(nextDuty(duty, busy, 0.9)).toBeCloseTo(next));
+  ])("%s", (_, duty, busy, next) => expect(computeNextDutyCycle(duty, busy, 0.9)).toBeCloseTo(next));
 });

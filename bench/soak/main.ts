@@ -4,78 +4,106 @@
  * acknowledged row must reach every instance. Writes out/soak.json.
  */
 import { formatCount } from "../../lib/formatCount";
-import { awaitHealthy, type ClusterRef } from "../../testkit/cluster/read";
-import { applyExample } from "../../testkit/cluster/create";
-import { leadershipOf } from "../../testkit/faults/incident";
-import { install } from "../../testkit/cluster/install";
-import { publishResult, row, writeResult, type Row } from "../../testkit/command/result";
-import { setting } from "../../testkit/command/setting";
-import { done, fail, LOOK, note, step } from "../../testkit/command/terminal";
-import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
-import { figures, usageTable, watchIdle, type Sample } from "../watch";
-import { Writers } from "../../testkit/clients/writers";
-import { Busy } from "./busy";
+import { waitForHealthyCluster, type ClusterRef } from "../../testkit/cluster/read";
+import { applyExampleCluster } from "../../testkit/cluster/create";
+import { getPrimaryAndTerm } from "../../testkit/faults/incident";
+import { ensureInstalledInSandbox } from "../../testkit/cluster/install";
+import {
+  publishBenchmarkResult,
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../../testkit/command/result";
+import { readPositiveNumberFromEnv } from "../../testkit/command/setting";
+import {
+  printCompletedStep,
+  reportCommandFailure,
+  SANDBOX_TROUBLESHOOTING_HINTS,
+  printProgressLine,
+  runTimedStep,
+} from "../../testkit/command/terminal";
+import {
+  isDataConsistent,
+  checkDataConsistency,
+  formatConsistencyReport,
+} from "../../testkit/clients/verdict";
+import { buildUsageRows, formatUsageTable, sampleClusterUsage, type ClusterUsageSample } from "../watch";
+import { WriteLoadGenerator } from "../../testkit/clients/writers";
+import { BackgroundCpuLoad } from "./busy";
 
 const CLUSTER: ClusterRef = { namespace: "default", name: "shop" };
 const CLIENTS = { writers: 4, pauseMs: 50 } as const;
 const SPARE_MS = 10 * 60_000;
 
 async function main(): Promise<void> {
-  const minutes = setting("MINUTES", 120);
-  const cpu = setting("CPU", 90);
-  if (process.env["INSTALL"] !== "0") await install(step);
-  await applyExample(CLUSTER.namespace);
-  const start = await step("waiting for cluster shop to become healthy", () =>
-    awaitHealthy(CLUSTER, { deadlineMs: 180_000 }),
+  const minutes = readPositiveNumberFromEnv("MINUTES", 120);
+  const cpu = readPositiveNumberFromEnv("CPU", 90);
+  if (process.env["INSTALL"] !== "0") await ensureInstalledInSandbox(runTimedStep);
+  await applyExampleCluster(CLUSTER.namespace);
+  const start = await runTimedStep("waiting for cluster shop to become healthy", () =>
+    waitForHealthyCluster(CLUSTER, { deadlineMs: 180_000 }),
   );
-  const writers = await Writers.start(CLUSTER, { ...CLIENTS, maxMs: minutes * 60_000 + SPARE_MS });
-  const busy = new Busy(cpu / 100, process.env["LEDGER"] === "1");
-  let series: Sample[];
+  const writers = await WriteLoadGenerator.start(CLUSTER, { ...CLIENTS, maxMs: minutes * 60_000 + SPARE_MS });
+  const cpuLoad = new BackgroundCpuLoad(cpu / 100, process.env["LEDGER"] === "1");
+  let series: ClusterUsageSample[];
   try {
-    const watched = { ...CLUSTER, pods: start.pods, term: leadershipOf(start).term };
-    series = await watchIdle(watched, minutes * 60_000);
+    const watched = { ...CLUSTER, pods: start.pods, term: getPrimaryAndTerm(start).term };
+    series = await sampleClusterUsage(watched, minutes * 60_000);
   } finally {
-    const { tally } = await busy.end();
-    note(`background simulation: ${tally.schedules} schedules, ${tally.failures.length} failed`);
+    const { tally } = await cpuLoad.end();
+    printProgressLine(`background simulation: ${tally.schedules} schedules, ${tally.failures.length} failed`);
     const totals = await writers.stop();
-    note(
+    printProgressLine(
       `clients: ${totals.acknowledged} acknowledged, ${totals.unknown} unknown, ${JSON.stringify(totals.errors)}`,
     );
   }
-  const end = await awaitHealthy(CLUSTER, { deadlineMs: 180_000 });
-  const rows = [...load(busy.shares), ...figures(series)];
-  await report({ rows, writers, falseFailovers: leadershipOf(end).term - leadershipOf(start).term, minutes });
+  const end = await waitForHealthyCluster(CLUSTER, { deadlineMs: 180_000 });
+  const rows = [...buildMachineCpuRows(cpuLoad.shares), ...buildUsageRows(series)];
+  await reportResults({
+    rows,
+    writers,
+    falseFailovers: getPrimaryAndTerm(end).term - getPrimaryAndTerm(start).term,
+    minutes,
+  });
 }
 
-const load = (shares: readonly number[]): Row[] =>
-  row(
+const buildMachineCpuRows = (shares: readonly number[]): BenchmarkResultRow[] =>
+  summariseMeasurements(
     "machine CPU",
     "%",
     shares.map((share) => share * 100),
   );
 
-interface Report {
-  readonly rows: readonly Row[];
-  readonly writers: Writers;
+interface SoakRun {
+  readonly rows: readonly BenchmarkResultRow[];
+  readonly writers: WriteLoadGenerator;
   readonly falseFailovers: number;
   readonly minutes: number;
 }
 
-async function report({ rows, writers, falseFailovers, minutes }: Report): Promise<void> {
-  const judged = await verdict(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
-  usageTable(rows).forEach(note);
-  const { length: lost } = judged.lost;
-  const { length: divergent } = judged.divergent;
-  const path = writeResult({ name: "soak", seed: null, rows, lost, divergent, falseFailovers, faults: 0 });
-  publishResult("soak");
-  if (!isGood(judged)) throw new Error(verdictText(judged));
-  done(verdictText(judged));
-  done(`term changes in ${minutes} min: ${falseFailovers}; results: ${path}`);
-  writers.forget();
+async function reportResults({ rows, writers, falseFailovers, minutes }: SoakRun): Promise<void> {
+  const dataCheck = await checkDataConsistency(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
+  formatUsageTable(rows).forEach(printProgressLine);
+  const { length: lost } = dataCheck.lost;
+  const { length: divergent } = dataCheck.divergent;
+  const path = writeBenchmarkResult({
+    name: "soak",
+    seed: null,
+    rows,
+    lost,
+    divergent,
+    falseFailovers,
+    faults: 0,
+  });
+  publishBenchmarkResult("soak");
+  if (!isDataConsistent(dataCheck)) throw new Error(formatConsistencyReport(dataCheck));
+  printCompletedStep(formatConsistencyReport(dataCheck));
+  printCompletedStep(`term changes in ${minutes} min: ${falseFailovers}; results: ${path}`);
+  writers.deleteLog();
   if (falseFailovers > 0)
     throw new Error(
       `the cluster held ${formatCount(falseFailovers, "election")} without a fault; check the agent logs`,
     );
 }
 
-main().catch((cause: unknown) => fail(cause, LOOK));
+main().catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS));

@@ -3,12 +3,17 @@ import type { ChildProcess } from "node:child_process";
 import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { MYSQL_PORT } from "../../api/wire/agent";
-import type { ClientTotals, ClientSettings, Assignment } from "../../testkit/clients/client";
-import { parseConnections, parseLog, type ConnectionEvent, type Entry } from "../../testkit/clients/outage";
-import { clientHost } from "../../testkit/clients/host";
-import { limit, waitFor } from "../../testkit/waits";
-import { logOf } from "../../testkit/clients/writers";
-import type { Target } from "./subject";
+import type { WriterTotals, WriterProcessSettings, WriterAssignment } from "../../testkit/clients/client";
+import {
+  parseConnectionEvents,
+  parseWriteLog,
+  type WriterConnectionEvent,
+  type WriteLogEntry,
+} from "../../testkit/clients/outage";
+import { getClientHost } from "../../testkit/clients/host";
+import { awaitWithTimeout, waitFor } from "../../testkit/waits";
+import { prepareWriteLogPath } from "../../testkit/clients/writers";
+import type { ClientConnectionOptions } from "./subject";
 
 const DAY_MS = 24 * 3600_000;
 
@@ -17,7 +22,7 @@ const DAY_MS = 24 * 3600_000;
  * 100 to 300 ms for TCP, and 0.5 to 1 s for a statement. Logins get longer, because 32 concurrent logins
  * saturate two cores.
  */
-const IMPATIENT = {
+const CLIENT_TIMING = {
   reachTimeoutMs: 200,
   connectTimeoutMs: 1000,
   statementTimeoutMs: 1000,
@@ -25,51 +30,51 @@ const IMPATIENT = {
 } as const;
 
 /** Applies to all clients together. At a higher rate, their CPU usage would distort the result. */
-const TRIES_PER_SECOND = 200;
+const MAX_RETRIES_PER_SECOND = 200;
 
 /**
  * OpenSSL's default order. Logins dominate switchover time and cost 50% more on a machine that prefers P-384.
  * CURVES=auto uses the machine's order.
  */
-const CURVES = "X25519:P-256:P-521:P-384";
+const TLS_CURVES = "X25519:P-256:P-521:P-384";
 
-export class TrialClients {
+export class FailoverTrialClients {
   private errorText = "";
-  private readonly totals: ClientTotals[] = [];
+  private readonly totals: WriterTotals[] = [];
   private assignments = 0;
   private tail: LogTail | undefined;
   private readonly child: ChildProcess;
 
   /** Starts the client process, which stays idle until the first run. */
-  constructor(target: Target) {
+  constructor(target: ClientConnectionOptions) {
     const { host, ...access } = target;
-    const idle: Assignment = { run: "rest", writers: 0, log: "/dev/null" };
-    const settings: ClientSettings = {
-      ...IMPATIENT,
+    const idle: WriterAssignment = { run: "rest", writers: 0, log: "/dev/null" };
+    const settings: WriterProcessSettings = {
+      ...CLIENT_TIMING,
       ...access,
       ...idle,
       hosts: [host],
       port: MYSQL_PORT,
-      curves: process.env["CURVES"] || CURVES,
+      curves: process.env["CURVES"] || TLS_CURVES,
       logsConnections: true,
       maxMs: DAY_MS,
     };
-    this.child = clientHost().startClient();
+    this.child = getClientHost().startClient();
     this.child.stderr?.on("data", (chunk: Buffer) => (this.errorText += chunk.toString()));
     this.child.stdin?.on("error", () => undefined); // The failure is reported through the exit code.
     if (this.child.stdout) {
       createInterface({ input: this.child.stdout }).on("line", (line) => {
-        if (line.startsWith("{")) this.totals.push(JSON.parse(line) as ClientTotals);
+        if (line.startsWith("{")) this.totals.push(JSON.parse(line) as WriterTotals);
       });
     }
     this.send(settings);
   }
 
   /** Starts a run and waits until each writer has an acknowledged commit. Throws on timeout. */
-  async begin(run: string, writers: number, deadlineMs = 30_000): Promise<void> {
-    const log = logOf(run);
+  async startRun(run: string, writers: number, deadlineMs = 30_000): Promise<void> {
+    const log = prepareWriteLogPath(run);
     this.tail = new LogTail(log);
-    this.send({ run, writers, log, retryMs: (writers * 1000) / TRIES_PER_SECOND });
+    this.send({ run, writers, log, retryMs: (writers * 1000) / MAX_RETRIES_PER_SECOND });
     this.assignments++;
     await waitFor("every writer's first commit", { deadlineMs, everyMs: 25 }, () => {
       const wrote = new Set(
@@ -84,18 +89,18 @@ export class TrialClients {
   }
 
   /** Returns this run's write results so far. Throws if the client process has exited. */
-  entries(): readonly Entry[] {
+  entries(): readonly WriteLogEntry[] {
     if (this.child.exitCode !== null)
       throw new Error(`the client process exited: ${this.errorText.slice(0, 500)}`);
     return this.tail?.read() ?? [];
   }
 
-  connections(): readonly ConnectionEvent[] {
+  connections(): readonly WriterConnectionEvent[] {
     return this.tail?.connections() ?? [];
   }
 
   /** Waits for a commit acknowledged after `since`, in epoch milliseconds. */
-  awaitOk(since: number, deadlineMs: number): Promise<Entry> {
+  waitForCommit(since: number, deadlineMs: number): Promise<WriteLogEntry> {
     return waitFor("an acknowledged write", { deadlineMs, everyMs: 10 }, () => {
       const found = [...this.entries()]
         .slice(-64)
@@ -106,18 +111,18 @@ export class TrialClients {
   }
 
   /** Stops the run and waits for its last statement to finish. */
-  async rest(): Promise<ClientTotals> {
+  async stopRun(): Promise<WriterTotals> {
     this.send({ run: "rest", writers: 0, log: "/dev/null" });
-    const wanted = ++this.assignments;
+    const assignmentCount = ++this.assignments;
     const totals = await waitFor("the writers to stop", { deadlineMs: 15_000, everyMs: 10 }, () => {
-      const found = this.totals[wanted - 1];
+      const found = this.totals[assignmentCount - 1];
       return found ? { value: found } : "some writers are still running";
     });
     return totals;
   }
 
   /** The log is no longer needed once the data has been verified. */
-  forget(): void {
+  deleteLog(): void {
     this.tail?.remove();
   }
 
@@ -125,10 +130,10 @@ export class TrialClients {
     const gone = new Promise((done) => this.child.once("exit", done));
     this.child.stdin?.end();
     if (this.child.exitCode !== null) return;
-    await limit(15_000, gone).catch(() => this.child.kill("SIGKILL"));
+    await awaitWithTimeout(15_000, gone).catch(() => this.child.kill("SIGKILL"));
   }
 
-  private send(what: ClientSettings | Assignment): void {
+  private send(what: WriterProcessSettings | WriterAssignment): void {
     this.child.stdin?.write(`${JSON.stringify(what)}\n`);
   }
 }
@@ -137,22 +142,22 @@ export class TrialClients {
 class LogTail {
   private offset = 0;
   private rest = "";
-  private readonly found: Entry[] = [];
-  private readonly events: ConnectionEvent[] = [];
+  private readonly found: WriteLogEntry[] = [];
+  private readonly events: WriterConnectionEvent[] = [];
 
   constructor(private readonly path: string) {}
 
-  read(): readonly Entry[] {
+  read(): readonly WriteLogEntry[] {
     if (!existsSync(this.path)) return this.found;
-    const text = this.rest + this.more();
+    const text = this.rest + this.readAppendedText();
     const end = text.lastIndexOf("\n") + 1;
     this.rest = text.slice(end);
-    this.found.push(...parseLog(text.slice(0, end)));
-    this.events.push(...parseConnections(text.slice(0, end)));
+    this.found.push(...parseWriteLog(text.slice(0, end)));
+    this.events.push(...parseConnectionEvents(text.slice(0, end)));
     return this.found;
   }
 
-  connections(): readonly ConnectionEvent[] {
+  connections(): readonly WriterConnectionEvent[] {
     this.read();
     return this.events;
   }
@@ -161,7 +166,7 @@ class LogTail {
     rmSync(this.path, { force: true });
   }
 
-  private more(): string {
+  private readAppendedText(): string {
     if (this.offset === 0) {
       const whole = readFileSync(this.path);
       this.offset = whole.length;

@@ -1,6 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { clientMarks, marksOf, PHASES, split, type Mark } from "./phases";
+import {
+  computeReconnectBoundaries,
+  computePromotionBoundaries,
+  OUTAGE_PHASES,
+  splitOutageIntoPhases,
+  type OutagePhaseBoundary,
+} from "./phases";
 
 const at = (ms: number): string => new Date(1_000_000 + ms).toISOString();
 const epoch = (ms: number): number => 1_000_000 + ms;
@@ -22,12 +28,12 @@ test("splits an outage using the failover record, the EndpointSlice update and t
     { writer: 0, at: epoch(260), what: "greeted" },
     { writer: 0, at: epoch(900), what: "greeted" },
   ] as const;
-  const marks: Mark[] = [
-    ...marksOf({ at: at(145), phasesMs }),
+  const marks: OutagePhaseBoundary[] = [
+    ...computePromotionBoundaries({ at: at(145), phasesMs }),
     { phase: "publication", until: epoch(155) },
-    ...clientMarks(contacts, { writer: 0, at: epoch(270) }),
+    ...computeReconnectBoundaries(contacts, { writer: 0, at: epoch(270) }),
   ];
-  expect(split(marks, epoch(-5), epoch(270))).toEqual({
+  expect(splitOutageIntoPhases(marks, epoch(-5), epoch(270))).toEqual({
     detection: 65,
     votes: 20,
     drain: 40,
@@ -42,20 +48,28 @@ test("splits an outage using the failover record, the EndpointSlice update and t
 });
 
 test("the kube-proxy phase is 0 when a client connects before the EndpointSlice update is observed", () => {
-  const marks: Mark[] = [
+  const marks: OutagePhaseBoundary[] = [
     { phase: "detection", until: 50 },
     { phase: "publication", until: 80 },
     { phase: "kube-proxy", until: 70 },
     { phase: "commit", until: 100 },
   ];
-  expect(split(marks, 0, 100)).toEqual({ detection: 50, publication: 30, "kube-proxy": 0, commit: 20 });
+  expect(splitOutageIntoPhases(marks, 0, 100)).toEqual({
+    detection: 50,
+    publication: 30,
+    "kube-proxy": 0,
+    commit: 20,
+  });
 });
 
 test("for any boundaries, phase durations are non-negative and add up to the outage", () => {
-  const mark = fc.record({ phase: fc.constantFrom(...PHASES), until: fc.integer({ min: -500, max: 2000 }) });
+  const mark = fc.record({
+    phase: fc.constantFrom(...OUTAGE_PHASES),
+    until: fc.integer({ min: -500, max: 2000 }),
+  });
   fc.assert(
     fc.property(fc.array(mark, { minLength: 1 }), fc.integer({ min: 0, max: 1500 }), (marks, ms) => {
-      const pieces = Object.values(split(marks, 0, ms));
+      const pieces = Object.values(splitOutageIntoPhases(marks, 0, ms));
       expect(pieces.every((piece) => piece >= 0)).toBe(true);
       expect(pieces.reduce((sum, piece) => sum + piece, 0)).toBeCloseTo(ms, 3);
     }),

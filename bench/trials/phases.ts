@@ -1,15 +1,15 @@
 /** Splits an outage into named phases. */
 import type { FailoverRecord } from "../../api/wire/memberStatus";
-import type { ConnectionEvent } from "../../testkit/clients/outage";
+import type { WriterConnectionEvent } from "../../testkit/clients/outage";
 
 /** The time from the previous boundary to `until` (epoch milliseconds) belongs to `phase`. */
-export interface Mark {
-  readonly phase: Phase;
+export interface OutagePhaseBoundary {
+  readonly phase: OutagePhase;
   readonly until: number;
 }
 
 /** The phases in chronological order. */
-export const PHASES = [
+export const OUTAGE_PHASES = [
   "detection",
   "votes",
   "drain",
@@ -21,12 +21,12 @@ export const PHASES = [
   "login",
   "commit",
 ] as const;
-export type Phase = (typeof PHASES)[number];
+export type OutagePhase = (typeof OUTAGE_PHASES)[number];
 
-export type Split = Readonly<Partial<Record<Phase, number>>>;
+export type OutagePhaseDurations = Readonly<Partial<Record<OutagePhase, number>>>;
 
 /** Maps the agent's promotion stages (agent/raftTopology/member.ts), in order, to outage phases. */
-const STAGES: readonly (readonly [stage: string, phase: Phase])[] = [
+const STAGES: readonly (readonly [stage: string, phase: OutagePhase])[] = [
   ["preCandidate", "votes"],
   ["candidate", "votes"],
   ["draining", "drain"],
@@ -40,9 +40,12 @@ const STAGES: readonly (readonly [stage: string, phase: Phase])[] = [
 /**
  * Uses the new primary's failover record. The promotion ended at `at` and started the total duration earlier.
  */
-export function marksOf({ at, phasesMs }: Pick<FailoverRecord, "at" | "phasesMs">): Mark[] {
+export function computePromotionBoundaries({
+  at,
+  phasesMs,
+}: Pick<FailoverRecord, "at" | "phasesMs">): OutagePhaseBoundary[] {
   let now = Date.parse(at) - (phasesMs["total"] ?? 0);
-  const marks: Mark[] = [{ phase: "detection", until: now }];
+  const marks: OutagePhaseBoundary[] = [{ phase: "detection", until: now }];
   for (const [stage, phase] of STAGES) {
     now += phasesMs[stage] ?? 0;
     marks.push({ phase, until: now });
@@ -51,11 +54,11 @@ export function marksOf({ at, phasesMs }: Pick<FailoverRecord, "at" | "phasesMs"
 }
 
 /** Returns when the client whose commit ended the outage reached the new primary, logged in and committed. */
-export function clientMarks(
-  contacts: readonly ConnectionEvent[],
+export function computeReconnectBoundaries(
+  contacts: readonly WriterConnectionEvent[],
   first: { readonly writer: number; readonly at: number },
-): Mark[] {
-  const last = (what: ConnectionEvent["what"]): number | undefined =>
+): OutagePhaseBoundary[] {
+  const last = (what: WriterConnectionEvent["what"]): number | undefined =>
     contacts
       .filter((contact) => contact.what === what && contact.writer === first.writer && contact.at <= first.at)
       .map(({ at }) => at)
@@ -74,15 +77,19 @@ export function clientMarks(
  * boundary that is out of order or out of range is clamped and can give a phase of 0 ms. The phases always
  * add up to the whole interval.
  */
-export function split(marks: readonly Mark[], from: number, to: number): Split {
-  const pieces: Partial<Record<Phase, number>> = {};
+export function splitOutageIntoPhases(
+  boundaries: readonly OutagePhaseBoundary[],
+  from: number,
+  to: number,
+): OutagePhaseDurations {
+  const durations: Partial<Record<OutagePhase, number>> = {};
   let now = from;
-  marks.forEach(({ phase, until }, i) => {
-    const end = i === marks.length - 1 ? to : Math.min(Math.max(until, now), to);
-    pieces[phase] = round((pieces[phase] ?? 0) + end - now);
+  boundaries.forEach(({ phase, until }, i) => {
+    const end = i === boundaries.length - 1 ? to : Math.min(Math.max(until, now), to);
+    durations[phase] = round((durations[phase] ?? 0) + end - now);
     now = end;
   });
-  return pieces;
+  return durations;
 }
 
 const round = (ms: number): number => Math.round(ms * 10) / 10;

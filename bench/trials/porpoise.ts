@@ -4,73 +4,86 @@
 import { request } from "node:https";
 import { AGENT_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { names } from "../../api/kinds/names";
-import { appAccess } from "../../testkit/clients/access";
-import { REF as GROUP } from "../group/group";
+import { resourceNames } from "../../api/kinds/names";
+import { readApplicationCredentials } from "../../testkit/clients/access";
+import { BASELINE_GROUP_REF as GROUP } from "../group/group";
 import {
-  kube,
-  readEndpoint,
-  readMembers,
-  readPods,
+  getSandboxKubeClient,
+  readServiceEndpoints,
+  readMemberStatuses,
+  readInstancePods,
   readSecret,
-  serviceIp,
+  readServiceIp,
   type ClusterRef,
 } from "../../testkit/cluster/read";
-import { applyExample, deleteNamespace } from "../../testkit/cluster/create";
-import { readCopy, type DataCopy } from "../../testkit/clients/member";
-import { primaryOf, type Endpoint, type PodView, type View } from "../../testkit/cluster/view";
+import { applyExampleCluster, deleteNamespace } from "../../testkit/cluster/create";
+import { readInstanceData, type InstanceDataSnapshot } from "../../testkit/clients/member";
+import {
+  findWritablePrimary,
+  type PublishedEndpoints,
+  type InstancePodSnapshot,
+  type ClusterStateSnapshot,
+} from "../../testkit/cluster/view";
 import { sleep, waitFor } from "../../testkit/waits";
-import { cutClients } from "./cut";
-import { marksOf, type Mark } from "./phases";
-import { ENDS_THE_POD, type TrialFault } from "./rows";
-import { SliceWatch } from "./slices";
-import { prepareFault, undoAll } from "../../testkit/faults/inject";
-import { BACK_LOOK_MS, UnexplainedElection, type Subject, type Target } from "./subject";
-import { drain, type Leadership } from "../../testkit/faults/incident";
+import { killClientSessions } from "./cut";
+import { computePromotionBoundaries, type OutagePhaseBoundary } from "./phases";
+import { POD_TERMINATING_FAULTS, type FailoverTrialFault } from "./rows";
+import { EndpointSliceWatch } from "./slices";
+import { preparePodFault, revertAllPodFaults } from "../../testkit/faults/inject";
+import {
+  REJOIN_POLL_INTERVAL_MS,
+  UnexpectedElectionError,
+  type FailoverTrialCluster,
+  type ClientConnectionOptions,
+} from "./subject";
+import { injectNodeDrain, type PrimaryAndTerm } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 
 const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
 const INSTANCES = 3;
-const READY_MS = 180_000;
+const READY_TIMEOUT_MS = 180_000;
 
 /** With more replication lag, the next promotion would have to apply the previous trial's backlog. */
-const LAG_MAX_MS = 1_000;
+const MAX_LAG_MS = 1_000;
 
-export class Porpoise implements Subject {
+export class PorpoiseTrialCluster implements FailoverTrialCluster {
   readonly name = "porpoise";
-  private readonly slice: SliceWatch;
-  private readonly replicas: SliceWatch;
+  private readonly slice: EndpointSliceWatch;
+  private readonly replicas: EndpointSliceWatch;
 
   /** The UID of the deleted pod. Its agent reports a healthy status for as long as the pod exists. */
   private deleted: string | undefined;
 
   private constructor(
     readonly ref: ClusterRef,
-    readonly target: Target,
+    readonly target: ClientConnectionOptions,
   ) {
-    this.slice = new SliceWatch(ref.namespace, names.primarySlice(ref.name));
-    this.replicas = new SliceWatch(ref.namespace, names.replicasSlice(ref.name));
+    this.slice = new EndpointSliceWatch(ref.namespace, resourceNames.primarySlice(ref.name));
+    this.replicas = new EndpointSliceWatch(ref.namespace, resourceNames.replicasSlice(ref.name));
   }
 
   /** Creates the example cluster unless it already exists. */
-  static async start(): Promise<Porpoise> {
+  static async start(): Promise<PorpoiseTrialCluster> {
     const { CATCH_UP_DELAY, DRAIN_DELAY } = process.env;
     const failover = { catchUpDelay: CATCH_UP_DELAY || null, drainDelay: DRAIN_DELAY || null };
-    await applyExample(REF.namespace, { failover });
-    return Porpoise.of(REF);
+    await applyExampleCluster(REF.namespace, { failover });
+    return PorpoiseTrialCluster.attach(REF);
   }
 
   /** Attaches to a three-instance cluster that has already been applied. */
-  static async of(ref: ClusterRef): Promise<Porpoise> {
-    await awaitQuorum(ref, READY_MS);
-    await awaitCalm(ref);
-    const host = await serviceIp(ref.namespace, names.primaryService(ref.name));
-    return new Porpoise(ref, { host, ...(await appAccess(ref)) });
+  static async attach(ref: ClusterRef): Promise<PorpoiseTrialCluster> {
+    await awaitQuorum(ref, READY_TIMEOUT_MS);
+    await waitForStableAgents(ref);
+    const host = await readServiceIp(ref.namespace, resourceNames.primaryService(ref.name));
+    return new PorpoiseTrialCluster(ref, { host, ...(await readApplicationCredentials(ref)) });
   }
 
   /** Returns the same cluster with clients connecting through another of its Services. */
-  async by(service: string): Promise<Porpoise> {
-    return new Porpoise(this.ref, { ...this.target, host: await serviceIp(this.ref.namespace, service) });
+  async withService(service: string): Promise<PorpoiseTrialCluster> {
+    return new PorpoiseTrialCluster(this.ref, {
+      ...this.target,
+      host: await readServiceIp(this.ref.namespace, service),
+    });
   }
 
   close(): void {
@@ -84,133 +97,154 @@ export class Porpoise implements Subject {
     await deleteNamespace(this.ref.namespace);
   }
 
-  pods(): Promise<PodView[]> {
-    return readPods(this.ref);
+  listPods(): Promise<InstancePodSnapshot[]> {
+    return readInstancePods(this.ref);
   }
 
-  async awaitWhole(deadlineMs: number): Promise<Leadership> {
+  async waitUntilHealthy(deadlineMs: number): Promise<PrimaryAndTerm> {
     return awaitQuorum(this.ref, deadlineMs);
   }
 
-  changedAt(): number {
+  getLastEndpointChange(): number {
     return Math.max(this.slice.changedAt, this.replicas.changedAt);
   }
 
-  async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
-    const pod = (await readPods(this.ref)).find(({ instance }) => instance === primary);
+  async prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
+    const pod = (await readInstancePods(this.ref)).find(({ instance }) => instance === primary);
     if (!pod) throw new Error(`the pod of instance ${primary} was not found`);
-    this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
-    if (fault === "transfer") return prepareTransfer(this.ref, pod);
-    if (fault === "clients-cut") return () => cutClients(this.target, pod.ip ?? "");
+    this.deleted = POD_TERMINATING_FAULTS.includes(fault) ? pod.uid : undefined;
+    if (fault === "transfer") return prepareSwitchover(this.ref, pod);
+    if (fault === "clients-cut") return () => killClientSessions(this.target, pod.ip ?? "");
     // The drain also evicts the controller, but skips the baseline's pods, which their own trials need.
-    if (fault === "node-drained") return () => drain(pod, `app!=${GROUP.name}`);
+    if (fault === "node-drained") return () => injectNodeDrain(pod, `app!=${GROUP.name}`);
     if (fault === "rolling-restart") return () => this.restart(pod);
     const target = { namespace: this.ref.namespace, pod: pod.name, node: pod.node ?? "" };
-    return prepareFault(fault, { ...target, processes: ["agent", "mysqld"] });
+    return preparePodFault(fault, { ...target, processes: ["agent", "mysqld"] });
   }
 
   /**
    * Starts a rolling restart and returns when the Service stops routing to the primary, which restarts last.
    */
-  private async restart({ ip = "" }: PodView): Promise<InjectedFault> {
+  private async restart({ ip = "" }: InstancePodSnapshot): Promise<InjectedFault> {
     const { namespace, name } = this.ref;
     const at = Date.now();
     const spec = { cluster: name, type: "restart", ttl: "1m" };
     const metadata = { namespace, name: `restart-${at}` };
     const operation = { apiVersion: "porpoise.dev/v1", kind: "MySQLOperation", metadata, spec };
-    await kube().create(operation);
-    await waitFor("the rolling restart to reach the primary", { deadlineMs: READY_MS, everyMs: 100 }, () =>
-      this.slice.addresses.includes(ip) ? "the Service still routes to the primary" : { value: undefined },
+    await getSandboxKubeClient().create(operation);
+    await waitFor(
+      "the rolling restart to reach the primary",
+      { deadlineMs: READY_TIMEOUT_MS, everyMs: 100 },
+      () =>
+        this.slice.addresses.includes(ip) ? "the Service still routes to the primary" : { value: undefined },
     );
     return { at };
   }
 
-  async awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership> {
-    const pods = await readPods(this.ref);
+  async waitForNewPrimary(
+    before: PrimaryAndTerm,
+    faultAt: number,
+    deadlineMs: number,
+  ): Promise<PrimaryAndTerm> {
+    const pods = await readInstancePods(this.ref);
     const found = await waitFor(
       "a primary to be elected in a new term",
       { deadlineMs, everyMs: 100 },
       async () => {
-        const primary = primaryOf({ members: await readMembers(pods, 500) });
+        const primary = findWritablePrimary({ members: await readMemberStatuses(pods, 500) });
         return primary && primary.term > before.term ? { value: primary } : `still term ${before.term}`;
       },
     );
     const { name, term, lastFailover } = found;
     if (lastFailover?.term === term && Date.parse(lastFailover.at) < faultAt)
-      throw new UnexplainedElection(
+      throw new UnexpectedElectionError(
         `${name} became the primary before the fault was injected: ${lastFailover.reason}`,
       );
     return { primary: name, term };
   }
 
-  async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} to rejoin the quorum`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
-      const pods = await readPods(this.ref);
-      if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
-      const members = await readMembers(pods, 500);
-      const [own, primary] = [members.get(instance), primaryOf({ members })];
-      if (!primary) return "there is no primary";
-      // A former primary that has not noticed the failover also reports ready, but with a lower term.
-      const back = own?.ready === true && own.term === primary.term && own.role === "replica";
-      return back || own?.name === primary.name
-        ? { value: undefined }
-        : (own?.phase ?? "the agent does not respond");
-    });
+  async waitForRejoin(instance: string, deadlineMs: number): Promise<void> {
+    await waitFor(
+      `${instance} to rejoin the quorum`,
+      { deadlineMs, everyMs: REJOIN_POLL_INTERVAL_MS },
+      async () => {
+        const pods = await readInstancePods(this.ref);
+        if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
+        const members = await readMemberStatuses(pods, 500);
+        const [own, primary] = [members.get(instance), findWritablePrimary({ members })];
+        if (!primary) return "there is no primary";
+        // A former primary that has not noticed the failover also reports ready, but with a lower term.
+        const back = own?.ready === true && own.term === primary.term && own.role === "replica";
+        return back || own?.name === primary.name
+          ? { value: undefined }
+          : (own?.phase ?? "the agent does not respond");
+      },
+    );
   }
 
-  async marks(since: number, { primary }: Leadership): Promise<readonly Mark[]> {
+  async readPhaseBoundaries(
+    since: number,
+    { primary }: PrimaryAndTerm,
+  ): Promise<readonly OutagePhaseBoundary[]> {
     // Queries only the primary. Waiting for a frozen or partitioned member would prolong the fault.
-    const pods = (await readPods(this.ref)).filter(({ instance }) => instance === primary);
+    const pods = (await readInstancePods(this.ref)).filter(({ instance }) => instance === primary);
     const ip = pods[0]?.ip ?? "";
-    const record = (await readMembers(pods)).get(primary)?.lastFailover;
-    const seen = this.slice.firstOf(ip, since);
+    const record = (await readMemberStatuses(pods)).get(primary)?.lastFailover;
+    const seen = this.slice.findFirstWithAddress(ip, since);
     return [
-      ...(record === undefined || Date.parse(record.at) < since ? [] : marksOf(record)),
+      ...(record === undefined || Date.parse(record.at) < since ? [] : computePromotionBoundaries(record)),
       ...(seen === undefined ? [] : [{ phase: "publication", until: seen.at } as const]),
     ];
   }
 
-  async copies(run: string, { checksums }: { readonly checksums: boolean }): Promise<DataCopy[]> {
-    const pods = await readPods(this.ref);
+  async readMemberData(
+    run: string,
+    { checksums }: { readonly checksums: boolean },
+  ): Promise<InstanceDataSnapshot[]> {
+    const pods = await readInstancePods(this.ref);
     return Promise.all(
-      pods.map(({ instance, ip = "" }) => readCopy(this.target, { instance, ip, runs: [run], checksums })),
+      pods.map(({ instance, ip = "" }) =>
+        readInstanceData(this.target, { instance, ip, runs: [run], checksums }),
+      ),
     );
   }
 
   async repair(): Promise<void> {
-    const pods = await readPods(this.ref);
-    await undoAll(pods.map(({ name, node = "" }) => ({ namespace: this.ref.namespace, pod: name, node })));
-    await awaitQuorum(this.ref, READY_MS);
+    const pods = await readInstancePods(this.ref);
+    await revertAllPodFaults(
+      pods.map(({ name, node = "" }) => ({ namespace: this.ref.namespace, pod: name, node })),
+    );
+    await awaitQuorum(this.ref, READY_TIMEOUT_MS);
   }
 }
 
 /** A newly deployed controller may restart the agents, with a switchover before it restarts the primary's. */
-const CALM_MS = 10_000;
+const STABLE_MS = 10_000;
 
 /** Waits until no term or agent process has changed for `STABLE_MS`. Throws on timeout. */
-async function awaitCalm(ref: ClusterRef): Promise<void> {
+async function waitForStableAgents(ref: ClusterRef): Promise<void> {
   let seen = { shape: "", since: 0 };
-  await waitFor("agent restarts to finish", { deadlineMs: READY_MS, everyMs: 500 }, async () => {
-    const members = await readMembers(await readPods(ref));
+  await waitFor("agent restarts to finish", { deadlineMs: READY_TIMEOUT_MS, everyMs: 500 }, async () => {
+    const members = await readMemberStatuses(await readInstancePods(ref));
     const shape = [...members].map(([name, { term, pid }]) => `${name} ${term} ${pid?.agent}`).join();
     if (shape !== seen.shape) seen = { shape, since: Date.now() };
-    return Date.now() - seen.since > CALM_MS ? { value: undefined } : `changed recently: ${shape}`;
+    return Date.now() - seen.since > STABLE_MS ? { value: undefined } : `changed recently: ${shape}`;
   });
 }
 
-function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
+function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<PrimaryAndTerm> {
   return waitFor("all three members to join the quorum", { deadlineMs, everyMs: 100 }, async () => {
-    const pods = await readPods(ref);
-    const endpoint = (service: "primary" | "replicas"): Promise<Endpoint> =>
-      readEndpoint(ref, service).catch((): Endpoint => ({ addresses: [] }));
+    const pods = await readInstancePods(ref);
+    const endpoint = (service: "primary" | "replicas"): Promise<PublishedEndpoints> =>
+      readServiceEndpoints(ref, service).catch((): PublishedEndpoints => ({ addresses: [] }));
     const [members, primary, replicas] = await Promise.all([
-      readMembers(pods, 1000),
+      readMemberStatuses(pods, 1000),
       endpoint("primary"),
       endpoint("replicas"),
     ]);
-    const trouble = missing({ pods, members, primary, replicas });
-    const leader = primaryOf({ members });
-    if (trouble !== undefined || !leader) return trouble ?? "there is no primary";
+    const problem = findFailoverReadinessProblem({ pods, members, primary, replicas });
+    const leader = findWritablePrimary({ members });
+    if (problem !== undefined || !leader) return problem ?? "there is no primary";
     return { value: { primary: leader.name, term: leader.term } };
   });
 }
@@ -219,25 +253,25 @@ function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
  * Returns why the cluster is not ready for another failover, according to its agents. Kubernetes probes are
  * ignored, because they lag by a second or more and failover does not depend on them.
  */
-export function missing({
+export function findFailoverReadinessProblem({
   pods,
   members,
   primary,
   replicas,
-}: Pick<View, "pods" | "members" | "primary" | "replicas">): string | undefined {
+}: Pick<ClusterStateSnapshot, "pods" | "members" | "primary" | "replicas">): string | undefined {
   if (pods.length !== INSTANCES || pods.some(({ deleting }) => deleting))
     return `expected ${INSTANCES} pods with none terminating; found ${pods.length}`;
   if (members.size !== INSTANCES) return `${members.size} of ${INSTANCES} agents respond`;
-  const leader = primaryOf({ members });
+  const leader = findWritablePrimary({ members });
   if (!leader) return "there is no primary";
   const voters = leader.configuration?.voters.length ?? 0;
   if (voters !== INSTANCES) return `${voters} of ${INSTANCES} instances are voters`;
   const late = [...members.values()].find(
     ({ ready, term, errant, lagMs = 0 }) =>
-      !ready || term !== leader.term || errant !== "" || lagMs > LAG_MAX_MS,
+      !ready || term !== leader.term || errant !== "" || lagMs > MAX_LAG_MS,
   );
   if (late) return `${late.name}: ${late.phase}`;
-  if ([...primary.addresses].sort().join() !== writersOf(leader, pods).join())
+  if ([...primary.addresses].sort().join() !== listWritableAddresses(leader, pods).join())
     return "the Service does not route to the primary";
   // A replica that returns to its Service just after the fault would delay the primary's endpoint update (see
   // ENDPOINT_SETTLE_MS in trial.ts).
@@ -245,14 +279,20 @@ export function missing({
 }
 
 /** Returns the sorted addresses of all writable members. */
-function writersOf({ name, group }: MemberStatus, pods: readonly PodView[]): string[] {
+function listWritableAddresses(
+  { name, group }: MemberStatus,
+  pods: readonly InstancePodSnapshot[],
+): string[] {
   const writers = group?.writers ?? [name];
   return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
 }
 
 /** Returns a function that requests a switchover and lets the primary's agent choose the target. */
-async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Promise<InjectedFault>> {
-  const secret = await readSecret(ref.namespace, names.agentSecret(ref.name));
+async function prepareSwitchover(
+  ref: ClusterRef,
+  pod: InstancePodSnapshot,
+): Promise<() => Promise<InjectedFault>> {
+  const secret = await readSecret(ref.namespace, resourceNames.agentSecret(ref.name));
   const options = {
     host: pod.ip,
     port: AGENT_PORT,
@@ -264,7 +304,7 @@ async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Pro
     servername: `agent.${ref.name}.porpoise`,
     headers: { "content-type": "application/json" },
   };
-  const ask = (): Promise<{ status: number; body: string }> =>
+  const requestSwitchover = (): Promise<{ status: number; body: string }> =>
     new Promise((done, fail) => {
       const call = request(options, (response) => {
         let body = "";
@@ -277,7 +317,7 @@ async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Pro
   return async () => {
     for (let tries = 1; ; tries++) {
       const at = Date.now();
-      const { status, body } = await ask();
+      const { status, body } = await requestSwitchover();
       if (status < 300) return { at };
       if (tries === 20) throw new Error(`the agent rejected the switchover: ${body}`);
       await sleep(100);

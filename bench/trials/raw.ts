@@ -1,10 +1,10 @@
 /** Appends a line of JSON after each trial, so that an interrupted run can be resumed. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
-import { pairKey, type Pair } from "./rows";
-import type { Split } from "./phases";
+import { formatTrialKey, type ScheduledTrial } from "./rows";
+import type { OutagePhaseDurations } from "./phases";
 
-export interface Raw extends Pair {
+export interface FailoverTrialRecord extends ScheduledTrial {
   /** The time of the fault, in RFC 3339 format. */
   readonly at: string;
   readonly commit: string;
@@ -16,7 +16,7 @@ export interface Raw extends Pair {
   readonly backMs?: number;
   /** The duration of the whole trial. */
   readonly cycleMs: number;
-  readonly phasesMs?: Split;
+  readonly phasesMs?: OutagePhaseDurations;
   readonly acknowledged: number;
   /** The number of acknowledged rows that are missing from a member. */
   readonly lost: number;
@@ -28,8 +28,8 @@ export interface Raw extends Pair {
 }
 
 /** Without `resume`, an existing log is renamed and kept. */
-export class RawFile {
-  private readonly lines: Raw[];
+export class FailoverTrialLog {
+  private readonly lines: FailoverTrialRecord[];
 
   constructor(
     private readonly path: string,
@@ -38,36 +38,38 @@ export class RawFile {
     mkdirSync(dirname(path), { recursive: true });
     if (!resume && existsSync(path))
       renameSync(path, `${path}.${new Date().toISOString().replace(/\W/g, "")}`);
-    this.lines = existsSync(path) ? parseRaw(readFileSync(path, "utf8")) : [];
+    this.lines = existsSync(path) ? parseTrialLog(readFileSync(path, "utf8")) : [];
   }
 
-  all(): readonly Raw[] {
+  all(): readonly FailoverTrialRecord[] {
     return this.lines;
   }
 
   /** Counts the successful trials of a scenario on a cluster. */
-  count(pair: Pair): number {
-    return this.lines.filter((one) => pairKey(one) === pairKey(pair) && one.outageMs !== undefined).length;
+  count(pair: ScheduledTrial): number {
+    return this.lines.filter(
+      (one) => formatTrialKey(one) === formatTrialKey(pair) && one.outageMs !== undefined,
+    ).length;
   }
 
   /** Counts the failures since the last successful trial of a scenario on a cluster. */
-  failuresInARow(pair: Pair): number {
-    const own = this.lines.filter((one) => pairKey(one) === pairKey(pair)).reverse();
+  countConsecutiveFailures(pair: ScheduledTrial): number {
+    const own = this.lines.filter((one) => formatTrialKey(one) === formatTrialKey(pair)).reverse();
     const good = own.findIndex(({ outageMs }) => outageMs !== undefined);
     return good < 0 ? own.length : good;
   }
 
-  add(raw: Raw): void {
+  add(raw: FailoverTrialRecord): void {
     this.lines.push(raw);
     appendFileSync(this.path, `${JSON.stringify(raw)}\n`);
   }
 }
 
 /** Ignores the incomplete last line that a killed run can leave. */
-export function parseRaw(text: string): Raw[] {
+export function parseTrialLog(text: string): FailoverTrialRecord[] {
   return text.split("\n").flatMap((line) => {
     try {
-      return line === "" ? [] : [JSON.parse(line) as Raw];
+      return line === "" ? [] : [JSON.parse(line) as FailoverTrialRecord];
     } catch {
       return [];
     }

@@ -1,21 +1,21 @@
 /** Records when a watch delivers each EndpointSlice change, which is also when kube-proxy learns of it. */
 import { KubeConfig, Watch } from "@kubernetes/client-node";
-import { paths } from "../../sandbox/config";
+import { getSandboxPaths } from "../../sandbox/config";
 import { sleep } from "../../testkit/waits";
 
 interface Slice {
   readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
 }
 
-export interface Sighting {
+export interface EndpointSliceObservation {
   /** Time in epoch milliseconds. */
   readonly at: number;
   readonly addresses: readonly string[];
 }
 
 /** Watches one EndpointSlice until closed, and reconnects if the watch breaks. */
-export class SliceWatch {
-  private readonly seen: Sighting[] = [];
+export class EndpointSliceWatch {
+  private readonly seen: EndpointSliceObservation[] = [];
   private abort: AbortController | undefined;
   private closed = false;
 
@@ -23,11 +23,11 @@ export class SliceWatch {
     private readonly namespace: string,
     private readonly name: string,
   ) {
-    void this.follow();
+    void this.watchUntilClosed();
   }
 
   /** Returns the first observation at or after `since` that includes the address. */
-  firstOf(address: string, since: number): Sighting | undefined {
+  findFirstWithAddress(address: string, since: number): EndpointSliceObservation | undefined {
     return this.seen.find(({ at, addresses }) => at >= since && addresses.includes(address));
   }
 
@@ -46,25 +46,25 @@ export class SliceWatch {
     this.abort?.abort();
   }
 
-  private async follow(): Promise<void> {
+  private async watchUntilClosed(): Promise<void> {
     const config = new KubeConfig();
-    config.loadFromFile(paths().kubeconfig);
+    config.loadFromFile(getSandboxPaths().kubeconfig);
     while (!this.closed) {
-      await this.once(new Watch(config)).catch(() => undefined);
+      await this.watchOnce(new Watch(config)).catch(() => undefined);
       await sleep(200);
     }
   }
 
-  private async once(watch: Watch): Promise<void> {
+  private async watchOnce(watch: Watch): Promise<void> {
     const path = `/apis/discovery.k8s.io/v1/namespaces/${this.namespace}/endpointslices`;
     const query = { fieldSelector: `metadata.name=${this.name}` };
     await new Promise<void>((done, fail) => {
-      const onEvent = (_type: string, object: unknown): void => this.note(object as Slice);
+      const onEvent = (_type: string, object: unknown): void => this.recordObservation(object as Slice);
       watch.watch(path, query, onEvent, () => done()).then((abort) => (this.abort = abort), fail);
     });
   }
 
-  private note({ endpoints }: Slice): void {
+  private recordObservation({ endpoints }: Slice): void {
     this.seen.push({
       at: Date.now(),
       addresses: (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),

@@ -1,11 +1,11 @@
 /** The interface that failover trials use to control a three-member cluster behind a Service. */
-import type { DataCopy } from "../../testkit/clients/member";
-import type { Leadership } from "../../testkit/faults/incident";
+import type { InstanceDataSnapshot } from "../../testkit/clients/member";
+import type { PrimaryAndTerm } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
-import type { Mark } from "./phases";
-import type { SubjectName, TrialFault } from "./rows";
+import type { OutagePhaseBoundary } from "./phases";
+import type { TrialClusterName, FailoverTrialFault } from "./rows";
 
-export interface Target {
+export interface ClientConnectionOptions {
   readonly host: string;
   readonly user: string;
   readonly password: string;
@@ -15,36 +15,36 @@ export interface Target {
 }
 
 /** Polling more often would take CPU from the member that is rejoining. */
-export const BACK_LOOK_MS = 250;
+export const REJOIN_POLL_INTERVAL_MS = 250;
 
 /** Reports an election that no fault caused. It is counted, and the trial gets no outage time. */
-export class UnexplainedElection extends Error {}
+export class UnexpectedElectionError extends Error {}
 
-export interface Subject {
-  readonly name: SubjectName;
-  readonly target: Target;
+export interface FailoverTrialCluster {
+  readonly name: TrialClusterName;
+  readonly target: ClientConnectionOptions;
   /**
    * Waits until all members are in the quorum and caught up, and the Service routes to the primary. Throws on
    * timeout.
    */
-  awaitWhole(deadlineMs: number): Promise<Leadership>;
+  waitUntilHealthy(deadlineMs: number): Promise<PrimaryAndTerm>;
   /** Returns when an endpoint of the cluster's Services last changed, in epoch milliseconds. */
-  changedAt(): number;
+  getLastEndpointChange(): number;
   /** Does the lookups for a fault in advance, and returns a function that injects it. */
-  prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
+  prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
   /**
    * Throws on timeout, and throws UnexpectedElectionError if the new primary was elected before the fault.
    */
-  awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership>;
+  waitForNewPrimary(before: PrimaryAndTerm, faultAt: number, deadlineMs: number): Promise<PrimaryAndTerm>;
   /**
    * Waits until the former primary has rejoined, performing any manual steps that requires. Throws on
    * timeout.
    */
-  awaitBack(instance: string, deadlineMs: number): Promise<void>;
+  waitForRejoin(instance: string, deadlineMs: number): Promise<void>;
   /** Returns the failover's phase boundaries after `since` (epoch milliseconds), in order. */
-  marks(since: number, after: Leadership): Promise<readonly Mark[]>;
+  readPhaseBoundaries(since: number, after: PrimaryAndTerm): Promise<readonly OutagePhaseBoundary[]>;
   /** Reads the data of a run from every member. */
-  copies(run: string, options: { readonly checksums: boolean }): Promise<DataCopy[]>;
+  readMemberData(run: string, options: { readonly checksums: boolean }): Promise<InstanceDataSnapshot[]>;
   /** Restores the cluster to health after a failed trial. */
   repair(): Promise<void>;
 }

@@ -1,8 +1,8 @@
-import { admission as databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
-import { admission as userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
+import { databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
+import { userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
 import type { CapabilityDefinition } from "../capability";
 import { credentialsReconciler } from "../credentials/reconciler";
-import { DeclaredObjects } from "../users/loop";
+import { AccountController } from "../users/loop";
 import { createAccountAccessReconciler } from "../users/reconciler";
 import { watchOwned, type Watch } from "../watching";
 
@@ -13,7 +13,7 @@ export const accountsCapability: CapabilityDefinition = {
   setUp({ kube, agents, log, settings, now, clusters }) {
     const rules = { user: validateUser, database: validateDatabase };
     // Users and databases have their own queue, so that thousands of them cannot delay a cluster's reconcile.
-    const accounts = new DeclaredObjects({
+    const accounts = new AccountController({
       kube,
       agents,
       log,

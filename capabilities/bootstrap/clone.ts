@@ -1,26 +1,33 @@
 /** Bootstraps a cluster by cloning the cluster in `bootstrap.clone`, or the one that it replicates from. */
-import { names } from "../../api/kinds/names";
-import { cloningOf } from "../backup/jobs/cloning";
-import type { Context } from "../run/context";
-import { accessSecret, findFollowed, findNear, placeNamed, type SoughtSite } from "../run/otherSite";
-import { removeOwn } from "../run/ownObject";
-import { repeated, type Sought } from "./firstVolume";
+import { resourceNames } from "../../api/kinds/names";
+import { planCloneJob } from "../backup/jobs/cloning";
+import type { ReconcileContext } from "../run/context";
+import {
+  buildSourceCredentialsSecret,
+  findReplicationSourceCluster,
+  findLocalSourceCluster,
+  resolveClusterReference,
+  type SourceClusterLookup,
+} from "../run/otherSite";
+import { deleteOwnedObject } from "../run/ownObject";
+import { buildPeriodicRetryPolicy, type BootstrapPlanLookup } from "./firstVolume";
 
-export function findCopied(context: Context): Promise<SoughtSite> {
-  const place = placeNamed(context.cluster, context.cluster.spec.bootstrap?.clone);
-  return place ? findNear(context, place, "clone") : findFollowed(context);
+export function findClusterToClone(context: ReconcileContext): Promise<SourceClusterLookup> {
+  const place = resolveClusterReference(context.cluster, context.cluster.spec.bootstrap?.clone);
+  return place ? findLocalSourceCluster(context, place, "clone") : findReplicationSourceCluster(context);
 }
 
-export async function findClone(context: Context): Promise<Sought> {
-  const site = await findCopied(context);
+export async function resolveCloneBootstrap(context: ReconcileContext): Promise<BootstrapPlanLookup> {
+  const site = await findClusterToClone(context);
   if ("waitsFor" in site) {
-    if (site.denial) await forgetAccess(context);
+    if (site.denial) await deleteCloneCredentials(context);
     return site;
   }
-  const cloning = cloningOf(context.cluster, site);
+  const cloning = planCloneJob(context.cluster, site);
   if (!("config" in cloning)) return cloning;
   // A replica cluster already has this Secret for its replication link.
-  if (context.cluster.spec.replicaOf === undefined) await context.applier.all([accessSecret(context, site)]);
+  if (context.cluster.spec.replicaOf === undefined)
+    await context.applier.applyAll([buildSourceCredentialsSecret(context, site)]);
   return {
     command: "clone",
     ...cloning,
@@ -28,12 +35,16 @@ export async function findClone(context: Context): Promise<Sought> {
     mark: `cluster ${site.name}`,
     doing: `Cloning cluster ${site.name}`,
     failed: "The initial clone failed",
-    ...repeated(context),
+    ...buildPeriodicRetryPolicy(context),
   };
 }
 
 /** Once the clone is complete, this namespace must no longer have access to the source cluster. */
-export async function forgetAccess(context: Context): Promise<void> {
+export async function deleteCloneCredentials(context: ReconcileContext): Promise<void> {
   if (context.cluster.spec.replicaOf === undefined)
-    await removeOwn(context, { apiVersion: "v1", kind: "Secret", name: names.link(context.name) });
+    await deleteOwnedObject(context, {
+      apiVersion: "v1",
+      kind: "Secret",
+      name: resourceNames.link(context.name),
+    });
 }

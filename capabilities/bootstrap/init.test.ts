@@ -2,19 +2,19 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { expectGolden, sample } from "../../testkit/controller/fakes";
-import { PlayedBackups, STORES } from "../../testkit/controller/playedBackups";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../testkit/controller/fakes";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../testkit/controller/playedBackups";
 
 const JOB = "shop-init-4b0c1a5e";
 const VOLUME = "PersistentVolumeClaim retail/data-shop-0-0";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(() => {
-  w = new PlayedBackups();
+  w = new BackupTestHarness();
 });
 
 const create = async (init: NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>, more = {}) => {
-  w.kube.put(sample({ ...more, bootstrap: { init } }));
+  w.kube.put(buildSampleCluster({ ...more, bootstrap: { init } }));
   await w.run();
 };
 const put = (kind: "ConfigMap" | "Secret", name: string, data: Record<string, string>) =>
@@ -24,7 +24,7 @@ const message = () => w.condition("Reconciling").message;
 test("needs no Job for only a database and an owner, which go into the application Secret", async () => {
   await create({ database: "orders", owner: "web", timeZones: true });
   expect(w.jobs()).toEqual([]);
-  expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
+  expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
   const secret = w.kube.find("Secret retail/shop-app") as { data?: Record<string, string> } | undefined;
   const read = (key: string) => Buffer.from(secret?.data?.[key] ?? "", "base64").toString();
   expect([read("database"), read("username")]).toEqual(["orders", "web"]);
@@ -41,16 +41,16 @@ describe("bootstrapping from SQL", () => {
       { database: "orders", owner: "web", charset: "latin1", sqlFrom },
       { config: { sql_mode: "ANSI" } },
     );
-    expect(w.sets()).toEqual([]);
+    expect(w.listStatefulSetNames()).toEqual([]);
     expect(w.cluster().status?.phase).toBe("Creating");
-    expectGolden(w.plainJobs(), join(__dirname, "testdata/init.yaml"));
+    expectToMatchGoldenFile(w.getNormalisedJobs(), join(__dirname, "testdata/init.yaml"));
     w.startJobs();
     await w.run();
     expect(message()).toBe("Running SQL from ConfigMap schema, Secret accounts.");
-    w.end(JOB, {});
+    w.finishJob(JOB, {});
     await w.run();
     expect(w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"]).toBe("sql");
-    expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
+    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
   test("waits for a missing ConfigMap or Secret key", async () => {
@@ -60,14 +60,14 @@ describe("bootstrapping from SQL", () => {
     put("Secret", "accounts", { other: "" });
     await w.run();
     expect(message()).toBe("Waiting for key users.sql in Secret accounts.");
-    expect([w.jobs(), w.sets()]).toEqual([[], []]);
+    expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
   });
 
   test("reports the file and line of an error, and retries when the SQL changes", async () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABEL t (a INT)" });
     await create({ sqlFrom: [{ configMap: "schema" }] });
     w.startJobs();
-    w.end(JOB, { error: "ConfigMap schema, 1.sql, line 1: ERROR 1064 (42000): You have an error" });
+    w.finishJob(JOB, { error: "ConfigMap schema, 1.sql, line 1: ERROR 1064 (42000): You have an error" });
     await w.run();
     expect(w.cluster().status?.phase).toBe("Failed");
     expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "InitFailed" });
@@ -84,8 +84,11 @@ describe("bootstrapping from SQL", () => {
   });
 
   test("reads SQL files from a backup store", async () => {
-    await create({ sqlFrom: [{ store: "main", path: "dumps/shop.sql.gz" }] }, { backup: STORES });
-    expect(w.configOf(w.jobs()[0])).toMatchObject({
+    await create(
+      { sqlFrom: [{ store: "main", path: "dumps/shop.sql.gz" }] },
+      { backup: SAMPLE_BACKUP_STORES },
+    );
+    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({
       store: { bucket: "shop-mysql" },
       sql: [{ title: "store main", path: "dumps/shop.sql.gz" }],
     });

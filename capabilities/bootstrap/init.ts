@@ -4,61 +4,63 @@
  * Job is needed.
  */
 import type { V1Volume } from "@kubernetes/client-node";
-import type { InitConfig, SqlSource } from "../../api/wire/backups";
-import { beginsOutside, beginsWithSql } from "../../api/kinds/bootstrap";
+import type { InitJobConfig, InitSqlSource } from "../../api/wire/backups";
+import { bootstrapsFromExternalServer, bootstrapsWithSql } from "../../api/kinds/bootstrap";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import { movesIn, outsideName } from "../../api/kinds/outside";
-import type { MoveInConfig } from "../../api/wire/outside";
+import { resourceNames } from "../../api/kinds/names";
+import { replicatesFromExternalServer, formatExternalSourceName } from "../../api/kinds/outside";
+import type { MigrationJobConfig } from "../../api/wire/outside";
 import { POD_PATHS } from "../../api/wire/paths";
-import { SECRET_MODE } from "../cluster/pods/security";
-import { readOnly, type PodVolumes } from "../cluster/pods/volumes";
-import { valueOf } from "../cluster/secrets";
-import { configOf, findPlace, type FoundPlace } from "../backup/jobs/places";
-import { FILLED_VOLUMES, JOBS } from "../backup/jobs/rights";
-import { storeFor } from "../backup/jobs/source";
+import { SECRET_FILE_MODE } from "../cluster/pods/security";
+import { mountReadOnly, type PodVolumes } from "../cluster/pods/volumes";
+import { decodeSecretValue } from "../cluster/secrets";
+import { buildStoreConfig, resolveBackupStore, type ResolvedBackupStore } from "../backup/jobs/places";
+import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/rights";
+import { findClusterBackupStore } from "../backup/jobs/source";
 import type { KubeObject, Secret } from "../../kube/objects";
 import type { Reconciler } from "../run/reconciler";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { findOutside } from "../run/outside";
-import { fillFirstVolume, type Sought } from "./firstVolume";
-import { ofSql } from "./sqlOptions";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { resolveExternalSource } from "../run/outside";
+import { bootstrapFirstVolume, type BootstrapPlanLookup } from "./firstVolume";
+import { selectSchemaAffectingOptions } from "./sqlOptions";
 
-const FOLDER = "/etc/porpoise/sql";
+const SQL_MOUNT_PATH = "/etc/porpoise/sql";
 
 /** Runs before the instances reconciler, as the bootstrap restore does. */
 export const bootstrapInitReconciler: Reconciler = {
   name: "init",
-  rights: [...JOBS, FILLED_VOLUMES],
+  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
   only: "running",
   podsDependOnIt: true,
-  reconcile: reconcileInit,
+  reconcile: reconcileBootstrapInit,
 };
 
-export async function reconcileInit(context: Context): Promise<Partial<Observed>> {
+export async function reconcileBootstrapInit(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, initialised } = context;
-  const wanted = cluster.spec.bootstrap?.init;
-  const isMove = beginsOutside(cluster.spec);
-  if (initialised || !(isMove || beginsWithSql(cluster.spec))) return {};
-  const { restoring, ...facts } = await fillFirstVolume(context, "init", () =>
-    isMove ? findCopy(context) : findFilling(context, wanted ?? {}),
+  const initSpec = cluster.spec.bootstrap?.init;
+  const isMigration = bootstrapsFromExternalServer(cluster.spec);
+  if (initialised || !(isMigration || bootstrapsWithSql(cluster.spec))) return {};
+  const { restoring, ...facts } = await bootstrapFirstVolume(context, "init", () =>
+    isMigration ? planMigration(context) : planSqlJob(context, initSpec ?? {}),
   );
   return restoring ? { ...facts, restoring: { ...restoring, isCreation: true } } : facts;
 }
 
 /** Plans the initial copy of an external server, which supplies the SQL statements. */
-async function findCopy(context: Context): Promise<Sought> {
+async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLookup> {
   const { cluster, observed } = context;
-  const isOnce = !movesIn(cluster.spec);
+  const isOnce = !replicatesFromExternalServer(cluster.spec);
   const source = (isOnce ? cluster.spec.bootstrap?.clone : cluster.spec.replicaOf) ?? {};
-  const found = await findOutside(context, source);
+  const found = await resolveExternalSource(context, source);
   if ("waitsFor" in found) return found;
-  const config: MoveInConfig = {
+  const config: MigrationJobConfig = {
     ...found.config,
     ...(isOnce && { isOnce }),
     data: POD_PATHS.data,
-    options: ofSql(observed.options ?? {}),
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
   };
   return {
     command: "move-in",
@@ -66,7 +68,7 @@ async function findCopy(context: Context): Promise<Sought> {
     mark: "outside",
     place: { place: {} },
     secrets: found.volumes,
-    doing: `Copying the databases of ${outsideName(source)}`,
+    doing: `Copying the databases of ${formatExternalSourceName(source)}`,
     failed: "The initial copy failed",
     version: `${cluster.metadata.generation}-${found.version}`,
   };
@@ -74,21 +76,21 @@ async function findCopy(context: Context): Promise<Sought> {
 
 type InitSpec = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>;
 
-async function findFilling(context: Context, wanted: InitSpec): Promise<Sought> {
+async function planSqlJob(context: ReconcileContext, initSpec: InitSpec): Promise<BootstrapPlanLookup> {
   const { cluster, kube, namespace, name, observed } = context;
-  const sources = await findSources(context, wanted);
+  const sources = await findSources(context, initSpec);
   if ("waitsFor" in sources) return sources;
   const { place, found } = sources;
-  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: names.appSecret(name) };
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.appSecret(name) };
   const app = await kube.get<Secret>(ref);
-  const { charset, collation } = wanted;
-  const config: InitConfig = {
-    ...(place && { store: configOf(place.place) }),
+  const { charset, collation } = initSpec;
+  const config: InitJobConfig = {
+    ...(place && { store: buildStoreConfig(place.place) }),
     data: POD_PATHS.data,
-    options: ofSql(observed.options ?? {}),
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
     // A Secret that the user created before the cluster may specify different names.
-    database: valueOf(app, "database"),
-    owner: valueOf(app, "username"),
+    database: decodeSecretValue(app, "database"),
+    owner: decodeSecretValue(app, "username"),
     ...(charset !== undefined && { charset }),
     ...(collation !== undefined && { collation }),
     sql: found.map(({ source }) => source),
@@ -107,8 +109,8 @@ async function findFilling(context: Context, wanted: InitSpec): Promise<Sought> 
   };
 }
 
-interface FoundSql {
-  readonly source: SqlSource;
+interface ResolvedSql {
+  readonly source: InitSqlSource;
   readonly mounted?: PodVolumes;
   /**
    * The source object's resourceVersion, so that an edit triggers a retry. A digest would let anyone who can
@@ -117,24 +119,24 @@ interface FoundSql {
   readonly version: string;
 }
 
-type Sources = { readonly place?: FoundPlace; readonly found: readonly FoundSql[] };
+type Sources = { readonly place?: ResolvedBackupStore; readonly found: readonly ResolvedSql[] };
 
 async function findSources(
-  context: Context,
+  context: ReconcileContext,
   { sqlFrom = [] }: InitSpec,
 ): Promise<Sources | { readonly waitsFor: string }> {
   const { cluster, kube, namespace } = context;
-  const found: FoundSql[] = [];
-  let place: FoundPlace | undefined;
+  const found: ResolvedSql[] = [];
+  let place: ResolvedBackupStore | undefined;
   for (const [at, { store, path, ...named }] of sqlFrom.entries()) {
     if (store === undefined) {
-      const one = await findObject(context, { ...named, at });
+      const one = await resolveSqlObject(context, { ...named, at });
       if ("waitsFor" in one) return one;
       found.push(one);
       continue;
     }
-    const own = storeFor(cluster, store);
-    const there = "waitsFor" in own ? own : await findPlace(kube, own, namespace);
+    const own = findClusterBackupStore(cluster, store);
+    const there = "waitsFor" in own ? own : await resolveBackupStore(kube, own, namespace);
     if ("waitsFor" in there) return there;
     place = there;
     found.push({ source: { title: `store ${store}`, ...(path !== undefined && { path }) }, version: "" });
@@ -155,10 +157,10 @@ type WithData = KubeObject & {
 };
 
 /** Looks up a ConfigMap or Secret in the cluster's namespace. */
-async function findObject(
-  { kube, namespace }: Context,
+async function resolveSqlObject(
+  { kube, namespace }: ReconcileContext,
   { configMap, secret = "", key, at }: InitSource,
-): Promise<FoundSql | { readonly waitsFor: string }> {
+): Promise<ResolvedSql | { readonly waitsFor: string }> {
   const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
   const object = await kube.get<WithData>({ apiVersion: "v1", kind, namespace, name });
   const title = `${kind} ${name}`;
@@ -170,13 +172,13 @@ async function findObject(
   const volume: V1Volume = {
     name: `sql-${at}`,
     ...(configMap === undefined
-      ? { secret: { secretName: name, defaultMode: SECRET_MODE, ...items } }
-      : { configMap: { name, defaultMode: SECRET_MODE, ...items } }),
+      ? { secret: { secretName: name, defaultMode: SECRET_FILE_MODE, ...items } }
+      : { configMap: { name, defaultMode: SECRET_FILE_MODE, ...items } }),
   };
-  const folder = `${FOLDER}/${at}`;
+  const folder = `${SQL_MOUNT_PATH}/${at}`;
   return {
     source: { title, folder, ...(configMap === undefined && { isSecret: true }) },
-    mounted: readOnly(volume, folder),
+    mounted: mountReadOnly(volume, folder),
     version: object.metadata.resourceVersion ?? "",
   };
 }

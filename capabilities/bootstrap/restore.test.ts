@@ -4,59 +4,71 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { expectGolden, sample } from "../../testkit/controller/fakes";
-import { GOOD_RESULT, PlayedBackups, STORES } from "../../testkit/controller/playedBackups";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../testkit/controller/fakes";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../testkit/controller/playedBackups";
 
 const PATH = "5e0c/base/20261121T023000Z-4b0c1a5e";
 const JOB = "shop-restore-4b0c1a5e";
 const VOLUME = "PersistentVolumeClaim retail/data-shop-0-0";
-const FROM_STORE = { backup: STORES, bootstrap: { restore: { store: "main", path: PATH } } };
+const FROM_STORE = { backup: SAMPLE_BACKUP_STORES, bootstrap: { restore: { store: "main", path: PATH } } };
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(() => {
-  w = new PlayedBackups();
+  w = new BackupTestHarness();
 });
 const create = async (spec: MySQLClusterSpec) => {
-  w.kube.put(sample(spec));
+  w.kube.put(buildSampleCluster(spec));
   await w.run();
 };
 const mark = () => w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
 
 test("restores a backup by store and path with a Job, and then creates the instances", async () => {
   await create(FROM_STORE);
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   expect(w.cluster().status?.phase).toBe("Restoring");
   expect(w.condition("Reconciling")).toMatchObject({ status: "True", reason: "Restoring" });
-  expect(w.configOf(w.jobs()[0])).toMatchObject({
+  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({
     path: PATH,
     data: "/data",
     store: { bucket: "shop-mysql" },
   });
-  expectGolden(
-    [...w.plainJobs(), { ...w.kube.find(VOLUME), resourceVersion: 0 }].map(withoutVersion),
+  expectToMatchGoldenFile(
+    [...w.getNormalisedJobs(), { ...w.kube.find(VOLUME), resourceVersion: 0 }].map(withoutVersion),
     join(__dirname, "testdata/restore.yaml"),
   );
   w.startJobs();
-  w.progress(JOB, { phase: "fetching", bytes: 2 ** 30, totalBytes: 4 * 2 ** 30, bytesPerSecond: 2 ** 24 });
+  w.reportJobProgress(JOB, {
+    phase: "fetching",
+    bytes: 2 ** 30,
+    totalBytes: 4 * 2 ** 30,
+    bytesPerSecond: 2 ** 24,
+  });
   await w.run();
   expect(w.condition("Reconciling").message).toBe(
     `Restoring s3://shop-mysql/prod/${PATH}: fetching, 1Gi of 4Gi, 25%, about 4m left.`,
   );
-  expect(w.sets()).toEqual([]);
-  w.end(JOB, GOOD_RESULT);
+  expect(w.listStatefulSetNames()).toEqual([]);
+  w.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
   await w.run();
   expect(mark()).toBe(PATH);
   expect(w.jobs()).toEqual([]);
-  expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
+  expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
 test("passes a point-in-time target to the Job and reports the result in an event and the status", async () => {
   const to = { time: "2026-11-21T09:41:00Z" };
   const skipGtids = "3e11fa47-71ca-11e1-9e33-c80aa9429562:23";
-  await create({ backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c", to, skipGtids } } });
-  expect(w.configOf(w.jobs()[0])).toMatchObject({ path: "5e0c", to, skipGtids });
+  await create({
+    backup: SAMPLE_BACKUP_STORES,
+    bootstrap: { restore: { store: "main", path: "5e0c", to, skipGtids } },
+  });
+  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: "5e0c", to, skipGtids });
   w.startJobs();
-  w.progress(JOB, {
+  w.reportJobProgress(JOB, {
     phase: "replaying",
     bytes: 2 ** 30,
     totalBytes: 4 * 2 ** 30,
@@ -67,16 +79,16 @@ test("passes a point-in-time target to the Job and reports the result in an even
     "Restoring s3://shop-mysql/prod/5e0c: replaying, 1Gi of 4Gi, 25%, about 4m left.",
   );
   const restoredTo = "2026-11-21T09:40:59.123456Z";
-  w.end(JOB, { ...GOOD_RESULT, path: PATH, restoredTo });
+  w.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, restoredTo });
   await w.run();
-  const { gtids = "" } = GOOD_RESULT;
+  const { gtids = "" } = SUCCESSFUL_BACKUP_RESULT;
   const said = `Restored s3://shop-mysql/prod/${PATH} and replayed transactions up to ${restoredTo}. Executed GTID set: ${gtids}.`;
   expect(w.events("Succeeded")).toEqual([said]);
   await w.run();
   expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
   // The status keeps the result even if the volume is deleted.
-  w.kubernetes();
-  w.serve(["shop-0", "shop-1", "shop-2"]);
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   await w.run();
   w.kube.objects.delete(VOLUME);
   await w.run();
@@ -84,12 +96,12 @@ test("passes a point-in-time target to the Job and reports the result in an even
 });
 
 test("never restores again once the cluster has had a primary, even if the volume is deleted", async () => {
-  await w.ready(FROM_STORE).catch(() => undefined);
+  await w.createReadyCluster(FROM_STORE).catch(() => undefined);
   w.startJobs();
-  w.end(JOB, GOOD_RESULT);
+  w.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
   await w.run();
-  w.kubernetes();
-  w.serve(["shop-0", "shop-1", "shop-2"]);
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   await w.run();
   w.kube.objects.delete(VOLUME);
   await w.run();
@@ -100,20 +112,20 @@ test("never restores again once the cluster has had a primary, even if the volum
 test("resumes a bootstrap restore after a controller restart", async () => {
   await create(FROM_STORE);
   w.startJobs();
-  w.startAnew();
+  w.restartController();
   await w.run();
-  expect([w.jobs().length, w.sets()]).toEqual([1, []]);
+  expect([w.jobs().length, w.listStatefulSetNames()]).toEqual([1, []]);
   // The Job is lost with its node. No instance may start on the partly filled volume.
   w.kube.objects.delete(`Job retail/${JOB}`);
   await w.run();
-  expect([w.jobs().length, w.sets(), mark()]).toEqual([1, [], "begun"]);
+  expect([w.jobs().length, w.listStatefulSetNames(), mark()]).toEqual([1, [], "begun"]);
 });
 
 describe("a failed bootstrap restore", () => {
   beforeEach(async () => {
     await create(FROM_STORE);
     w.startJobs();
-    w.end(JOB, { error: "No backup at this path." }, 1);
+    w.finishJob(JOB, { error: "No backup at this path." }, 1);
     await w.run();
   });
 
@@ -124,30 +136,30 @@ describe("a failed bootstrap restore", () => {
     );
     expect(w.cluster().status?.phase).toBe("Failed");
     await w.run();
-    expect([w.jobs().length, w.sets()]).toEqual([1, []]);
+    expect([w.jobs().length, w.listStatefulSetNames()]).toEqual([1, []]);
   });
 
   test("is retried when the spec changes", async () => {
-    w.change({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
+    w.applySpec({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
     await w.run();
     await w.run();
-    expect(w.configOf(w.jobs()[0])).toMatchObject({ store: { kind: "gcs", bucket: "right" } });
+    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ store: { kind: "gcs", bucket: "right" } });
     expect(w.condition("Stalled").message).toMatch(/^A retry is in progress .*No backup at this path/);
   });
 });
 
 describe("bootstrapping from a MySQLBackup", () => {
   const spec = { bootstrap: { restore: { backup: "nightly" } } };
-  const STATUS = { phase: "Succeeded", path: PATH, store: STORES.stores?.[0] };
+  const STATUS = { phase: "Succeeded", path: PATH, store: SAMPLE_BACKUP_STORES.stores?.[0] };
   const backup = (status: object, clusterNamespace?: string) => {
-    w.ask("nightly", { ...(clusterNamespace !== undefined && { clusterNamespace }) });
+    w.createBackup("nightly", { ...(clusterNamespace !== undefined && { clusterNamespace }) });
     w.kube.put({ ...w.backup("nightly")!, status } as never);
   };
 
   test("uses the store and path in the backup's status", async () => {
     backup(STATUS);
     await create(spec);
-    expect(w.configOf(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
+    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
     expect(w.events("BackupPassedOver")).toEqual([]);
   });
 
@@ -155,11 +167,11 @@ describe("bootstrapping from a MySQLBackup", () => {
     backup(STATUS);
     await create(spec);
     w.startJobs();
-    w.end(JOB, { ...GOOD_RESULT, path: PATH });
+    w.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH });
     await w.run();
     expect(w.events("Succeeded").join()).toContain(`Restored nightly from s3://shop-mysql/prod/${PATH}.`);
     await w.run();
-    const { gtids: gtid } = GOOD_RESULT;
+    const { gtids: gtid } = SUCCESSFUL_BACKUP_RESULT;
     expect(w.cluster().status?.restored).toEqual({
       backup: "nightly",
       path: PATH,
@@ -175,7 +187,11 @@ describe("bootstrapping from a MySQLBackup", () => {
     w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec } as never);
     await create({ bootstrap: { restore: { backup: "nightly" } } });
     w.startJobs();
-    w.end(JOB, { ...GOOD_RESULT, path: PATH, accounts: ["api@%", "late@10.%", "report@%"] });
+    w.finishJob(JOB, {
+      ...SUCCESSFUL_BACKUP_RESULT,
+      path: PATH,
+      accounts: ["api@%", "late@10.%", "report@%"],
+    });
     await w.run();
     expect(w.events("Succeeded").join()).toContain(
       "Accounts that no MySQLUser manages can still log in with their passwords from the backup: late@10.%, report@%.",
@@ -186,7 +202,7 @@ describe("bootstrapping from a MySQLBackup", () => {
 
   test("warns when a cluster of the same name has a newer backup", async () => {
     backup({ ...STATUS, endTime: "2026-11-21T02:35:00Z" });
-    w.ask("newest");
+    w.createBackup("newest");
     const status = { phase: "Succeeded", path: "77aa/base/x", endTime: "2026-11-30T02:35:00Z" };
     w.kube.put({ ...w.backup("newest")!, status } as never);
     await create(spec);
@@ -201,7 +217,7 @@ describe("bootstrapping from a MySQLBackup", () => {
     backup({ phase: "Running" });
     await w.run();
     expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
-    expect([w.jobs(), w.sets()]).toEqual([[], []]);
+    expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
   });
 
   test.each([
@@ -223,9 +239,9 @@ describe("bootstrapping from a MySQLBackup", () => {
 test("creates no instance when spec.bootstrap.restore is removed during the restore", async () => {
   await create(FROM_STORE);
   w.startJobs();
-  w.change({ backup: STORES });
+  w.applySpec({ backup: SAMPLE_BACKUP_STORES });
   await w.run();
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   expect(w.condition("Stalled").message).toMatch(
     /^Volume data-shop-0-0 contains an incomplete restore, .* Add the field again/,
   );
@@ -239,7 +255,7 @@ test("does not restore over an existing volume", async () => {
   });
   await create(FROM_STORE);
   expect(w.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 already exists/);
-  expect([w.jobs(), w.sets()]).toEqual([[], []]);
+  expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
 });
 
 function withoutVersion(object: object): object {

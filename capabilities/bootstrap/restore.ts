@@ -2,94 +2,105 @@
  * Resolves the backup from which a new cluster is bootstrapped (spec.bootstrap.restore). firstVolume.ts runs
  * the Job.
  */
-import type { RestoreConfig } from "../../api/wire/backups";
-import type { AdoptConfig } from "../../api/wire/snapshots";
-import { beginsAsCopy, beginsOutside, beginsWithSql } from "../../api/kinds/bootstrap";
-import { firstData, type KnownBackup, type RestoreSource } from "../../api/plan/firstData";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import type { AdoptSnapshotConfig } from "../../api/wire/snapshots";
+import {
+  bootstrapsFromCluster,
+  bootstrapsFromExternalServer,
+  bootstrapsWithSql,
+} from "../../api/kinds/bootstrap";
+import {
+  describeRestoreSource,
+  type BackupResourceView,
+  type BootstrapRestoreSpec,
+} from "../../api/plan/firstData";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND } from "../../api/kinds/mysqlbackup";
-import { accountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
+import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
 import { POD_PATHS } from "../../api/wire/paths";
-import { locationOf } from "../../api/kinds/storePlace";
-import { BACKUP_PATHS, keySecret } from "../backup/jobs/jobs";
-import { configOf } from "../backup/jobs/places";
-import { FILLED_VOLUMES, JOBS } from "../backup/jobs/rights";
-import type { GoodResult } from "../backup/jobs/progress";
-import { findSnapshot, READ_SNAPSHOTS } from "../backup/jobs/snapshots";
-import { findSource } from "../backup/jobs/source";
+import { formatStoreUrl } from "../../api/kinds/storePlace";
+import { BACKUP_POD_PATHS, mountBackupEncryptionKey } from "../backup/jobs/jobs";
+import { buildStoreConfig } from "../backup/jobs/places";
+import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/rights";
+import type { SuccessfulJobResult } from "../backup/jobs/progress";
+import { findReadyVolumeSnapshot, READ_SNAPSHOT_PERMISSION } from "../backup/jobs/snapshots";
+import { resolveRestoreSource } from "../backup/jobs/source";
 import type { KubeObject } from "../../kube/objects";
 import type { Reconciler } from "../run/reconciler";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { findClone, findCopied, forgetAccess } from "./clone";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { resolveCloneBootstrap, findClusterToClone, deleteCloneCredentials } from "./clone";
 import {
-  bootstrapConditions,
-  bootstrapError,
-  fillFirstVolume,
-  halfFilled,
+  buildBootstrapConditions,
+  getBootstrapError,
+  bootstrapFirstVolume,
+  rejectPartlyRestoredVolume,
   readUnrecordedRestore,
-  repeated,
-  type Filling,
-  type Sought,
+  buildPeriodicRetryPolicy,
+  type BootstrapJobPlan,
+  type BootstrapPlanLookup,
 } from "./firstVolume";
-import { ofSql } from "./sqlOptions";
+import { selectSchemaAffectingOptions } from "./sqlOptions";
 
 /** Runs before the instances reconciler, because no instance may be created during the restore. */
 export const bootstrapRestoreReconciler: Reconciler = {
   name: "restore",
-  rights: [...JOBS, FILLED_VOLUMES, READ_SNAPSHOTS],
+  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION, READ_SNAPSHOT_PERMISSION],
   only: "running",
   podsDependOnIt: true,
-  reconcile: reconcileRestore,
+  reconcile: reconcileBootstrapRestore,
   // The condition and the error also cover the Jobs of init.ts.
-  conditions: bootstrapConditions,
+  conditions: buildBootstrapConditions,
   status: (facts) => ({
     restored: facts.observed.restored ?? facts.cluster.status?.restored,
-    bootstrapError: bootstrapError(facts),
+    bootstrapError: getBootstrapError(facts),
   }),
 };
 
-export async function reconcileRestore(context: Context): Promise<Partial<Observed>> {
+export async function reconcileBootstrapRestore(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, initialised } = context;
-  const wanted = cluster.spec.bootstrap?.restore;
-  if (initialised && wanted) return readUnrecordedRestore(context);
-  if (initialised || beginsWithSql(cluster.spec) || beginsOutside(cluster.spec)) return {};
-  if (beginsAsCopy(cluster.spec)) return fillWithCopy(context);
+  const restoreSpec = cluster.spec.bootstrap?.restore;
+  if (initialised && restoreSpec) return readUnrecordedRestore(context);
+  if (initialised || bootstrapsWithSql(cluster.spec) || bootstrapsFromExternalServer(cluster.spec)) return {};
+  if (bootstrapsFromCluster(cluster.spec)) return bootstrapFromCluster(context);
   const { dataSource } = cluster.spec.storage;
-  if (dataSource) return fillFirstVolume(context, "restore", () => findData(context, dataSource.name));
-  if (!wanted) return halfFilled(context);
-  return fillFirstVolume(context, "restore", () => findFilling(context, wanted));
+  if (dataSource)
+    return bootstrapFirstVolume(context, "restore", () => planSnapshotJob(context, dataSource.name));
+  if (!restoreSpec) return rejectPartlyRestoredVolume(context);
+  return bootstrapFirstVolume(context, "restore", () => planRestoreJob(context, restoreSpec));
 }
 
 /**
  * With `replicaOf.store`, restores the latest backup to keep load off the source cluster. The archive
  * supplies the rest.
  */
-async function fillWithCopy(context: Context): Promise<Partial<Observed>> {
+async function bootstrapFromCluster(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { store } = context.cluster.spec.replicaOf ?? {};
-  const facts = await fillFirstVolume(context, "restore", async () => {
-    if (store === undefined) return findClone(context);
-    const site = await findCopied(context);
-    const found = "waitsFor" in site ? site : await findFilling(context, { store, path: site.clusterId });
-    return "config" in found ? { ...found, ...repeated(context) } : found;
+  const facts = await bootstrapFirstVolume(context, "restore", async () => {
+    if (store === undefined) return resolveCloneBootstrap(context);
+    const site = await findClusterToClone(context);
+    const found = "waitsFor" in site ? site : await planRestoreJob(context, { store, path: site.clusterId });
+    return "config" in found ? { ...found, ...buildPeriodicRetryPolicy(context) } : found;
   });
-  if (!facts.restoring) await forgetAccess(context);
+  if (!facts.restoring) await deleteCloneCredentials(context);
   return facts;
 }
 
 /** Plans a bootstrap from a user's own VolumeSnapshot, which has no store and no manifest. */
-async function findData(context: Context, name: string): Promise<Sought> {
+async function planSnapshotJob(context: ReconcileContext, name: string): Promise<BootstrapPlanLookup> {
   const { cluster, kube, namespace, observed } = context;
-  const snapshot = await findSnapshot(kube, namespace, name);
+  const snapshot = await findReadyVolumeSnapshot(kube, namespace, name);
   if ("waitsFor" in snapshot) return snapshot;
   const path = `VolumeSnapshot ${name}`;
-  const config: AdoptConfig = {
+  const config: AdoptSnapshotConfig = {
     snapshot: name,
     data: POD_PATHS.data,
-    options: ofSql(observed.options ?? {}),
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
   };
-  const declared = await declaredNames(context);
+  const declared = await listManagedAccounts(context);
   return {
     command: "adopt",
     config,
@@ -99,32 +110,35 @@ async function findData(context: Context, name: string): Promise<Sought> {
     snapshot,
     doing: `Restoring ${path}`,
     failed: "The restore from spec.storage.dataSource failed",
-    outcome: (result) => outcomeOf(result, { location: path, backup: undefined, declared }),
+    outcome: (result) => describeOutcome(result, { location: path, backup: undefined, declared }),
     version: String(cluster.metadata.generation),
   };
 }
 
-async function findFilling(context: Context, wanted: RestoreSource): Promise<Sought> {
+async function planRestoreJob(
+  context: ReconcileContext,
+  restoreSpec: BootstrapRestoreSpec,
+): Promise<BootstrapPlanLookup> {
   const { cluster, kube, namespace, observed } = context;
-  const source = await findSource(kube, wanted, { cluster, asking: namespace });
+  const source = await resolveRestoreSource(kube, restoreSpec, { cluster, asking: namespace });
   if (!("path" in source)) return source;
   const { place, path, snapshot } = source;
   if (cluster.spec.replicaOf && source.isPartial)
     return {
-      failure: `MySQLBackup ${wanted.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
+      failure: `MySQLBackup ${restoreSpec.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
     };
-  const { backup, to, skipGtids } = wanted;
-  const location = locationOf(place.place, path);
-  const declared = await declaredNames(context);
+  const { backup, to, skipGtids } = restoreSpec;
+  const location = formatStoreUrl(place.place, path);
+  const declared = await listManagedAccounts(context);
   const { encryption } = cluster.spec.backup ?? {};
-  const config: RestoreConfig = {
-    store: configOf(place.place),
+  const config: RestoreJobConfig = {
+    store: buildStoreConfig(place.place),
     path,
     data: POD_PATHS.data,
-    options: ofSql(observed.options ?? {}),
+    options: selectSchemaAffectingOptions(observed.options ?? {}),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
-    ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
+    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
     ...(snapshot && { snapshot: POD_PATHS.data }),
     ...(cluster.spec.replicaOf && { follows: true }),
   };
@@ -132,34 +146,40 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
     command: "restore",
     config,
     place,
-    secrets: keySecret(cluster),
+    secrets: mountBackupEncryptionKey(cluster),
     mark: path,
     ...(snapshot && { snapshot }),
     doing: backup === undefined ? `Restoring ${location}` : `Restoring ${backup} from ${location}`,
     failed: "The restore failed",
     outcome: (result) =>
-      outcomeOf(result, { location: locationOf(place.place, result.path), backup, declared }),
+      describeOutcome(result, { location: formatStoreUrl(place.place, result.path), backup, declared }),
     version: String(cluster.metadata.generation),
-    warning: () => passedOver(context, wanted),
+    warning: () => describeNewerBackup(context, restoreSpec),
   };
 }
 
 /** Reapplying an old manifest restores an old backup. This warning explains why recent rows are missing. */
-async function passedOver(
-  { kube, name, namespace }: Context,
-  restore: RestoreSource,
+async function describeNewerBackup(
+  { kube, name, namespace }: ReconcileContext,
+  restore: BootstrapRestoreSpec,
 ): Promise<string | undefined> {
   const query = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace };
   const { backup } = restore;
   const named =
-    backup === undefined ? undefined : await kube.get<KnownBackup & KubeObject>({ ...query, name: backup });
+    backup === undefined
+      ? undefined
+      : await kube.get<BackupResourceView & KubeObject>({ ...query, name: backup });
   const clusters = [...new Set([name, named?.spec.cluster ?? name])];
   const lists = await Promise.all(
     clusters.map((one) =>
-      kube.list<KnownBackup & KubeObject>({ ...query, labels: { [LABEL.cluster]: one } }),
+      kube.list<BackupResourceView & KubeObject>({ ...query, labels: { [LABEL.cluster]: one } }),
     ),
   );
-  const { what, newer } = firstData({ name, restore, backups: [...(named ? [named] : []), ...lists.flat()] });
+  const { what, newer } = describeRestoreSource({
+    name,
+    restore,
+    backups: [...(named ? [named] : []), ...lists.flat()],
+  });
   if (newer === undefined) return undefined;
   return `${name} is being restored from ${what}, but a newer backup exists: ${newer}. To use it, delete ${name} and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.`;
 }
@@ -168,28 +188,28 @@ async function passedOver(
  * Lists the account names of this cluster's MySQLUsers. Those accounts get their current passwords after the
  * restore.
  */
-async function declaredNames({ kube, name, namespace }: Context): Promise<readonly string[]> {
+async function listManagedAccounts({ kube, name, namespace }: ReconcileContext): Promise<readonly string[]> {
   const query = {
     apiVersion: API_VERSION,
     kind: MYSQLUSER_KIND,
     namespace,
     labels: { [LABEL.cluster]: name },
   };
-  return (await kube.list<MySQLUser & KubeObject>(query)).map(accountName);
+  return (await kube.list<MySQLUser & KubeObject>(query)).map(getAccountName);
 }
 
 /** Describes the restored point in time, its GTID set and the unmanaged accounts that can log in. */
-function outcomeOf(
-  { path, gtids, restoredTo, endedAt, accounts: all = [] }: GoodResult,
+function describeOutcome(
+  { path, gtids, restoredTo, endedAt, accounts: all = [] }: SuccessfulJobResult,
   {
     location,
     backup,
     declared,
   }: { readonly location: string; readonly backup: string | undefined; readonly declared: readonly string[] },
-): NonNullable<ReturnType<NonNullable<Filling["outcome"]>>> {
+): NonNullable<ReturnType<NonNullable<BootstrapJobPlan["outcome"]>>> {
   const accounts = all.filter((one) => !declared.some((name) => one.startsWith(`${name}@`)));
   const until = restoredTo === undefined ? "" : ` and replayed transactions up to ${restoredTo}`;
-  const restored: NonNullable<Observed["restored"]> = {
+  const restored: NonNullable<ObservedClusterState["restored"]> = {
     ...(backup !== undefined && { backup }),
     path,
     time: restoredTo ?? endedAt,

@@ -2,36 +2,46 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { GOOD_RESULT, PlayedBackups, STORES } from "../../testkit/controller/playedBackups";
-import { SNAPSHOT } from "../backup/jobs/snapshots";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../testkit/controller/playedBackups";
+import { VOLUME_SNAPSHOT_TYPE } from "../backup/jobs/snapshots";
 
 const VOLUME = "PersistentVolumeClaim retail/data-shop-0-0";
-const FROM_STORE = { backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c/base/x" } } };
-const FROM_SQL = { backup: STORES, bootstrap: { init: { sqlFrom: [{ store: "main", path: "shop.sql" }] } } };
+const FROM_STORE = {
+  backup: SAMPLE_BACKUP_STORES,
+  bootstrap: { restore: { store: "main", path: "5e0c/base/x" } },
+};
+const FROM_SQL = {
+  backup: SAMPLE_BACKUP_STORES,
+  bootstrap: { init: { sqlFrom: [{ store: "main", path: "shop.sql" }] } },
+};
 const FROM_SNAPSHOT: MySQLClusterSpec = { storage: { dataSource: { name: "monday" } } };
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(() => {
-  w = new PlayedBackups();
+  w = new BackupTestHarness();
   const metadata = { name: "monday", namespace: "retail" };
-  w.kube.put({ ...SNAPSHOT, metadata, status: { readyToUse: true } } as KubeObject);
+  w.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
 });
 
 async function create(spec: MySQLClusterSpec): Promise<void> {
-  w.kube.put(sample(spec, { creationTimestamp: new Date(w.nowMs).toISOString() }));
+  w.kube.put(buildSampleCluster(spec, { creationTimestamp: new Date(w.nowMs).toISOString() }));
   await w.run();
 }
 
 async function endJob(answer: object): Promise<void> {
   w.startJobs();
-  w.end(w.jobs()[0].metadata.name, answer);
+  w.finishJob(w.jobs()[0].metadata.name, answer);
   await w.run();
 }
 
 function deleteJob(): void {
   w.kube.objects.delete(`Job retail/${w.jobs()[0].metadata.name}`);
-  w.collect();
+  w.collectGarbage();
 }
 
 describe.each([
@@ -45,7 +55,7 @@ describe.each([
       await endJob({ error });
       deleteJob();
       for (let run = 0; run < 2; run += 1) {
-        w.startAnew();
+        w.restartController();
         await w.run();
         w.startJobs();
         expect(w.condition("Stalled")).toEqual({
@@ -56,7 +66,7 @@ describe.each([
         expect(w.cluster().status?.phase).toBe(phase);
       }
     }
-    await endJob(GOOD_RESULT);
+    await endJob(SUCCESSFUL_BACKUP_RESULT);
     expect(w.condition("Stalled").status).toBe("False");
     expect(w.cluster().status?.bootstrapError).toBeUndefined();
   });
@@ -77,7 +87,7 @@ test("does not keep reporting a wait that has ended", async () => {
   w.nowMs += 61_000;
   await w.run();
   expect(w.condition("Stalled").reason).toBe("RestoreFailed");
-  w.change(FROM_STORE);
+  w.applySpec(FROM_STORE);
   await w.run();
   expect(w.condition("Stalled").status).toBe("False");
 });

@@ -2,10 +2,10 @@
  * Selects the MySQL options that affect what SQL statements create. A bootstrap Job must use the cluster's
  * values. Pure.
  */
-import type { Options } from "../../api/plan/effectiveOptions";
+import type { MyCnfOptions } from "../../api/plan/effectiveOptions";
 
 /** Memory, I/O and replication options are omitted, because they apply only to instances. */
-const OF_SQL = new RegExp(
+const SCHEMA_AFFECTING_OPTION = new RegExp(
   `^(${[
     "lower_case_table_names",
     "innodb_(page_size|data_file_path|file_per_table|default_row_format|strict_mode|ft_(min|max)_token_size)",
@@ -21,5 +21,5 @@ const OF_SQL = new RegExp(
   ].join("|")})$`,
 );
 
-export const ofSql = (options: Options): Options =>
-  Object.fromEntries(Object.entries(options).filter(([name]) => OF_SQL.test(name)));
+export const selectSchemaAffectingOptions = (options: MyCnfOptions): MyCnfOptions =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => SCHEMA_AFFECTING_OPTION.test(name)));

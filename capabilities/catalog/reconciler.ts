@@ -1,8 +1,8 @@
 /** Selects MySQL images from an image catalog or from the patch versions of this Porpoise release. */
-import { DEGRADED_MS } from "../run/pace";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
 import type { Reconciler } from "../run/reconciler";
-import { bad, stuck } from "../run/status/facts";
-import { reconcileCatalog } from "./reconcile";
+import { falseCondition, stalledCondition } from "../run/status/facts";
+import { reconcileImageCatalog } from "./reconcile";
 
 /** Runs early, because it determines the image of the pods. */
 export const imageCatalogReconciler: Reconciler = {
@@ -16,16 +16,18 @@ export const imageCatalogReconciler: Reconciler = {
     },
   ],
   podsDependOnIt: true,
-  reconcile: reconcileCatalog,
+  reconcile: reconcileImageCatalog,
   conditions({ observed }) {
     const { next, fault } = observed.catalog ?? {};
     const text = next && `The update to image ${next.image} is waiting for ${next.waitsFor}.`;
     return [
-      ...(fault === undefined ? [] : [stuck("ImagePull", fault)]),
-      ...(text ? [bad("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)] : []),
+      ...(fault === undefined ? [] : [stalledCondition("ImagePull", fault)]),
+      ...(text
+        ? [falseCondition("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)]
+        : []),
     ];
   },
   // The other reconcilers see a newly recorded image only in the next reconciliation, so one is scheduled.
   comeAgainMs: (_, { catalog: found, prerequisitesUnknown }) =>
-    prerequisitesUnknown && !found?.fault ? DEGRADED_MS : undefined,
+    prerequisitesUnknown && !found?.fault ? REQUEUE_DEGRADED_MS : undefined,
 };

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { turnOf, type Peer } from "./turn";
+import { findImageUpdateBlocker, type ImageUpdatePeer } from "./turn";
 
 const NOW = Date.parse("2026-11-21T12:00:00Z");
 type State = "old" | "well" | "busy" | "ill" | "away";
 
 /** Builds the clusters a, b, c and so on, each with the new or the previous image. */
-const peersOf = (states: readonly State[]): Peer[] =>
+const buildPeers = (states: readonly State[]): ImageUpdatePeer[] =>
   states.map((state, at) => ({
     key: `retail/${String.fromCharCode(97 + at)}`,
     taken: {
@@ -17,10 +17,11 @@ const peersOf = (states: readonly State[]): Peer[] =>
     isAway: state === "away",
   }));
 
-const begin = (...states: State[]): string[] => {
-  const peers = peersOf(states);
-  const may = ({ key, taken }: Peer) =>
-    taken.image === "mysql:9.7.4" && turnOf(key, "mysql:9.7.5", { peers, now: NOW }) === undefined;
+const listEligibleClusters = (...states: State[]): string[] => {
+  const peers = buildPeers(states);
+  const may = ({ key, taken }: ImageUpdatePeer) =>
+    taken.image === "mysql:9.7.4" &&
+    findImageUpdateBlocker(key, "mysql:9.7.5", { peers, now: NOW }) === undefined;
   return peers.filter((peer) => !peer.isAway && may(peer)).map(({ key }) => key.replace("retail/", ""));
 };
 
@@ -36,11 +37,11 @@ test.each<[string, State[], string[]]>([
   ["updates in progress count towards the concurrency limit", ["well", "well", "busy", "old", "old"], ["d"]],
   ["a cluster that stays unhealthy halts all further updates", ["well", "well", "well", "ill", "old"], []],
   ["a stopped cluster does not delay the others", ["away", "old", "old"], ["b"]],
-])("%s", (_, states, who) => expect(begin(...states)).toEqual(who));
+])("%s", (_, states, who) => expect(listEligibleClusters(...states)).toEqual(who));
 
 test("a waiting cluster names the cluster that blocks it, with the start time if that is overdue", () => {
   const waits = (...states: State[]) =>
-    turnOf("retail/c", "mysql:9.7.5", { peers: peersOf(states), now: NOW });
+    findImageUpdateBlocker("retail/c", "mysql:9.7.5", { peers: buildPeers(states), now: NOW });
   expect(waits("busy", "old", "old")).toBe("cluster retail/a to be updated first");
   expect(waits("ill", "old", "old")).toBe(
     "cluster retail/a to become ready with mysql:9.7.5 (its update started at 2026-11-21T11:00:00Z)",

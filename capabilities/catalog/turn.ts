@@ -4,12 +4,12 @@
  * update for all others. Each cluster decides independently from the same sorted list, so no two clusters
  * claim the same slot. Pure.
  */
-import type { Taken } from "../../api/mysql/catalog";
+import type { AdoptedImage } from "../../api/mysql/catalog";
 
-export interface Peer {
+export interface ImageUpdatePeer {
   /** "namespace/name" */
   readonly key: string;
-  readonly taken: Taken;
+  readonly taken: AdoptedImage;
   /** The cluster is Ready, and every instance is up to date and runs the recorded image. */
   readonly isWell: boolean;
   /** The cluster is stopped, paused or being deleted, so it is skipped. */
@@ -17,27 +17,27 @@ export interface Peer {
 }
 
 /** Longer than the rolling restart of most clusters. */
-const PATIENCE_MS = 15 * 60_000;
+const UPDATE_TIMEOUT_MS = 15 * 60_000;
 
 /**
  * Returns what the cluster `key` is waiting for, or undefined if it may update now. `peers` lists all
  * clusters with the same image source, including this one.
  */
-export function turnOf(
+export function findImageUpdateBlocker(
   key: string,
   image: string,
-  { peers, now }: { readonly peers: readonly Peer[]; readonly now: number },
+  { peers, now }: { readonly peers: readonly ImageUpdatePeer[]; readonly now: number },
 ): string | undefined {
-  const present = peers.filter(({ isAway }) => !isAway);
-  const have = present.filter(({ taken }) => taken.image === image);
-  const open = have.filter(({ isWell }) => !isWell);
-  const late = open.find(({ taken }) => now - Date.parse(taken.at) >= PATIENCE_MS);
-  if (late)
-    return `cluster ${late.key} to become ready with ${image} (its update started at ${late.taken.at})`;
-  const waiting = present.filter(({ taken }) => taken.image !== image).map((peer) => peer.key);
-  const place = waiting.sort().indexOf(key);
-  const atOnce = Math.max(1, have.length - open.length);
-  if (open.length + Math.max(0, place) < atOnce) return undefined;
-  const first = open[0]?.key ?? waiting[0] ?? "";
+  const active = peers.filter(({ isAway }) => !isAway);
+  const started = active.filter(({ taken }) => taken.image === image);
+  const updating = started.filter(({ isWell }) => !isWell);
+  const overdue = updating.find(({ taken }) => now - Date.parse(taken.at) >= UPDATE_TIMEOUT_MS);
+  if (overdue)
+    return `cluster ${overdue.key} to become ready with ${image} (its update started at ${overdue.taken.at})`;
+  const waiting = active.filter(({ taken }) => taken.image !== image).map((peer) => peer.key);
+  const position = waiting.sort().indexOf(key);
+  const maxConcurrent = Math.max(1, started.length - updating.length);
+  if (updating.length + Math.max(0, position) < maxConcurrent) return undefined;
+  const first = updating[0]?.key ?? waiting[0] ?? "";
   return `cluster ${first} to be updated first`;
 }

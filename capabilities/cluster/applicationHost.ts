@@ -5,13 +5,13 @@
  */
 import { X509Certificate } from "node:crypto";
 import { LABEL } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { foreignObjectAt } from "../../kube/foreign";
-import { ownerOf, type KubeObject, type Secret } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import type { Cluster } from "./cluster";
-import { valueOf } from "./secrets";
-import type { Settings } from "./settings";
+import { resourceNames } from "../../api/kinds/names";
+import { findForeignObject } from "../../kube/foreign";
+import { buildClusterOwnerReference, type KubeObject, type Secret } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
+import type { DefaultedCluster } from "./cluster";
+import { decodeSecretValue } from "./secrets";
+import type { ControllerSettings } from "./settings";
 
 export interface ApplicationHosts {
   readonly front: string;
@@ -19,49 +19,56 @@ export interface ApplicationHosts {
   readonly replicas: string;
 }
 
-export function hostsOf(
+export function buildApplicationHosts(
   name: string,
   namespace: string,
-  { clusterDomain }: Pick<Settings, "clusterDomain">,
+  { clusterDomain }: Pick<ControllerSettings, "clusterDomain">,
 ): ApplicationHosts {
   const host = (service: string): string => `${service}.${namespace}.svc.${clusterDomain}`;
   return {
-    front: host(names.service(name)),
-    primary: host(names.primaryService(name)),
-    replicas: host(names.replicasService(name)),
+    front: host(resourceNames.service(name)),
+    primary: host(resourceNames.primaryService(name)),
+    replicas: host(resourceNames.replicasService(name)),
   };
 }
 
 /** Chooses the host that the PEM certificate is valid for. An unreadable certificate excludes neither. */
-export function certifiedHost(
+export function selectHostByCertificate(
   { front, primary }: Pick<ApplicationHosts, "front" | "primary">,
   certificate: string,
 ): string {
-  const isGoodFor = (host: string): boolean => {
+  const isValidFor = (host: string): boolean => {
     try {
       return new X509Certificate(certificate).checkHost(host) !== undefined;
     } catch {
       return true;
     }
   };
-  return !isGoodFor(front) && isGoodFor(primary) ? primary : front;
+  return !isValidFor(front) && isValidFor(primary) ? primary : front;
 }
 
-interface ClusterObjects {
-  readonly kube: Pick<Kube, "get">;
-  readonly cluster: Cluster;
+interface ApplicationHostContext {
+  readonly kube: Pick<KubeClient, "get">;
+  readonly cluster: DefaultedCluster;
   readonly name: string;
   readonly namespace: string;
-  readonly settings: Pick<Settings, "clusterDomain">;
+  readonly settings: Pick<ControllerSettings, "clusterDomain">;
   readonly secrets: ReadonlyMap<string, Secret>;
 }
 
-export async function readApplicationHost(context: ClusterObjects): Promise<string> {
+export async function readApplicationHost(context: ApplicationHostContext): Promise<string> {
   const { kube, cluster, name, namespace, settings, secrets } = context;
-  const hosts = hostsOf(name, namespace, settings);
-  const service = names.service(name);
+  const hosts = buildApplicationHosts(name, namespace, settings);
+  const service = resourceNames.service(name);
   const stored = await kube.get<KubeObject>({ apiVersion: "v1", kind: "Service", namespace, name: service });
-  const ours = { name: service, labels: { [LABEL.cluster]: name }, ownerReferences: [ownerOf(cluster)] };
-  if (foreignObjectAt(stored, { metadata: ours }, "no pod")) return hosts.primary;
-  return certifiedHost(hosts, valueOf(secrets.get(names.tlsSecret(name)), "tls.crt"));
+  const ours = {
+    name: service,
+    labels: { [LABEL.cluster]: name },
+    ownerReferences: [buildClusterOwnerReference(cluster)],
+  };
+  if (findForeignObject(stored, { metadata: ours }, "no pod")) return hosts.primary;
+  return selectHostByCertificate(
+    hosts,
+    decodeSecretValue(secrets.get(resourceNames.tlsSecret(name)), "tls.crt"),
+  );
 }

@@ -18,15 +18,15 @@ import {
   type Name,
   type PublicKeyType,
 } from "@peculiar/x509";
-import { AUTHORITY } from "../../api/kinds/names";
+import { CA_COMMON_NAME_PREFIX } from "../../api/kinds/names";
 
 /** Certificate and private key (PKCS #8), both PEM. */
-export interface KeyPair {
+export interface CertificateKeyPair {
   readonly certificate: string;
   readonly key: string;
 }
 
-export interface LeafRequest {
+export interface LeafCertificateRequest {
   readonly commonName: string;
   readonly dnsNames: readonly string[];
   readonly ipAddresses?: readonly string[];
@@ -41,13 +41,20 @@ cryptoProvider.set(webcrypto as never); // The library expects the browser's typ
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 
 /** Creates a self-signed CA that can sign only leaf certificates. */
-export async function makeAuthority(commonName: string, notBefore: Date, notAfter: Date): Promise<KeyPair> {
-  const { publicKey, privateKey } = await newKeys();
+export async function createCertificateAuthority(
+  commonName: string,
+  notBefore: Date,
+  notAfter: Date,
+): Promise<CertificateKeyPair> {
+  const { publicKey, privateKey } = await generateKeyPair();
   const own = { name: `CN=${commonName}`, publicKey, signingKey: privateKey, notBefore, notAfter };
-  return { certificate: (await signItself(own)).toString("pem"), key: await exportKey(privateKey) };
+  return {
+    certificate: (await createSelfSignedCertificate(own)).toString("pem"),
+    key: await exportKey(privateKey),
+  };
 }
 
-interface Authority {
+interface CaParameters {
   readonly name: string | Name;
   readonly publicKey: PublicKeyType;
   readonly signingKey: webcrypto.CryptoKey;
@@ -55,7 +62,11 @@ interface Authority {
   readonly notAfter: Date;
 }
 
-async function signItself({ name, publicKey, ...rest }: Authority): Promise<X509Certificate> {
+async function createSelfSignedCertificate({
+  name,
+  publicKey,
+  ...rest
+}: CaParameters): Promise<X509Certificate> {
   return X509CertificateGenerator.create({
     ...rest,
     subject: name,
@@ -76,13 +87,23 @@ async function signItself({ name, publicKey, ...rest }: Authority): Promise<X509
  * reject. The name, key and expiry are kept, so the two certificates are interchangeable. Returns undefined
  * if the CA already has identifiers or was not created by Porpoise.
  */
-export async function identifiedAuthority({ certificate, key }: KeyPair): Promise<KeyPair | undefined> {
+export async function addKeyIdentifiersToCa({
+  certificate,
+  key,
+}: CertificateKeyPair): Promise<CertificateKeyPair | undefined> {
   try {
     const former = new X509Certificate(certificate);
     const { subjectName: name, publicKey, notBefore, notAfter } = former;
-    const isOurs = former.subject.startsWith(`CN=${AUTHORITY}`) && former.issuer === former.subject;
-    if (!isOurs || keyIdentifier(former) !== undefined) return undefined;
-    const next = await signItself({ name, publicKey, signingKey: await importKey(key), notBefore, notAfter });
+    const isPorpoiseCa =
+      former.subject.startsWith(`CN=${CA_COMMON_NAME_PREFIX}`) && former.issuer === former.subject;
+    if (!isPorpoiseCa || getSubjectKeyIdentifier(former) !== undefined) return undefined;
+    const next = await createSelfSignedCertificate({
+      name,
+      publicKey,
+      signingKey: await importKey(key),
+      notBefore,
+      notAfter,
+    });
     // A private key that does not match the certificate would produce an unusable CA.
     return (await next.verify({ signatureOnly: true }))
       ? { certificate: next.toString("pem"), key }
@@ -93,8 +114,11 @@ export async function identifiedAuthority({ certificate, key }: KeyPair): Promis
 }
 
 /** Issues a leaf certificate signed by `authority`. */
-export async function issue(authority: KeyPair, request: LeafRequest): Promise<KeyPair> {
-  const keys = await newKeys();
+export async function issueCertificate(
+  authority: CertificateKeyPair,
+  request: LeafCertificateRequest,
+): Promise<CertificateKeyPair> {
+  const keys = await generateKeyPair();
   const usages = { server: ExtendedKeyUsage.serverAuth, client: ExtendedKeyUsage.clientAuth };
   const signer = new X509Certificate(authority.certificate);
   const certificate = await X509CertificateGenerator.create({
@@ -114,34 +138,34 @@ export async function issue(authority: KeyPair, request: LeafRequest): Promise<K
         ...(request.ipAddresses ?? []).map((value) => ({ type: "ip", value }) as const),
       ]),
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
-      await identifierOf(signer),
+      await buildAuthorityKeyIdentifier(signer),
     ],
   });
   return { certificate: certificate.toString("pem"), key: await exportKey(keys.privateKey) };
 }
 
-const keyIdentifier = (certificate: X509Certificate): string | undefined =>
+const getSubjectKeyIdentifier = (certificate: X509Certificate): string | undefined =>
   certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId;
 
 /**
  * Uses the signer's own key identifier if it has one. A user's CA can have any identifier, and a different
  * one would break the chain.
  */
-async function identifierOf(signer: X509Certificate): Promise<Extension> {
-  const own = keyIdentifier(signer);
+async function buildAuthorityKeyIdentifier(signer: X509Certificate): Promise<Extension> {
+  const own = getSubjectKeyIdentifier(signer);
   return own === undefined
     ? AuthorityKeyIdentifierExtension.create(signer.publicKey)
     : new AuthorityKeyIdentifierExtension(own);
 }
 
 /** Checks for both subject and authority key identifiers. Throws if the certificate cannot be parsed. */
-export const hasKeyIdentifiers = (pem: string): boolean => isIdentified(new X509Certificate(pem));
+export const hasKeyIdentifiers = (pem: string): boolean => hasBothKeyIdentifiers(new X509Certificate(pem));
 
-const isIdentified = (certificate: X509Certificate): boolean =>
-  keyIdentifier(certificate) !== undefined &&
+const hasBothKeyIdentifiers = (certificate: X509Certificate): boolean =>
+  getSubjectKeyIdentifier(certificate) !== undefined &&
   certificate.getExtension(AuthorityKeyIdentifierExtension)?.keyId !== undefined;
 
-export interface CertificateFacts {
+export interface CertificateInfo {
   /** For example "CN=shop.retail". */
   readonly subject: string;
   /** The stated issuer, which is not verified. For example "CN=porpoise retail/shop". */
@@ -160,25 +184,26 @@ export interface CertificateFacts {
  * An LRU cache, keyed by a hash of the certificate and the CA, so that a signature is not verified again on
  * every reconcile.
  */
-const read = new Map<string, CertificateFacts>();
-const READ_MAX = 10_000;
+const certificateCache = new Map<string, CertificateInfo>();
+const MAX_CACHED_CERTIFICATES = 10_000;
 
 /** Parses a certificate and verifies it against the CA. Returns undefined if either cannot be parsed. */
-export async function readCertificate(
+export async function inspectCertificate(
   pem: string,
   authorityPem: string,
-): Promise<CertificateFacts | undefined> {
+): Promise<CertificateInfo | undefined> {
   const key = createHash("sha256").update(`${pem}\0${authorityPem}`).digest("hex");
-  const facts = read.get(key) ?? (await parse(pem, authorityPem));
+  const facts = certificateCache.get(key) ?? (await parseCertificate(pem, authorityPem));
   if (facts === undefined) return undefined;
-  read.delete(key);
-  read.set(key, facts);
-  const [oldest] = read.keys();
-  if (read.size > READ_MAX && oldest !== undefined) read.delete(oldest);
+  certificateCache.delete(key);
+  certificateCache.set(key, facts);
+  const [oldest] = certificateCache.keys();
+  if (certificateCache.size > MAX_CACHED_CERTIFICATES && oldest !== undefined)
+    certificateCache.delete(oldest);
   return facts;
 }
 
-async function parse(pem: string, authorityPem: string): Promise<CertificateFacts | undefined> {
+async function parseCertificate(pem: string, authorityPem: string): Promise<CertificateInfo | undefined> {
   try {
     const leaf = new X509Certificate(pem);
     const names = leaf.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];
@@ -193,14 +218,14 @@ async function parse(pem: string, authorityPem: string): Promise<CertificateFact
       notAfter: leaf.notAfter,
       names: names.filter(({ type }) => type === "dns" || type === "ip").map(({ value }) => value),
       trusted,
-      identified: isIdentified(leaf),
+      identified: hasBothKeyIdentifiers(leaf),
     };
   } catch {
     return undefined;
   }
 }
 
-function newKeys(): Promise<webcrypto.CryptoKeyPair> {
+function generateKeyPair(): Promise<webcrypto.CryptoKeyPair> {
   return subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 

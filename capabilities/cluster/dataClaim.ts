@@ -1,17 +1,17 @@
 /** The PersistentVolumeClaim of an instance's data volume. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { clusterLabels } from "../../api/kinds/labels";
-import { canonicalQuantity, parseQuantity } from "../../api/kinds/quantity";
-import { dataVolumesIn } from "../../api/plan/growth";
+import { buildClusterLabels } from "../../api/kinds/labels";
+import { canonicaliseQuantity, parseQuantity } from "../../api/kinds/quantity";
+import { listDataVolumeStatuses } from "../../api/plan/growth";
 import type { StatefulSet } from "../../kube/objects";
-import type { Cluster } from "./cluster";
+import type { DefaultedCluster } from "./cluster";
 
 /**
  * Builds a StatefulSet's claim template. An `existing` template is kept, because Kubernetes rejects changes
  * to it. `isEmpty` means that the volume will not receive a clone of the data.
  */
-export function dataClaim(
-  cluster: Cluster,
+export function buildDataClaimTemplate(
+  cluster: DefaultedCluster,
   {
     existing,
     isEmpty = false,
@@ -19,42 +19,47 @@ export function dataClaim(
 ): V1PersistentVolumeClaim {
   const { metadata, spec } = cluster;
   const { size, storageClass, accessModes } = spec.storage;
-  const wanted = {
+  const desired = {
     accessModes: [...accessModes],
-    resources: { requests: { storage: isEmpty ? canonicalQuantity(size) : newVolumeSize(cluster) } },
+    resources: {
+      requests: { storage: isEmpty ? canonicaliseQuantity(size) : computeNewVolumeSize(cluster) },
+    },
     ...(storageClass !== undefined && { storageClassName: storageClass }),
   };
-  const { accessModes: modes, resources, storageClassName } = existing?.spec ?? wanted;
+  const { accessModes: modes, resources, storageClassName } = existing?.spec ?? desired;
   return {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: { name: "data", labels: existing?.metadata?.labels ?? clusterLabels(metadata.name, "data") },
+    metadata: {
+      name: "data",
+      labels: existing?.metadata?.labels ?? buildClusterLabels(metadata.name, "data"),
+    },
     spec: { accessModes: modes, resources, ...(storageClassName !== undefined && { storageClassName }) },
   };
 }
 
 /** Checks whether the template would create a volume of the wrong storage class or size. */
-export function isTemplateBehind({ metadata, spec }: StatefulSet, cluster: Cluster): boolean {
+export function isClaimTemplateOutdated({ metadata, spec }: StatefulSet, cluster: DefaultedCluster): boolean {
   const { storageClassName, resources } = spec?.volumeClaimTemplates?.[0]?.spec ?? {};
   const size = resources?.requests?.["storage"];
   if (size === undefined) return false;
   const { storageClass = storageClassName } = cluster.spec.storage;
-  const [has, wanted] = [size, newVolumeSize(cluster)].map(parseQuantity) as [number, number];
-  const own = dataVolumesIn(cluster.status).find(({ instance }) => instance === metadata.name);
-  return storageClass !== storageClassName || has < wanted || (isShrinking(own) && has > wanted);
+  const [has, desired] = [size, computeNewVolumeSize(cluster)].map(parseQuantity) as [number, number];
+  const own = listDataVolumeStatuses(cluster.status).find(({ instance }) => instance === metadata.name);
+  return storageClass !== storageClassName || has < desired || (isShrinking(own) && has > desired);
 }
 
-type Shown = ReturnType<typeof dataVolumesIn>[number];
+type DataVolumeStatus = ReturnType<typeof listDataVolumeStatuses>[number];
 
 /** The desired size is below the actual size only for a volume that storage/shrink.ts is going to replace. */
-const isShrinking = (volume: Shown | undefined): boolean =>
+const isShrinking = (volume: DataVolumeStatus | undefined): boolean =>
   volume !== undefined && parseQuantity(volume.wanted) < parseQuantity(volume.has);
 
 /** A new volume must fit a clone of the primary, whose volume may have grown beyond the size in the spec. */
-export function newVolumeSize({ spec, status }: Cluster): string {
+export function computeNewVolumeSize({ spec, status }: DefaultedCluster): string {
   const { size } = spec.storage;
-  const primary = dataVolumesIn(status).find(({ instance }) => instance === status?.primary);
+  const primary = listDataVolumeStatuses(status).find(({ instance }) => instance === status?.primary);
   const isLarger =
     primary !== undefined && !isShrinking(primary) && parseQuantity(primary.has) > parseQuantity(size);
-  return canonicalQuantity(isLarger ? primary.has : size);
+  return canonicaliseQuantity(isLarger ? primary.has : size);
 }

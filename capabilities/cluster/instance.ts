@@ -1,9 +1,9 @@
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import type { Options } from "../../api/plan/effectiveOptions";
-import type { GroupName, MemberKind } from "../../api/kinds/members";
-import type { Refusal } from "../../kube/errors";
-import type { PodTrouble } from "./podTrouble";
-import type { Sizing } from "./sizing";
+import type { MyCnfOptions } from "../../api/plan/effectiveOptions";
+import type { MemberGroupName, MemberKind } from "../../api/kinds/members";
+import type { PersistentApiRejection } from "../../kube/errors";
+import type { PodProblem } from "./podTrouble";
+import type { PendingPodResize } from "./sizing";
 
 /** The state of one member in one reconcile, as reported by Kubernetes and by its agent. */
 export interface ObservedInstance {
@@ -16,7 +16,7 @@ export interface ObservedInstance {
    */
   readonly leaving?: boolean;
   readonly kind: MemberKind;
-  readonly group: GroupName;
+  readonly group: MemberGroupName;
   /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
   readonly replicas?: number;
   /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
@@ -27,7 +27,7 @@ export interface ObservedInstance {
     /** The MySQL image. */
     readonly image?: string;
     /** Absent on the witness. */
-    readonly options?: Options;
+    readonly options?: MyCnfOptions;
     /**
      * A restart requested by a MySQLOperation or kubectl. With `force`, it does not wait for all other
      * members to be ready.
@@ -54,9 +54,9 @@ export interface ObservedInstance {
     readonly readySince?: string;
     readonly terminating: boolean;
     /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */
-    readonly trouble?: PodTrouble;
+    readonly trouble?: PodProblem;
     /** The options with which mysqld first started in this pod. */
-    readonly startedWith?: Options;
+    readonly startedWith?: MyCnfOptions;
     /** The revision of the pod template. Absent on pods from a release that did not record it. */
     readonly revision?: string;
     /** The actual image of the MySQL container, which a mutating webhook may have rewritten. */
@@ -65,32 +65,32 @@ export interface ObservedInstance {
     readonly memoryBytes?: number;
   };
   /** A pending in-place resize. Absent if none is needed, or if the pod will be restarted instead. */
-  readonly sizing?: Sizing;
+  readonly sizing?: PendingPodResize;
   /** The PersistentVolumeClaim was deleted while in use, and will disappear with the pod. */
   readonly volumeDeleted?: true;
   /** The data is in an emptyDir volume (`spec.storage.emptyDir`), and will disappear with the pod. */
   readonly dataInPod?: true;
   /** Why Kubernetes refuses to create the pod. */
-  readonly refused?: Refusal;
+  readonly refused?: PersistentApiRejection;
   /** The status reported by the agent. Absent if the agent did not respond. */
   readonly member?: MemberStatus;
 }
 
-export const inTrouble = ({ container, message }: PodTrouble): string =>
+export const formatPodProblem = ({ container, message }: PodProblem): string =>
   container === undefined ? `pod: ${message}` : `pod, container ${container}: ${message}`;
 
 /** Checks whether the pod will be recreated with another MySQL image, which requires a clean shutdown. */
-export function isUpgraded({ pod, target }: Pick<ObservedInstance, "pod" | "target">): boolean {
+export function isImageUpgradePending({ pod, target }: Pick<ObservedInstance, "pod" | "target">): boolean {
   if (pod?.image === undefined || target?.image === undefined) return false;
   return pod.image !== target.image && pod.revision !== target.revision;
 }
 
 /** Returns a phrase to print after "<name>: ". The agent's report takes precedence over the pod's state. */
-export function doing({ pod, member, refused, fillsFrom }: ObservedInstance): string {
+export function describeInstanceState({ pod, member, refused, fillsFrom }: ObservedInstance): string {
   if (member) return member.phase || member.mysqld;
   if (!pod && fillsFrom !== undefined) return `populating the volume from MySQLBackup ${fillsFrom}`;
   if (!pod) return refused ? `pod cannot be created: ${refused.message}` : "pod does not exist yet";
-  if (pod.trouble) return inTrouble(pod.trouble);
+  if (pod.trouble) return formatPodProblem(pod.trouble);
   if (pod.terminating) return "pod is terminating";
   return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
 }

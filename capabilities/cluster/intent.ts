@@ -1,32 +1,32 @@
 /** Builds the intent: the desired state that the controller sends to the agents. */
-import { beginsWithData } from "../../api/kinds/bootstrap";
-import type { Intent, WantedMember } from "../../api/wire/intent";
+import { bootstrapsWithData } from "../../api/kinds/bootstrap";
+import type { ClusterIntent, DesiredMember } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { closingOptions } from "./cleanStop";
+import { getPreUpgradeOptions } from "./cleanStop";
 import { parseDurationMs } from "../../api/kinds/duration";
-import { depositionOf } from "../../api/kinds/deposed";
-import { fencesOf } from "../../api/kinds/fences";
+import { readForcedDemotion } from "../../api/kinds/deposed";
+import { readFencedInstances } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { membersOf, type SpecMember } from "../../api/kinds/members";
-import { memoryBytes, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import { wantsBothFamilies } from "../../api/plan/services";
-import { printedLogs } from "../../api/plan/logs";
-import { onlineConfig } from "../../api/plan/state";
-import { groupCluster, isStopped, type Cluster } from "./cluster";
+import { listDeclaredMembers, type DeclaredMember } from "../../api/kinds/members";
+import { getMysqlMemoryBytes, type MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../api/kinds/names";
+import { needsDualStackAddresses } from "../../api/plan/services";
+import { deriveLogOutputSettings } from "../../api/plan/logs";
+import { computeOnlineOptions } from "../../api/plan/state";
+import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
 import type { ObservedInstance } from "./instance";
-import { memoryFor } from "./sizing";
+import { getUsableMemoryBytes } from "./sizing";
 
 /**
  * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.
  */
-export function epochOf({ metadata }: Pick<MySQLCluster, "metadata">): number {
+export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): number {
   return Date.parse(metadata.creationTimestamp ?? "") || 0;
 }
 
-export function isBehind(
+export function hasOutdatedIntent(
   { epoch, generation }: Pick<MemberStatus, "epoch" | "generation">,
-  wanted: Pick<Intent, "epoch" | "generation">,
+  wanted: Pick<ClusterIntent, "epoch" | "generation">,
 ): boolean {
   // An agent without an intent reports generation 0 and no epoch.
   if (epoch === undefined || epoch === wanted.epoch) return generation < wanted.generation;
@@ -37,20 +37,20 @@ export function isBehind(
  * Returns a message if any volume holds another cluster's data, in which case its agent rejects the intent.
  * Only an administrator can decide whether to keep the ID or the data.
  */
-export function foreignVolumes(
-  c: string,
+export function describeForeignVolumes(
+  clusterName: string,
   ids: ClusterIds,
   members: readonly MemberStatus[],
 ): string | undefined {
   const { clusterId } = ids;
-  const foreign = members.filter((member) => isForeign(member, ids));
+  const foreign = members.filter((member) => belongsToAnotherCluster(member, ids));
   const [first] = foreign;
   if (!first) return undefined;
-  const whose = foreign
-    .map((member) => `${names.dataVolume(member.name)} (cluster ID ${member.clusterId})`)
+  const volumes = foreign
+    .map((member) => `${resourceNames.dataVolume(member.name)} (cluster ID ${member.clusterId})`)
     .join(", ");
-  const keep = `restore Secret ${names.systemSecret(c)} and set annotation ${ANNOTATION.clusterId}=${first.clusterId}`;
-  return `These volumes belong to another cluster: ${whose}. This cluster's ID is ${clusterId}. To keep their data, ${keep}. Otherwise, delete the volumes and their pods.`;
+  const remedy = `restore Secret ${resourceNames.systemSecret(clusterName)} and set annotation ${ANNOTATION.clusterId}=${first.clusterId}`;
+  return `These volumes belong to another cluster: ${volumes}. This cluster's ID is ${clusterId}. To keep their data, ${remedy}. Otherwise, delete the volumes and their pods.`;
 }
 
 export interface ClusterIds {
@@ -60,14 +60,14 @@ export interface ClusterIds {
 }
 
 /** A member with an ID from before a recovery still belongs to this cluster, and is being rebuilt. */
-export function isForeign({ clusterId }: MemberStatus, ids: ClusterIds): boolean {
+export function belongsToAnotherCluster({ clusterId }: MemberStatus, ids: ClusterIds): boolean {
   return clusterId !== undefined && clusterId !== ids.clusterId && !ids.formerClusterIds.includes(clusterId);
 }
 
 /** Builds the part of the intent that all agents share. The options depend on each member's memory. */
-export function intentOf(
+export function buildAgentIntent(
   context: ClusterIds & {
-    readonly cluster: Cluster;
+    readonly cluster: DefaultedCluster;
     readonly initialised: boolean;
     /** No member may be the primary for now, although the pods keep running. */
     readonly closed?: boolean;
@@ -75,18 +75,18 @@ export function intentOf(
     readonly isHeld?: boolean;
   },
   instances: readonly Pick<ObservedInstance, "name" | "leaving" | "pod">[],
-): Omit<Intent, "onlineConfig"> {
+): Omit<ClusterIntent, "onlineConfig"> {
   const { cluster, clusterId, formerClusterIds, initialised, closed = false, isHeld = false } = context;
   const { failover, services, encryption } = cluster.spec;
   const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
   const leaving = new Set(instances.flatMap((one) => (one.leaving ? [one.name] : [])));
   return {
-    epoch: epochOf(cluster),
+    epoch: getIntentEpoch(cluster),
     generation: cluster.metadata.generation ?? 1,
     clusterId,
-    members: membersOf(cluster)
+    members: listDeclaredMembers(cluster)
       .filter(({ name }) => !leaving.has(name))
-      .map(wantedMember),
+      .map(toIntentMember),
     formerClusterIds,
     initialised,
     timing: {
@@ -95,35 +95,37 @@ export function intentOf(
     },
     autoFailover: failover.auto,
     ...(failover.onDivergence === "rebuild" && { rebuildDiverged: true }),
-    ...(beginsWithData(cluster.spec) && { restored: true }),
-    ...(((isStopped(cluster) && !isHeld) || closed) && { stopped: true }),
-    ...zonesIn(cluster, instances),
-    ...lossyIn(cluster.spec),
-    ...delaysIn(cluster.spec),
-    ...groupIn(cluster, clusterId),
-    ...accessIn(cluster.spec),
+    ...(bootstrapsWithData(cluster.spec) && { restored: true }),
+    ...(((isStopRequested(cluster) && !isHeld) || closed) && { stopped: true }),
+    ...buildZoneIntent(cluster, instances),
+    ...buildAsyncIntent(cluster.spec),
+    ...buildDelayIntent(cluster.spec),
+    ...buildGroupIntent(cluster, clusterId),
+    ...buildAccessIntent(cluster.spec),
     ...(keyRotation !== undefined && { keyRotation }),
-    ...fencedIn(cluster),
-    ...logsIn(cluster.spec),
-    ...(wantsBothFamilies(cluster.spec) && { bothFamilies: true }),
+    ...buildFencingIntent(cluster),
+    ...buildLogIntent(cluster.spec),
+    ...(needsDualStackAddresses(cluster.spec) && { bothFamilies: true }),
     maxLagMs: parseDurationMs(services.replicas.maxLag),
     usePrimary: services.replicas.usePrimary,
   };
 }
 
-const delaysIn = ({ failover }: Cluster["spec"]): Pick<Intent, "catchUpDelayMs" | "drainDelayMs"> => ({
+const buildDelayIntent = ({
+  failover,
+}: DefaultedCluster["spec"]): Pick<ClusterIntent, "catchUpDelayMs" | "drainDelayMs"> => ({
   ...(failover.catchUpDelay !== undefined && { catchUpDelayMs: parseDurationMs(failover.catchUpDelay) }),
   ...(failover.drainDelay !== undefined && { drainDelayMs: parseDurationMs(failover.drainDelay) }),
 });
 
-const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy"> =>
+const buildAsyncIntent = ({ topology, failover }: DefaultedCluster["spec"]): Pick<ClusterIntent, "lossy"> =>
   topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};
 
 /** A group that is bootstrapped again is compared with `published`, so that it never opens with less data. */
-function groupIn(
-  { metadata, spec, status }: Cluster,
+function buildGroupIntent(
+  { metadata, spec, status }: DefaultedCluster,
   clusterId: string,
-): Pick<Intent, "published" | "consistency" | "writers"> {
+): Pick<ClusterIntent, "published" | "consistency" | "writers"> {
   if (spec.topology !== "group") return {};
   // Transactions from before a restore or recovery were deliberately discarded.
   const members = status?.clusterId === clusterId ? status.members : undefined;
@@ -133,26 +135,33 @@ function groupIn(
     ...(published !== undefined && { published }),
     ...(consistency && { consistency }),
     // Only a single-primary group can be made read-only in favour of another cluster.
-    ...(multiPrimary && !depositionOf({ metadata }) && !status?.replicaOf && { writers }),
+    ...(multiPrimary && !readForcedDemotion({ metadata }) && !status?.replicaOf && { writers }),
   };
 }
 
-const accessIn = ({ readOnly, rootAccess }: Cluster["spec"]): Pick<Intent, "readOnly" | "remoteRoot"> => ({
+const buildAccessIntent = ({
+  readOnly,
+  rootAccess,
+}: DefaultedCluster["spec"]): Pick<ClusterIntent, "readOnly" | "remoteRoot"> => ({
   ...(readOnly && { readOnly }),
   ...(rootAccess === "remote" && { remoteRoot: true }),
 });
 
-function logsIn(spec: Cluster["spec"]): Pick<Intent, "logs"> {
-  const logs = printedLogs(spec);
+function buildLogIntent(spec: DefaultedCluster["spec"]): Pick<ClusterIntent, "logs"> {
+  const logs = deriveLogOutputSettings(spec);
   return logs === undefined ? {} : { logs };
 }
 
-function fencedIn(cluster: Cluster): Pick<Intent, "fenced"> {
-  const fenced = Object.entries(fencesOf(cluster)).map(([name, { by, since }]) => ({ name, by, since }));
+function buildFencingIntent(cluster: DefaultedCluster): Pick<ClusterIntent, "fenced"> {
+  const fenced = Object.entries(readFencedInstances(cluster)).map(([name, { by, since }]) => ({
+    name,
+    by,
+    since,
+  }));
   return fenced.length === 0 ? {} : { fenced };
 }
 
-function wantedMember({ name, kind, group, delay }: SpecMember): WantedMember {
+function toIntentMember({ name, kind, group, delay }: DeclaredMember): DesiredMember {
   const delayMs = parseDurationMs(delay);
   return { name, role: kind, ...(kind === "learner" && { pool: group }), ...(delayMs > 0 && { delayMs }) };
 }
@@ -164,25 +173,28 @@ const AUTO_PURGE = "binlog_expire_logs_auto_purge";
  * Returns the member's dynamic options, sized for its pod's current memory. Purging is disabled while the
  * member retains binary logs for the archive (capabilities/backup/archive).
  */
-export function onlineConfigOf(cluster: Cluster, instance: ObservedInstance): Intent["onlineConfig"] {
+export function buildMemberOnlineConfig(
+  cluster: DefaultedCluster,
+  instance: ObservedInstance,
+): ClusterIntent["onlineConfig"] {
   const { name, kind, group, pod, sizing } = instance;
   if (kind === "witness") return {};
-  const present = pod?.memoryBytes ?? memoryBytes(groupCluster(cluster, group));
-  const online = onlineConfig(cluster.spec, memoryFor(sizing, present));
+  const present = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
+  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(sizing, present));
   // The option is always sent, because an omitted option keeps its previous value.
   const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
   const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
-  return { ...online, ...purges, ...closingOptions(cluster, instance) };
+  return { ...online, ...purges, ...getPreUpgradeOptions(cluster, instance) };
 }
 
 /**
  * Maps members to zones for `spec.failover.zones`. A member without a pod keeps its last known zone, so that
  * writes wait for its return instead of continuing because its zone was forgotten.
  */
-function zonesIn(
-  { spec, status }: Cluster,
+function buildZoneIntent(
+  { spec, status }: DefaultedCluster,
   instances: readonly Pick<ObservedInstance, "name" | "pod">[],
-): Pick<Intent, "zones"> {
+): Pick<ClusterIntent, "zones"> {
   const { zones: rule } = spec.failover;
   if (rule === undefined) return {};
   const known = instances.flatMap(({ name, pod }) => {

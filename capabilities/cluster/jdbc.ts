@@ -4,10 +4,10 @@
  * without `useSSL`. With `useSSL` it also verifies the host name, which an external certificate may not
  * contain.
  */
-const BOTH = "useSSL=true&permitMysqlScheme=true";
+const MARIADB_DRIVER_PARAMETERS = "useSSL=true&permitMysqlScheme=true";
 
-export const JDBC_TLS = {
+export const JDBC_TLS_PARAMETERS = {
   /** Verifies the certificate against the JVM's trust store. */
-  checked: `sslMode=VERIFY_CA&disableSslHostnameVerification=true&${BOTH}`,
-  unchecked: `sslMode=REQUIRED&trustServerCertificate=true&${BOTH}`,
+  checked: `sslMode=VERIFY_CA&disableSslHostnameVerification=true&${MARIADB_DRIVER_PARAMETERS}`,
+  unchecked: `sslMode=REQUIRED&trustServerCertificate=true&${MARIADB_DRIVER_PARAMETERS}`,
 } as const;

@@ -2,4 +2,4 @@
  * Enables TLS in mysql2 (Node.js), which does not use it by default. `uri` includes this only if the account
  * requires TLS, because PyMySQL and Django read the same URI and fail on unknown parameters.
  */
-export const NODE_TLS = `ssl=${encodeURIComponent(JSON.stringify({ rejectUnauthorized: false }))}`;
+export const MYSQL2_TLS_PARAMETER = `ssl=${encodeURIComponent(JSON.stringify({ rejectUnauthorized: false }))}`;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { member, sample } from "../../testkit/controller/fakes";
+import { buildSampleMemberStatus, buildSampleCluster } from "../../testkit/controller/fakes";
 import type { ObservedInstance } from "./instance";
-import { membersFrom, type Members } from "./members/members";
-import { neededFor } from "./onlyCopy";
+import { buildClusterMembers, type ClusterMembers } from "./members/members";
+import { findPodDeletionBlocker } from "./onlyCopy";
 
 const VOTERS = ["shop-0.1", "shop-1.1", "shop-2.1"];
 const configuration = { term: 1, version: 1, voters: VOTERS, witnesses: [], k: 1 };
@@ -15,16 +15,18 @@ const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance =>
   wanted: true,
   pod,
   volumeDeleted: true,
-  member: name === "shop-0" ? member(name, leads) : member(name),
+  member: name === "shop-0" ? buildSampleMemberStatus(name, leads) : buildSampleMemberStatus(name),
 }));
-const led = membersFrom(sample(), instances);
-const leaderless = membersFrom(
-  sample(),
-  instances.map((one) => ({ ...one, member: member(one.name) })),
+const led = buildClusterMembers(buildSampleCluster(), instances);
+const leaderless = buildClusterMembers(
+  buildSampleCluster(),
+  instances.map((one) => ({ ...one, member: buildSampleMemberStatus(one.name) })),
 );
 const named = (name: string): ObservedInstance => instances.find((one) => one.name === name)!;
 
-test.each<[string, string, readonly [Members, Parameters<typeof neededFor>[2]?], string?]>([
+test.each<
+  [string, string, readonly [ClusterMembers, Parameters<typeof findPodDeletionBlocker>[2]?], string?]
+>([
   ["allows deleting the pod of a replica whose data the others hold", "shop-1", [led]],
   ["keeps the primary's pod", "shop-0", [led], "a switchover away from shop-0"],
   [
@@ -45,7 +47,7 @@ test.each<[string, string, readonly [Members, Parameters<typeof neededFor>[2]?],
     [led, { name: "back", keptOn: "shop-2" }],
   ],
 ])("%s", (_, name, others, why) => {
-  const found = neededFor(named(name), ...others);
+  const found = findPodDeletionBlocker(named(name), ...others);
   if (why === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(new RegExp(`^${why}`));
 });

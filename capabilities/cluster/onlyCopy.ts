@@ -3,14 +3,14 @@
  * members could not restore the data and the vote. This applies to deleted volumes
  * (instances/deletedVolumes.ts) and emptyDir storage (instances/podData.ts).
  */
-import { toleratedLosses } from "../../api/plan/quorum";
+import { countToleratedFailures } from "../../api/plan/quorum";
 import type { ObservedInstance } from "./instance";
-import type { Members } from "./members/members";
+import type { ClusterMembers } from "./members/members";
 
 /** Returns a `waitsFor` phrase, or undefined if the pod can be deleted. */
-export function neededFor(
+export function findPodDeletionBlocker(
   instance: Pick<ObservedInstance, "name" | "kind" | "member" | "volumeDeleted" | "dataInPod">,
-  members: Members,
+  members: ClusterMembers,
   /** A restore that has not been concluded, and the instance that holds the pre-restore data. */
   exchange?: { readonly name: string; readonly keptOn?: string },
 ): string | undefined {
@@ -23,16 +23,18 @@ export function neededFor(
   const why = dataInPod ? "whose data is in an emptyDir volume" : "whose volume will be deleted with its pod";
   if (members.leader === undefined) return `a primary to be elected before restarting ${name}, ${why}`;
   if (members.leader.name === name) return `a switchover away from ${name}, ${why}`;
-  return members.mayLose(instance)
+  return members.canTolerateLossOf(instance)
     ? undefined
     : `enough healthy voters to keep quorum without ${name}, ${why}`;
 }
 
 /** Counts the voters in the spec, because the live count drops briefly while one is unavailable. */
-const isReplaceable = ({ kind }: Pick<ObservedInstance, "kind">, { all }: Members): boolean =>
-  kind === "learner" || toleratedLosses(all.filter((one) => one.kind !== "learner").length) > 0;
+const isReplaceable = ({ kind }: Pick<ObservedInstance, "kind">, { all }: ClusterMembers): boolean =>
+  kind === "learner" || countToleratedFailures(all.filter((one) => one.kind !== "learner").length) > 0;
 
 /** Returns the voters that would lose their data or vote if their pods were deleted. */
-export function votersOnDeletedVolumes(instances: readonly ObservedInstance[]): readonly ObservedInstance[] {
+export function listVotersOnDeletedVolumes(
+  instances: readonly ObservedInstance[],
+): readonly ObservedInstance[] {
   return instances.filter(({ kind, volumeDeleted }) => kind !== "learner" && volumeDeleted === true);
 }

@@ -3,40 +3,43 @@
  * any time, so each line is validated by the rules for `spec.config`. An invalid line is ignored and
  * reported, and a missing file changes nothing.
  */
-import { VOTERS } from "../../api/kinds/members";
+import { INSTANCES_GROUP } from "../../api/kinds/members";
 import { LABEL } from "../../api/kinds/labels";
-import type { MySQLCluster, OptionValue } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import type { Problem } from "../../api/kinds/problem";
-import { textOf } from "../../api/mysql/fileText";
-import { FIXED_OPTIONS, fixedValue } from "../../api/mysql/fixedOptions";
-import { parseOptionFile, type FileOption } from "../../api/mysql/optionFile";
-import { bareOption } from "../../api/mysql/options";
-import { seriesOf } from "../../api/mysql/versions";
+import type { MySQLCluster, MysqlOptionValue } from "../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../api/kinds/names";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { decodeTextFile } from "../../api/mysql/fileText";
+import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../api/mysql/fixedOptions";
+import { parseOptionFile, type OptionFileEntry } from "../../api/mysql/optionFile";
+import { toBareOptionName } from "../../api/mysql/options";
+import { getMysqlSeriesName } from "../../api/mysql/versions";
 import type { KubeObject, Secret, StatefulSet } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import type { Cluster, FilesTold } from "./cluster";
-import { FILE_OPTIONS } from "./configFiles";
-import { parseOptions, STARTED_WITH } from "./optionChanges";
+import type { KubeClient } from "../../kube/port";
+import type { DefaultedCluster, OptionFileReport } from "./cluster";
+import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./optionChanges";
 
-type Values = Readonly<Record<string, OptionValue>>;
-type Source = NonNullable<Cluster["spec"]["configFrom"]>[number];
+type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
+type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
 
 /** Both properties are absent if the spec names no file. */
-export type FoundOptions = { readonly options?: Values; readonly told?: FilesTold };
+export type LoadedFileOptions = { readonly options?: OptionValues; readonly told?: OptionFileReport };
 
-export interface OptionRules {
-  readonly kube: Pick<Kube, "get" | "list">;
-  readonly rules: (cluster: MySQLCluster) => readonly Problem[];
+export interface OptionFileDependencies {
+  readonly kube: Pick<KubeClient, "get" | "list">;
+  readonly rules: (cluster: MySQLCluster) => readonly ValidationProblem[];
 }
 
-interface Text {
+interface OptionFileText {
   /** For example "ConfigMap tuning, my.cnf". */
   readonly title: string;
   readonly text: string;
 }
 
-export const withFileOptions = (cluster: Cluster, { options, told }: FoundOptions): Cluster =>
+export const withFileOptions = (
+  cluster: DefaultedCluster,
+  { options, told }: LoadedFileOptions,
+): DefaultedCluster =>
   options === undefined
     ? cluster
     : { ...cluster, spec: { ...cluster.spec, fileOptions: options }, ...(told && { files: told }) };
@@ -46,28 +49,28 @@ export const withFileOptions = (cluster: Cluster, { options, told }: FoundOption
  * because some options cannot be changed once the data directory is initialised.
  */
 export async function readOptionFiles(
-  ports: OptionRules,
-  cluster: Cluster,
-): Promise<FoundOptions | { readonly error: string }> {
+  ports: OptionFileDependencies,
+  cluster: DefaultedCluster,
+): Promise<LoadedFileOptions | { readonly error: string }> {
   const { configFrom = [] } = cluster.spec;
   if (configFrom.length === 0) return {};
-  const found = await Promise.all(configFrom.map((source) => textsOf(ports.kube, cluster, source)));
+  const found = await Promise.all(configFrom.map((source) => readSourceFiles(ports.kube, cluster, source)));
   const missing = found.flatMap((one) => ("missing" in one ? [one.missing] : []));
   const { name, namespace } = cluster.metadata;
   if (missing.length > 0) {
-    const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: names.configMap(name) };
+    const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
     const own = await ports.kube.get<ConfigMap>(ref);
     if (!own)
       return {
         error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
       };
-    const options = (parseOptions(own.data?.[FILE_OPTIONS]) ?? {}) as Values;
-    const way =
+    const options = (parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]) ?? {}) as OptionValues;
+    const remedy =
       "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
-    return { options, told: { left: [`${missing.join("; ")}: ${way}`], others: [] } };
+    return { options, told: { left: [`${missing.join("; ")}: ${remedy}`], others: [] } };
   }
-  const before = await startedWith(ports.kube, cluster);
-  return judged(ports.rules, {
+  const before = await readStartupOptions(ports.kube, cluster);
+  return validateOptionFiles(ports.rules, {
     cluster,
     before,
     texts: found.flatMap((one) => ("texts" in one ? one.texts : [])),
@@ -80,15 +83,15 @@ interface ConfigMap extends KubeObject {
   readonly binaryData?: Readonly<Record<string, string>>;
 }
 
-async function textsOf(
-  kube: Pick<Kube, "get">,
-  { metadata: { namespace } }: Cluster,
-  { configMap, secret = "", key }: Source,
-): Promise<{ readonly texts: readonly Text[] } | { readonly missing: string }> {
+async function readSourceFiles(
+  kube: Pick<KubeClient, "get">,
+  { metadata: { namespace } }: DefaultedCluster,
+  { configMap, secret = "", key }: OptionFileSource,
+): Promise<{ readonly texts: readonly OptionFileText[] } | { readonly missing: string }> {
   const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
   const found = await kube.get<ConfigMap | Secret>({ apiVersion: "v1", kind, namespace, name });
   if (!found) return { missing: `${kind} ${name} does not exist` };
-  const bytes = (text: string): string => textOf(Buffer.from(text, "base64"));
+  const bytes = (text: string): string => decodeTextFile(Buffer.from(text, "base64"));
   const plain = kind === "Secret" ? {} : found.data;
   const encoded = kind === "Secret" ? found.data : (found as ConfigMap).binaryData;
   const texts = [
@@ -101,74 +104,81 @@ async function textsOf(
 }
 
 /** Returns the instances' startup options, or undefined if no StatefulSet exists yet. */
-async function startedWith(kube: Pick<Kube, "list">, { metadata }: Cluster): Promise<Values | undefined> {
+async function readStartupOptions(
+  kube: Pick<KubeClient, "list">,
+  { metadata }: DefaultedCluster,
+): Promise<OptionValues | undefined> {
   const labels = { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" };
   const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: metadata.namespace };
   const sets = await kube.list<StatefulSet>({ ...kind, labels });
-  const own = sets.find((set) => (set.metadata.labels?.[LABEL.pool] ?? VOTERS) === VOTERS);
-  return parseOptions(own?.spec?.template.metadata?.annotations?.[STARTED_WITH]);
+  const own = sets.find((set) => (set.metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP) === INSTANCES_GROUP);
+  return parseOptionsJson(own?.spec?.template.metadata?.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
 }
 
-interface Judged {
-  readonly cluster: Cluster;
-  readonly before: Values | undefined;
-  readonly texts: readonly Text[];
+interface OptionFileInput {
+  readonly cluster: DefaultedCluster;
+  readonly before: OptionValues | undefined;
+  readonly texts: readonly OptionFileText[];
 }
 
-interface Placed extends FileOption {
+interface LocatedOption extends OptionFileEntry {
   readonly title: string;
 }
 
 /** Returns the valid options, and a report on the ignored lines. */
-export function judged(
-  rules: OptionRules["rules"],
-  { cluster, before, texts }: Judged,
-): Required<FoundOptions> {
+export function validateOptionFiles(
+  rules: OptionFileDependencies["rules"],
+  { cluster, before, texts }: OptionFileInput,
+): Required<LoadedFileOptions> {
   const read = texts.map(({ title, text }) => ({
     title,
-    ...parseOptionFile(text, seriesOf(cluster.spec.version)),
+    ...parseOptionFile(text, getMysqlSeriesName(cluster.spec.version)),
   }));
-  const own = new Set(Object.keys(cluster.spec.config ?? {}).map(bareOption));
+  const own = new Set(Object.keys(cluster.spec.config ?? {}).map(toBareOptionName));
   // The last occurrence of an option wins, however its name is spelled.
-  const placed = new Map(
+  const optionsByName = new Map(
     read.flatMap(({ title, options }) =>
-      options.map((option): [string, Placed] => [bareOption(option.name), { title, ...option }]),
+      options.map((option): [string, LocatedOption] => [toBareOptionName(option.name), { title, ...option }]),
     ),
   );
-  for (const name of own) placed.delete(name);
-  const refused = refusals(rules, cluster, placed);
-  const kept = before ? fixed(before, placed, own) : new Map<string, OptionValue | undefined>();
+  for (const name of own) optionsByName.delete(name);
+  const refused = findRejectedOptions(rules, cluster, optionsByName);
+  const kept = before
+    ? findChangedImmutableOptions(before, optionsByName, own)
+    : new Map<string, MysqlOptionValue | undefined>();
   const lines = [
     ...read.flatMap(({ title, left }) =>
       left.map(({ line, name, why }) => ({ title, line, why: `${name} ${why}.` })),
     ),
     ...[...refused].map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
     ...[...kept.keys()].flatMap((name) => {
-      const one = placed.get(name);
+      const one = optionsByName.get(name);
       return one
         ? [{ ...one, why: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
         : [];
     }),
   ];
-  const taken = [...placed.values()].filter((one) => !refused.has(one) && !kept.has(bareOption(one.name)));
+  const taken = [...optionsByName.values()].filter(
+    (one) => !refused.has(one) && !kept.has(toBareOptionName(one.name)),
+  );
   const stay = [...kept].flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
   return {
     options: Object.fromEntries([...taken.map(({ name, value }) => [name, value] as const), ...stay]),
-    told: { left: sentences(lines), others: read.flatMap(otherGroups) },
+    told: { left: formatIgnoredLines(lines), others: read.flatMap(describeIgnoredGroups) },
   };
 }
 
 /** One error can hide or cause another, so validation is repeated without the rejected options. */
-const ROUNDS = 3;
+const MAX_VALIDATION_ROUNDS = 3;
 
-function refusals(
-  rules: OptionRules["rules"],
-  cluster: Cluster,
-  placed: ReadonlyMap<string, Placed>,
-): ReadonlyMap<Placed, string> {
-  const refused = new Map<Placed, string>();
-  for (let round = 0; round < ROUNDS; round += 1) {
-    const left = [...placed.values()].filter((one) => !refused.has(one));
+function findRejectedOptions(
+  rules: OptionFileDependencies["rules"],
+  cluster: DefaultedCluster,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
+): ReadonlyMap<LocatedOption, string> {
+  const refused = new Map<LocatedOption, string>();
+  for (let round = 0; round < MAX_VALIDATION_ROUNDS; round += 1) {
+    const left = [...optionsByName.values()].filter((one) => !refused.has(one));
     const options = Object.fromEntries(left.map(({ name, value }) => [name, value]));
     const { configFrom: _, ...spec } = cluster.spec;
     const found = rules({ ...cluster, spec: { ...spec, config: { ...options, ...spec.config } } });
@@ -183,20 +193,22 @@ function refusals(
 }
 
 /** Returns the immutable options that the files would change, with their original values. */
-function fixed(
-  before: Values,
-  placed: ReadonlyMap<string, Placed>,
+function findChangedImmutableOptions(
+  before: OptionValues,
+  optionsByName: ReadonlyMap<string, LocatedOption>,
   own: ReadonlySet<string>,
-): Map<string, OptionValue | undefined> {
-  const differing = Object.entries(FIXED_OPTIONS).filter(([name, standard]) => {
-    const [was, is] = [before[name], placed.get(name)?.value].map((one) => fixedValue(one ?? standard));
+): Map<string, MysqlOptionValue | undefined> {
+  const differing = Object.entries(INIT_ONLY_OPTIONS).filter(([name, standard]) => {
+    const [was, is] = [before[name], optionsByName.get(name)?.value].map((one) =>
+      normaliseInitOnlyValue(one ?? standard),
+    );
     return !own.has(name) && was !== is;
   });
   return new Map(differing.map(([name]) => [name, before[name]]));
 }
 
 /** Returns one message per file, with its lines in order. */
-function sentences(
+function formatIgnoredLines(
   lines: readonly { readonly title: string; readonly line: number; readonly why: string }[],
 ): string[] {
   const titles = [...new Set(lines.map(({ title }) => title))];
@@ -206,7 +218,7 @@ function sentences(
   });
 }
 
-function otherGroups({
+function describeIgnoredGroups({
   title,
   others,
 }: {

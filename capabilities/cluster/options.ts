@@ -1,9 +1,13 @@
 /**
  * Renders my.cnf from the options of api/plan/effectiveOptions.ts. The agent appends its reserved options.
  */
-import type { Options } from "../../api/plan/effectiveOptions";
+import type { MyCnfOptions } from "../../api/plan/effectiveOptions";
 
-export { effective, sqlValue, type Options } from "../../api/plan/effectiveOptions";
+export {
+  computeEffectiveOptions,
+  toSetGlobalValue,
+  type MyCnfOptions,
+} from "../../api/plan/effectiveOptions";
 
 /**
  * Options that some builds of mysqld lack; the official image has no NUMA support. With the `loose_` prefix,
@@ -17,7 +21,7 @@ const nameInFile = (name: string): string => (BUILD_DEPENDENT_OPTIONS.has(name) 
  * A line break in a value would inject another option. Admission rejects such values, and they are truncated
  * here too.
  */
-export function myCnf(options: Options): string {
+export function renderMyCnf(options: MyCnfOptions): string {
   const lines = Object.entries(options).map(
     ([name, value]) => `${nameInFile(name)} = ${value.split(/[\r\n]/)[0] ?? ""}`,
   );

@@ -6,12 +6,12 @@ const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 const DIGITS = "23456789";
 /** These symbols need no escaping in a URL, a shell or an option file. */
 const SYMBOLS = "-_";
-const LENGTH = 24;
+const DEFAULT_LENGTH = 24;
 
 /**
  * 24 characters give 141 bits. The first is a letter, because "-x" would be parsed as a command-line flag.
  */
-export function makePassword({ length = LENGTH, symbols = SYMBOLS } = {}): string {
+export function generatePassword({ length = DEFAULT_LENGTH, symbols = SYMBOLS } = {}): string {
   const pick = (alphabet: string) => alphabet.charAt(randomInt(alphabet.length));
   const all = LETTERS + DIGITS + symbols;
   return pick(LETTERS) + Array.from({ length: length - 1 }, () => pick(all)).join("");
@@ -21,11 +21,11 @@ export function makePassword({ length = LENGTH, symbols = SYMBOLS } = {}): strin
  * Follows `spec.passwords`. Not for the agents' own password, because MySQL limits a replication password to
  * 32 characters.
  */
-export function passwordMaker(passwords: MySQLClusterSpec["passwords"]): () => string {
-  const { length = LENGTH, symbols, policy } = passwords ?? {};
+export function createPasswordGenerator(passwords: MySQLClusterSpec["passwords"]): () => string {
+  const { length = DEFAULT_LENGTH, symbols, policy } = passwords ?? {};
   const wanted = {
     length: Math.max(length, policy?.minLength ?? 0),
     ...(symbols !== undefined && { symbols }),
   };
-  return () => makePassword(wanted);
+  return () => generatePassword(wanted);
 }

@@ -1,7 +1,7 @@
 /** Determines from a pod's status why it is not running. */
 import type { V1Pod } from "@kubernetes/client-node";
 
-export interface PodTrouble {
+export interface PodProblem {
   /** A Stalled reason (Unschedulable, ImagePull or SecretIncomplete), or else the reason from Kubernetes. */
   readonly reason: string;
   readonly message: string;
@@ -9,16 +9,16 @@ export interface PodTrouble {
   readonly container?: string;
 }
 
-const PASSING = new Set(["ContainerCreating", "PodInitializing"]);
+const TRANSIENT_WAITING_REASONS = new Set(["ContainerCreating", "PodInitializing"]);
 
-export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
+export function findPodProblem(pod: Pick<V1Pod, "status">): PodProblem | undefined {
   const { conditions = [], containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const scheduled = conditions.find(({ type }) => type === "PodScheduled");
   if (scheduled?.status === "False")
     return { reason: "Unschedulable", message: scheduled.message ?? "no suitable node is available" };
   const waiting = [...initContainerStatuses, ...containerStatuses]
     .map(({ name, state }) => ({ container: name, ...state?.waiting }))
-    .find(({ reason }) => reason !== undefined && !PASSING.has(reason));
+    .find(({ reason }) => reason !== undefined && !TRANSIENT_WAITING_REASONS.has(reason));
   if (waiting?.reason === undefined) return undefined;
   const { container } = waiting;
   const message = waiting.message ?? waiting.reason;

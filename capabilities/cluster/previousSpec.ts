@@ -4,20 +4,20 @@
  * rule. They either cannot be reconstructed or are protected otherwise (only the Raft leader removes voters).
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { VOTERS } from "../../api/kinds/members";
-import { names } from "../../api/kinds/names";
-import { bareOption } from "../../api/mysql/options";
-import { withDefaults, type MySQLCluster, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { INSTANCES_GROUP } from "../../api/kinds/members";
+import { resourceNames } from "../../api/kinds/names";
+import { toBareOptionName } from "../../api/mysql/options";
+import { applyClusterDefaults, type MySQLCluster, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../api/kinds/quantity";
-import { parseVersion } from "../../api/mysql/versions";
-import { parseOptions, STARTED_WITH } from "./optionChanges";
-import type { Settings } from "./settings";
+import { parseMysqlVersion } from "../../api/mysql/versions";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./optionChanges";
+import type { ControllerSettings } from "./settings";
 import type { KubeObject, StatefulSet } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
+import type { KubeClient } from "../../kube/port";
 
 /** Returns the cluster as it was when its StatefulSets were applied, or undefined if there are none. */
-export async function readPrevious(
-  { kube, settings }: { readonly kube: Kube; readonly settings: Pick<Settings, "images"> },
+export async function readPreviousCluster(
+  { kube, settings }: { readonly kube: KubeClient; readonly settings: Pick<ControllerSettings, "images"> },
   cluster: MySQLCluster,
 ): Promise<MySQLCluster | undefined> {
   const { name, namespace } = cluster.metadata;
@@ -28,46 +28,52 @@ export async function readPrevious(
     kube.list<StatefulSet>({ ...kind, labels }),
     kube.list<KubeObject>({ ...volumes, labels: { [LABEL.cluster]: name } }),
   ]);
-  return previousOf(cluster, { sets, claims }, settings.images.engine);
+  return reconstructPreviousCluster(cluster, { sets, claims }, settings.images.engine);
 }
 
-export interface MadeOfIt {
+export interface ExistingClusterObjects {
   readonly sets: readonly StatefulSet[];
   readonly claims: readonly KubeObject[];
 }
 
 /** The MySQL version is inferred only from images in `repository`, whose tags are versions. */
-export function previousOf(
+export function reconstructPreviousCluster(
   next: MySQLCluster,
-  { sets, claims }: MadeOfIt,
+  { sets, claims }: ExistingClusterObjects,
   repository: string,
 ): MySQLCluster | undefined {
   const byName = [...sets].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const others = new Set(
+  const overridden = new Set(
     (next.spec.overrides ?? []).flatMap(({ ordinals, storage }) =>
-      storage === undefined ? [] : ordinals.map((ordinal) => names.instance(next.metadata.name, ordinal)),
+      storage === undefined
+        ? []
+        : ordinals.map((ordinal) => resourceNames.instance(next.metadata.name, ordinal)),
     ),
   );
   // An instance with a storage override is not representative of its group.
-  const of = (group: string) =>
+  const findGroupSet = (group: string) =>
     byName.find(
-      ({ metadata }) => (metadata.labels?.[LABEL.pool] ?? VOTERS) === group && !others.has(metadata.name),
+      ({ metadata }) =>
+        (metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP) === group && !overridden.has(metadata.name),
     );
-  const set = of(VOTERS);
+  const set = findGroupSet(INSTANCES_GROUP);
   if (!set) return undefined;
   const pools = (next.spec.readReplicas ?? []).flatMap((pool) => {
-    const own = of(pool.name);
-    const size = pool.storage?.size ?? withDefaults(next.spec).storage.size;
-    return own ? [{ ...pool, storage: { ...pool.storage, ...volumeOf(own, claims, size) } }] : [];
+    const own = findGroupSet(pool.name);
+    const size = pool.storage?.size ?? applyClusterDefaults(next.spec).storage.size;
+    return own ? [{ ...pool, storage: { ...pool.storage, ...inferStorage(own, claims, size) } }] : [];
   });
   // An explicit image need not match `spec.version`.
-  const version = next.spec.image === undefined ? versionOf(set, repository) : undefined;
+  const version = next.spec.image === undefined ? inferVersion(set, repository) : undefined;
   const spec: MySQLClusterSpec = {
     ...next.spec,
     ...(version !== undefined && { version }),
-    storage: { ...next.spec.storage, ...volumeOf(set, claims, withDefaults(next.spec).storage.size) },
+    storage: {
+      ...next.spec.storage,
+      ...inferStorage(set, claims, applyClusterDefaults(next.spec).storage.size),
+    },
     ...(next.spec.readReplicas && { readReplicas: pools }),
-    ...configOf(next.spec, set),
+    ...inferConfig(next.spec, set),
   };
   return { ...next, spec };
 }
@@ -77,7 +83,7 @@ export function previousOf(
  * (storage/shrink.ts), or else from the template. A template larger than the current request is ignored,
  * because autoGrow may have enlarged it. Returns nothing if the StatefulSet has no usable template.
  */
-function volumeOf(
+function inferStorage(
   { metadata, spec }: StatefulSet,
   claims: readonly KubeObject[],
   wanted: string | number,
@@ -85,26 +91,26 @@ function volumeOf(
   const template = spec?.volumeClaimTemplates?.[0]?.spec;
   const size = template?.resources?.requests?.["storage"];
   if (template === undefined || size === undefined) return {};
-  const claim = claims.find((one) => one.metadata.name === names.dataVolume(metadata.name));
+  const claim = claims.find((one) => one.metadata.name === resourceNames.dataVolume(metadata.name));
   const noted = claim?.metadata.annotations?.[ANNOTATION.specSize];
   const isLarger = parseQuantity(size) > parseQuantity(wanted);
   return { size: noted ?? (isLarger ? wanted : size), storageClass: template.storageClassName };
 }
 
-function versionOf({ spec }: StatefulSet, repository: string): string | undefined {
+function inferVersion({ spec }: StatefulSet, repository: string): string | undefined {
   const image = spec?.template.spec?.containers.find(({ name }) => name === "mysql")?.image ?? "";
   const tag = image.startsWith(`${repository}:`) ? image.slice(repository.length + 1) : "";
-  return parseVersion(tag) && tag;
+  return parseMysqlVersion(tag) && tag;
 }
 
 /** Reconstructs only lower_case_table_names, which cannot be changed after creation. */
-function configOf(
+function inferConfig(
   { config = {} }: MySQLClusterSpec,
   { spec }: StatefulSet,
 ): Pick<MySQLClusterSpec, "config"> {
-  const started = parseOptions(spec?.template.metadata?.annotations?.[STARTED_WITH]);
+  const started = parseOptionsJson(spec?.template.metadata?.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
   if (started === undefined) return {};
-  const isFixed = ([key]: readonly [string, unknown]) => bareOption(key) === "lower_case_table_names";
+  const isFixed = ([key]: readonly [string, unknown]) => toBareOptionName(key) === "lower_case_table_names";
   const others = Object.entries(config).filter((entry) => !isFixed(entry));
   return { config: Object.fromEntries([...others, ...Object.entries(started).filter(isFixed)]) };
 }

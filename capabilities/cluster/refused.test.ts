@@ -4,15 +4,22 @@
  */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { FakeKube, sample } from "../../testkit/controller/fakes";
-import { PlayedCluster, portsOf, VOTERS } from "../../testkit/controller/playedCluster";
-import { KubeError, type Kube } from "../../kube/port";
-import type { KubeObject, Ref } from "../../kube/objects";
+import { FakeKube, buildSampleCluster } from "../../testkit/controller/fakes";
+import {
+  ClusterTestHarness,
+  createFakeControllerDependencies,
+  SAMPLE_VOTER_NAMES,
+} from "../../testkit/controller/playedCluster";
+import { KubeError, type KubeClient } from "../../kube/port";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
 
-type Why = readonly [status: number, reason: string];
+type Rejection = readonly [status: number, reason: string];
 
-const QUOTA: Why = [403, "exceeded quota: all, requested: count/x=1, used: count/x=9, limited: count/x=9"];
-const REASONS: Readonly<Record<string, Why>> = {
+const QUOTA: Rejection = [
+  403,
+  "exceeded quota: all, requested: count/x=1, used: count/x=9, limited: count/x=9",
+];
+const REASONS: Readonly<Record<string, Rejection>> = {
   RBAC: [403, 'User "porpoise" cannot patch this resource'],
   validation: [422, "spec.x: Invalid value: must be another"],
   "a quota": QUOTA,
@@ -21,29 +28,29 @@ const REASONS: Readonly<Record<string, Why>> = {
 };
 
 /** Rejects writes of one kind once `refuse` has been called. */
-class World extends PlayedCluster {
-  private refused: { readonly kind: string; readonly why: Why } | undefined;
+class RejectingCluster extends ClusterTestHarness {
+  private refused: { readonly kind: string; readonly why: Rejection } | undefined;
 
   constructor() {
     super();
     const { kube } = this;
-    const pass = (verb: string, { kind }: Pick<Ref, "kind">): void => {
+    const pass = (verb: string, { kind }: Pick<KubeObjectRef, "kind">): void => {
       if (this.refused?.kind !== kind) return;
       const [status, reason] = this.refused.why;
       throw new KubeError(status, `${verb} ${kind}`, reason);
     };
-    const guarded: Kube = Object.assign(Object.create(kube) as FakeKube, {
+    const guarded: KubeClient = Object.assign(Object.create(kube) as FakeKube, {
       apply: async <T extends KubeObject>(object: T) => (pass("apply", object), kube.apply(object)),
       create: async (object: KubeObject) => (pass("create", object), kube.create(object)),
-      patch: async <T extends KubeObject>(ref: Ref, change: object) => (
+      patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) => (
         pass("patch", ref),
         kube.patch<T>(ref, change)
       ),
     });
-    this.ports = portsOf(guarded as FakeKube, this.agents, () => this.nowMs);
+    this.ports = createFakeControllerDependencies(guarded as FakeKube, this.agents, () => this.nowMs);
   }
 
-  refuse(kind: string, why: Why): void {
+  refuse(kind: string, why: Rejection): void {
     this.refused = { kind, why };
   }
 
@@ -60,8 +67,8 @@ const KINDS = [
 ];
 
 test("the rejection cases cover every kind that a cluster owns", async () => {
-  const w = new World();
-  await w.ready(SPEC);
+  const w = new RejectingCluster();
+  await w.createReadyCluster(SPEC);
   const made = [...w.kube.objects.values()].map(({ kind }) => kind);
   const others = ["MySQLCluster", "Event", "Pod", "EndpointSlice"];
   expect([...new Set(made)].filter((kind) => !others.includes(kind)).sort()).toEqual([...KINDS].sort());
@@ -71,13 +78,13 @@ const cases = KINDS.flatMap((kind) => Object.entries(REASONS).map(([name, why]) 
 
 describe.each(cases)("$kind rejected by $name", ({ kind, why }) => {
   test("a running cluster still applies other changes and deletions, and reports the reason once", async () => {
-    const w = new World();
-    await w.ready(SPEC);
+    const w = new RejectingCluster();
+    await w.createReadyCluster(SPEC);
     w.refuse(kind, why);
     // Every owned object is changed or has been deleted, and the pool is removed.
     w.kube.objects.delete("Secret retail/shop-app");
-    w.change({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
-    w.serve(VOTERS);
+    w.applySpec({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.runs(4);
     const made = w.kube.all("PodDisruptionBudget").concat(w.kube.all("ConfigMap"), w.kube.all("Service"));
     const unchanged = made.filter((one) => one.kind !== kind && one.metadata.labels?.["team"] !== "retail");
@@ -94,8 +101,8 @@ describe.each(cases)("$kind rejected by $name", ({ kind, why }) => {
 test.each(KINDS)(
   "keeps the status and reports any failed read when the controller may not list %s",
   async (kind) => {
-    const w = new World();
-    await w.ready(SPEC);
+    const w = new RejectingCluster();
+    await w.createReadyCluster(SPEC);
     const list = w.kube.list.bind(w.kube);
     w.kube.list = async (query) => {
       if (query.kind === kind) throw new KubeError(403, `list ${kind}`, "no right to it");
@@ -110,8 +117,8 @@ test.each(KINDS)(
 
 describe.each(KINDS)("a new cluster whose %s is rejected", (kind) => {
   test("reports the rejection and creates the objects that do not depend on it", async () => {
-    const w = new World();
-    w.kube.put(sample(SPEC));
+    const w = new RejectingCluster();
+    w.kube.put(buildSampleCluster(SPEC));
     w.refuse(kind, QUOTA);
     await w.runs(2);
     const isMade = (one: string): boolean => w.kube.all(one).length > 0;
@@ -130,10 +137,10 @@ const OPTIONAL: MySQLClusterSpec = {
 test.each(["Certificate", "Deployment"])(
   "reports a rejected %s without blocking other changes",
   async (kind) => {
-    const w = new World();
-    await w.ready();
+    const w = new RejectingCluster();
+    await w.createReadyCluster();
     w.refuse(kind, QUOTA);
-    w.change({ ...OPTIONAL, inheritedMetadata: { labels: { team: "retail" } } });
+    w.applySpec({ ...OPTIONAL, inheritedMetadata: { labels: { team: "retail" } } });
     await w.runs(4);
     expect(w.kube.all(kind)).toEqual([]);
     const services = w.kube.all("Service").map(({ metadata }) => metadata.labels?.["team"]);

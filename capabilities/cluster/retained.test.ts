@@ -1,13 +1,18 @@
 /** Tests what a deletion retains, and recreating a cluster over retained volumes. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { isBehind } from "./intent";
-import { reconcile } from "../run/reconcile";
-import { FakeAgents, FakeKube, member, sample } from "../../testkit/controller/fakes";
-import { valueOf } from "./secrets";
-import { portsOf } from "../../testkit/controller/playedCluster";
+import { hasOutdatedIntent } from "./intent";
+import { reconcileCluster } from "../run/reconcile";
+import {
+  FakeAgents,
+  FakeKube,
+  buildSampleMemberStatus,
+  buildSampleCluster,
+} from "../../testkit/controller/fakes";
+import { decodeSecretValue } from "./secrets";
+import { createFakeControllerDependencies } from "../../testkit/controller/playedCluster";
 import type { Secret } from "../../kube/objects";
-import type { Ports } from "../run/ports";
+import type { ReconcileDependencies } from "../run/ports";
 
 const KEY = "retail/shop";
 const CLUSTER = "MySQLCluster retail/shop";
@@ -17,32 +22,32 @@ const SECOND = { uid: "uid-2", creationTimestamp: "2026-11-22T00:00:00Z" };
 
 let kube: FakeKube;
 let agents: FakeAgents;
-let ports: Ports;
+let ports: ReconcileDependencies;
 let nowMs: number;
 
 beforeEach(() => {
   kube = new FakeKube();
   agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports = portsOf(kube, agents, () => nowMs);
+  ports = createFakeControllerDependencies(kube, agents, () => nowMs);
 });
 
 const cluster = () => kube.find<MySQLCluster>(CLUSTER);
 const secret = (name: string) => kube.find<Secret>(`Secret retail/${name}`);
-const idOf = () => cluster()?.metadata.annotations?.[ID];
+const getClusterId = () => cluster()?.metadata.annotations?.[ID];
 const secretNames = () =>
   kube
     .all("Secret")
     .map(({ metadata }) => metadata.name)
     .sort();
 const passwords = () =>
-  ["shop-system", "shop-root", "shop-app"].map((name) => valueOf(secret(name), "password"));
+  ["shop-system", "shop-root", "shop-app"].map((name) => decodeSecretValue(secret(name), "password"));
 const intents = () => [...agents.intents.values()].flat();
 const lastEvent = () => (kube.all("Event").at(-1) as unknown as { message: string }).message;
 const message = (type: string) => cluster()?.status?.conditions?.find((one) => one.type === type)?.message;
 
 /** Simulates Kubernetes: gives every StatefulSet a pod, a volume and a responding agent. */
-function run(primary?: string): void {
+function startPods(primary?: string): void {
   const labels = (name: string) => ({ "porpoise.dev/cluster": "shop", "porpoise.dev/instance": name });
   for (const { metadata } of kube.all("StatefulSet")) {
     const place = { namespace: "retail", labels: { ...labels(metadata.name), ...metadata.labels } };
@@ -56,24 +61,27 @@ function run(primary?: string): void {
     const claim = { ...place, name: `data-${metadata.name}-0` };
     kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim });
     const role = metadata.name === primary ? "primary" : "replica";
-    agents.members.set(metadata.name, member(metadata.name, { role, clusterId: idOf() }));
+    agents.members.set(
+      metadata.name,
+      buildSampleMemberStatus(metadata.name, { role, clusterId: getClusterId() }),
+    );
   }
 }
 
-async function make(spec: MySQLCluster["spec"] = {}): Promise<void> {
-  kube.put(sample(spec));
-  await reconcile(ports, KEY);
-  run("shop-0");
-  await reconcile(ports, KEY);
+async function createCluster(spec: MySQLCluster["spec"] = {}): Promise<void> {
+  kube.put(buildSampleCluster(spec));
+  await reconcileCluster(ports, KEY);
+  startPods("shop-0");
+  await reconcileCluster(ports, KEY);
 }
 
 /** Simulates `kubectl delete`, including garbage collection. */
-async function remove(): Promise<void> {
+async function deleteCluster(): Promise<void> {
   const { metadata } = cluster()!;
   kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(cluster()).toBeUndefined();
   for (const [key, object] of kube.objects)
     if (object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid)) kube.objects.delete(key);
@@ -86,22 +94,22 @@ const removeVolume = (instance: string) =>
 
 describe("a cluster recreated over retained volumes", () => {
   test("keeps its ID and passwords, and is not bootstrapped again", async () => {
-    await make();
-    const [id, before] = [idOf(), passwords()];
-    await remove();
+    await createCluster();
+    const [id, before] = [getClusterId(), passwords()];
+    await deleteCluster();
     expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
     expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
 
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
     expect(lastEvent()).toContain(
       `Reusing cluster ID ${id} and the retained volumes of shop-0, shop-1, shop-2.`,
     );
     expect(cluster()?.status?.phase).toBe("Creating");
-    run();
-    await reconcile(ports, KEY);
+    startPods();
+    await reconcileCluster(ports, KEY);
     expect(cluster()?.status?.phase).toBe("Creating");
-    expect(idOf()).toBe(id);
+    expect(getClusterId()).toBe(id);
     expect(passwords()).toEqual(before);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
     expect(intents()).toHaveLength(3);
@@ -110,24 +118,24 @@ describe("a cluster recreated over retained volumes", () => {
   });
 
   test("publishes the new CA in the application's Secret", async () => {
-    await make();
-    const former = valueOf(secret("shop-ca"), "ca.crt");
-    await remove();
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    const authority = valueOf(secret("shop-ca"), "ca.crt");
+    await createCluster();
+    const former = decodeSecretValue(secret("shop-ca"), "ca.crt");
+    await deleteCluster();
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    const authority = decodeSecretValue(secret("shop-ca"), "ca.crt");
     expect(authority).not.toBe(former);
-    expect(valueOf(secret("shop-app"), "ca.crt")).toBe(authority);
+    expect(decodeSecretValue(secret("shop-app"), "ca.crt")).toBe(authority);
   });
 
   test("keeps its ID if some volumes are missing, and names them in the event", async () => {
-    await make();
-    const id = idOf();
-    await remove();
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
     removeVolume("shop-1");
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    expect(idOf()).toBe(id);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).toBe(id);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
     expect(lastEvent()).toContain(
       "the retained volumes of shop-0, shop-2. No volume was found for shop-1, which will start empty.",
@@ -135,66 +143,66 @@ describe("a cluster recreated over retained volumes", () => {
   });
 
   test("is bootstrapped with a new ID and the old passwords if no volume remains", async () => {
-    await make();
-    const [id, before] = [idOf(), passwords()];
-    await remove();
+    await createCluster();
+    const [id, before] = [getClusterId(), passwords()];
+    await deleteCluster();
     ["shop-0", "shop-1", "shop-2"].forEach(removeVolume);
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    expect(idOf()).not.toBe(id);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).not.toBe(id);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined();
-    expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: idOf() });
+    expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: getClusterId() });
     expect(passwords()).toEqual(before);
     expect(lastEvent()).toContain(
       `No volumes of the previous cluster ${id} remain, so only its passwords are reused.`,
     );
-    run();
-    await reconcile(ports, KEY);
+    startPods();
+    await reconcileCluster(ports, KEY);
     expect(intents().map(({ initialised }) => initialised)).toEqual([false, false, false]);
   });
 
   test("ignores volumes that are being deleted", async () => {
-    await make();
-    const id = idOf();
-    await remove();
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
     for (const claim of kube.all("PersistentVolumeClaim"))
       kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    expect(idOf()).not.toBe(id);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).not.toBe(id);
   });
 
   test("can still be bootstrapped if it never had a primary", async () => {
-    kube.put(sample());
-    await reconcile(ports, KEY);
-    run();
-    const id = idOf();
-    await remove();
+    kube.put(buildSampleCluster());
+    await reconcileCluster(ports, KEY);
+    startPods();
+    const id = getClusterId();
+    await deleteCluster();
     expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: id, [INITIALISED]: "false" });
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    expect([idOf(), cluster()?.metadata.annotations?.[INITIALISED]]).toEqual([id, undefined]);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect([getClusterId(), cluster()?.metadata.annotations?.[INITIALISED]]).toEqual([id, undefined]);
   });
 
   test("is assumed to hold data if the previous finalizer was removed by force", async () => {
-    kube.put(sample());
-    await reconcile(ports, KEY);
-    run("shop-0");
+    kube.put(buildSampleCluster());
+    await reconcileCluster(ports, KEY);
+    startPods("shop-0");
     kube.objects.delete(CLUSTER);
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
   });
 
   test("finds a manually restored system Secret that has no labels", async () => {
-    await make();
-    const id = idOf();
-    await remove();
+    await createCluster();
+    const id = getClusterId();
+    await deleteCluster();
     const kept = secret("shop-system")!;
     kube.put({ ...kept, metadata: { ...kept.metadata, labels: undefined } });
-    kube.put(sample({}, SECOND));
-    await reconcile(ports, KEY);
-    expect(idOf()).toBe(id);
+    kube.put(buildSampleCluster({}, SECOND));
+    await reconcileCluster(ports, KEY);
+    expect(getClusterId()).toBe(id);
   });
 });
 
@@ -207,31 +215,31 @@ describe("Secret ownership under the deletion policy", () => {
     kube.put({ ...cluster()!, spec: { deletion: { volumes } } } as MySQLCluster);
 
   test("follows a policy change in either direction at the next reconcile", async () => {
-    await make();
+    await createCluster();
     expect(owners()).toEqual([[], [], []]);
     const { uid = "" } = cluster()!.metadata;
     edit("delete");
-    await reconcile(ports, KEY);
+    await reconcileCluster(ports, KEY);
     expect(owners()).toEqual([[uid], [uid], [uid]]);
     edit("retain");
-    await reconcile(ports, KEY);
+    await reconcileCluster(ports, KEY);
     expect(owners()).toEqual([[], [], []]);
   });
 
   test("preserves other owner references", async () => {
-    await make();
+    await createCluster();
     const other = { apiVersion: "v1", kind: "ConfigMap", name: "other", uid: "other" };
     const root = secret("shop-root")!;
     kube.put({ ...root, metadata: { ...root.metadata, ownerReferences: [other] } });
     edit("delete");
-    await reconcile(ports, KEY);
+    await reconcileCluster(ports, KEY);
     edit("retain");
-    await reconcile(ports, KEY);
+    await reconcileCluster(ports, KEY);
     expect(secret("shop-root")?.metadata.ownerReferences).toEqual([other]);
   });
 
   test("keeps volumes and Secrets when retain is set just before the deletion", async () => {
-    await make({ deletion: { volumes: "delete" } });
+    await createCluster({ deletion: { volumes: "delete" } });
     const set = { ...kube.find("StatefulSet retail/shop-0")! };
     kube.put({ ...set, metadata: { ...set.metadata, uid: "set-0" } });
     const claim = kube.find("PersistentVolumeClaim retail/data-shop-0-0")!;
@@ -240,42 +248,42 @@ describe("Secret ownership under the deletion policy", () => {
     edit("retain");
     const { metadata } = cluster()!;
     kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-    expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+    expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(kube.find("StatefulSet retail/shop-0")).toMatchObject({
       spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
     });
     kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [] } }); // Kubernetes released it.
-    await remove();
+    await deleteCluster();
     expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
     expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
   });
 
   test("deletes all volumes and Secrets with the delete policy, including previously retained ones", async () => {
-    await make();
-    await remove();
-    kube.put(sample({ deletion: { volumes: "delete" } }, SECOND));
-    await reconcile(ports, KEY);
-    await remove();
+    await createCluster();
+    await deleteCluster();
+    kube.put(buildSampleCluster({ deletion: { volumes: "delete" } }, SECOND));
+    await reconcileCluster(ports, KEY);
+    await deleteCluster();
     expect([...kube.objects.keys()].filter((key) => !key.startsWith("Event "))).toEqual([]);
   });
 });
 
 test("reports volumes of another cluster with a remedy, and ignores their members' state", async () => {
-  kube.put(sample());
-  await reconcile(ports, KEY);
-  run("shop-0");
+  kube.put(buildSampleCluster());
+  await reconcileCluster(ports, KEY);
+  startPods("shop-0");
   for (const [name, known] of agents.members) agents.members.set(name, { ...known, clusterId: "old-id" });
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   const ready = cluster()?.status?.conditions?.find(({ type }) => type === "Ready");
   expect(ready).toMatchObject({ status: "False", reason: "ForeignVolumes" });
   expect(message("Stalled")).toBe(
     `These volumes belong to another cluster: data-shop-0-0 (cluster ID old-id), ` +
-      `data-shop-1-0 (cluster ID old-id), data-shop-2-0 (cluster ID old-id). This cluster's ID is ${idOf()}. ` +
+      `data-shop-1-0 (cluster ID old-id), data-shop-2-0 (cluster ID old-id). This cluster's ID is ${getClusterId()}. ` +
       `To keep their data, restore Secret shop-system and set annotation ${ID}=old-id. ` +
       "Otherwise, delete the volumes and their pods.",
   );
   expect(cluster()?.status?.phase).toBe("Failed");
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(cluster()?.status?.phase).toBe("Failed");
   expect(cluster()?.status?.term).toBeUndefined();
   expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined(); // New volumes can be bootstrapped.
@@ -288,5 +296,5 @@ test.each([
   { what: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
   { what: "the current intent without an epoch", held: { generation: 3 }, behind: false },
 ])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
-  expect(isBehind(held, { epoch: 2, generation: 3 })).toBe(behind);
+  expect(hasOutdatedIntent(held, { epoch: 2, generation: 3 })).toBe(behind);
 });

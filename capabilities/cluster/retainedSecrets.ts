@@ -3,32 +3,42 @@
  * be retained, these Secrets have no owner, so that the garbage collector leaves them alone.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { names, ordinalOf } from "../../api/kinds/names";
-import type { Cluster } from "./cluster";
-import { ownerOf, type KubeObject, type OwnerReference } from "../../kube/objects";
-import { keepsData } from "./protection";
+import { resourceNames, parseInstanceOrdinal } from "../../api/kinds/names";
+import type { DefaultedCluster } from "./cluster";
+import { buildClusterOwnerReference, type KubeObject, type OwnerReference } from "../../kube/objects";
+import { shouldOrphanData } from "./protection";
 
 type Annotations = Readonly<Record<string, string | null>>;
 
 /** Returns the Secrets that are needed to use the cluster's volumes. */
-export function keySecrets(c: string): readonly string[] {
-  return [names.systemSecret(c), names.rootSecret(c), names.appSecret(c)];
+export function listRetainedSecretNames(clusterName: string): readonly string[] {
+  return [
+    resourceNames.systemSecret(clusterName),
+    resourceNames.rootSecret(clusterName),
+    resourceNames.appSecret(clusterName),
+  ];
 }
 
-export function ownersOf(cluster: Pick<Cluster, "metadata" | "spec">, secret: string): OwnerReference[] {
-  const isKept = keepsData(cluster) && keySecrets(cluster.metadata.name).includes(secret);
-  return isKept ? [] : [ownerOf(cluster)];
+export function buildSecretOwners(
+  cluster: Pick<DefaultedCluster, "metadata" | "spec">,
+  secret: string,
+): OwnerReference[] {
+  const isKept = shouldOrphanData(cluster) && listRetainedSecretNames(cluster.metadata.name).includes(secret);
+  return isKept ? [] : [buildClusterOwnerReference(cluster)];
 }
 
 /** Returns the Secret's desired owners, including unrelated ones, or undefined if they are up to date. */
-export function ownersChange(cluster: Cluster, { metadata }: KubeObject): OwnerReference[] | undefined {
+export function diffSecretOwners(
+  cluster: DefaultedCluster,
+  { metadata }: KubeObject,
+): OwnerReference[] | undefined {
   const { ownerReferences = [], name } = metadata;
-  const isOurs = (owner: OwnerReference) =>
+  const belongsToCluster = (owner: OwnerReference) =>
     owner.kind === cluster.kind && owner.name === cluster.metadata.name;
-  const wanted = ownersOf(cluster, name);
+  const wanted = buildSecretOwners(cluster, name);
   const uids = (owners: readonly OwnerReference[]) => owners.map(({ uid }) => uid).join();
-  if (uids(ownerReferences.filter(isOurs)) === uids(wanted)) return undefined;
-  return [...ownerReferences.filter((owner) => !isOurs(owner)), ...wanted];
+  if (uids(ownerReferences.filter(belongsToCluster)) === uids(wanted)) return undefined;
+  return [...ownerReferences.filter((owner) => !belongsToCluster(owner)), ...wanted];
 }
 
 /**
@@ -36,7 +46,7 @@ export function ownersChange(cluster: Cluster, { metadata }: KubeObject): OwnerR
  * primary. "false" is written only at teardown (`final`). Without the annotation, the cluster is assumed to
  * hold data.
  */
-export function identityChange(
+export function diffIdentityAnnotations(
   { metadata: { annotations = {} } }: KubeObject,
   {
     clusterId,
@@ -52,27 +62,28 @@ export function identityChange(
   const former = formerClusterIds.join(",");
   const knowsFormer = (annotations[ANNOTATION.formerClusterIds] ?? "") === former;
   const isSame = annotations[ANNOTATION.clusterId] === clusterId;
-  const said = isSame ? annotations[ANNOTATION.initialised] : undefined;
-  const word = initialised || said === "true" ? "true" : final ? "false" : (said ?? null);
+  const recorded = isSame ? annotations[ANNOTATION.initialised] : undefined;
+  const value = initialised || recorded === "true" ? "true" : final ? "false" : (recorded ?? null);
   const stored = annotations[ANNOTATION.initialised] ?? null;
-  if (isSame && stored === word && knowsFormer) return undefined;
+  if (isSame && stored === value && knowsFormer) return undefined;
   return {
     [ANNOTATION.clusterId]: clusterId,
-    [ANNOTATION.initialised]: word,
+    [ANNOTATION.initialised]: value,
     ...(!knowsFormer && { [ANNOTATION.formerClusterIds]: former }),
   };
 }
 
 /** Parses a comma-separated annotation. */
-export function parseIds(text: string | undefined): readonly string[] {
+export function parseClusterIds(text: string | undefined): readonly string[] {
   return (text ?? "").split(",").filter((id) => id !== "");
 }
 
 /** Ignores claims that are being deleted. The result is in the order of `claims`. */
-export function volumesOf(c: string, claims: readonly KubeObject[]): string[] {
+export function listInstancesWithVolumes(clusterName: string, claims: readonly KubeObject[]): string[] {
   return claims.flatMap(({ metadata: { name, deletionTimestamp } }) => {
     const instance = /^data-(.+)-0$/.exec(name)?.[1];
-    const isOurs = instance !== undefined && ordinalOf(c, instance) !== undefined;
-    return isOurs && deletionTimestamp === undefined ? [instance] : [];
+    const belongsToCluster =
+      instance !== undefined && parseInstanceOrdinal(clusterName, instance) !== undefined;
+    return belongsToCluster && deletionTimestamp === undefined ? [instance] : [];
   });
 }

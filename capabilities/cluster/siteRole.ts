@@ -2,29 +2,33 @@
  * A cluster that was deleted, or stopped in another Kubernetes cluster, may have been replaced as the writer
  * without being told. This marks it before any pod starts; capabilities/sites/role.ts then establishes its role.
  */
-import { accessDenial, qualifiedName } from "../../api/kinds/access";
-import { depositionOf, formatDeposition, type Deposition } from "../../api/kinds/deposed";
+import { findAccessDenial, formatQualifiedName } from "../../api/kinds/access";
+import { readForcedDemotion, formatForcedDemotion, type ForcedDemotion } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import { isByArchive, isFar, movesIn } from "../../api/kinds/outside";
-import { formatWriterEpoch, minimumWriterEpochOf, takeoverOf } from "../../api/kinds/siteRole";
-import { refOf, type KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { parseIds } from "./retainedSecrets";
+import {
+  replicatesFromArchive,
+  replicatesFromRemoteCluster,
+  replicatesFromExternalServer,
+} from "../../api/kinds/outside";
+import { formatWriterEpoch, readMinimumWriterEpoch, readForcedTakeover } from "../../api/kinds/siteRole";
+import { toObjectRef, type KubeObject } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
+import { parseClusterIds } from "./retainedSecrets";
 
 const CLUSTERS = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND };
 
-export const listClusterMetadata = (kube: Kube): Promise<KubeObject[]> =>
+export const listClusterMetadata = (kube: KubeClient): Promise<KubeObject[]> =>
   kube.list({ ...CLUSTERS, metadataOnly: true });
 
 /** The cluster's ID, followed by those that it had before recoveries. */
-export const clusterIdsOf = ({ metadata: { annotations = {} } }: KubeObject): readonly string[] =>
-  [ANNOTATION.clusterId, ANNOTATION.formerClusterIds].flatMap((key) => parseIds(annotations[key]));
+export const listClusterIds = ({ metadata: { annotations = {} } }: KubeObject): readonly string[] =>
+  [ANNOTATION.clusterId, ANNOTATION.formerClusterIds].flatMap((key) => parseClusterIds(annotations[key]));
 
 /** Must succeed before the first status is written. Returns the stored object. */
 export async function guardSiteRole(
-  kube: Kube,
+  kube: KubeClient,
   cluster: MySQLCluster,
   { initialised }: { readonly initialised: boolean },
 ): Promise<MySQLCluster> {
@@ -32,29 +36,33 @@ export async function guardSiteRole(
   const { spec, status } = cluster;
   // Backup tools restore an object with its annotations, so only the missing status shows that it is new.
   const isRecreated = status?.clusterId === undefined;
-  const isStoppedRemotely = spec.stopped === true && isFar(spec) && !isByArchive(spec);
-  const hasPeer = spec.replicaOf !== undefined && !movesIn(spec);
+  const isStoppedRemotely =
+    spec.stopped === true && replicatesFromRemoteCluster(spec) && !replicatesFromArchive(spec);
+  const hasPeer = spec.replicaOf !== undefined && !replicatesFromExternalServer(spec);
   const annotations: Record<string, string> = {};
-  if (hasPeer && (isRecreated || isStoppedRemotely) && minimumWriterEpochOf(cluster) !== Infinity)
+  if (hasPeer && (isRecreated || isStoppedRemotely) && readMinimumWriterEpoch(cluster) !== Infinity)
     annotations[ANNOTATION.writerEpoch] = formatWriterEpoch(Infinity);
   const deposition = isRecreated ? await findMissedDeposition(kube, cluster) : undefined;
-  if (deposition) annotations[ANNOTATION.deposed] = formatDeposition(deposition);
+  if (deposition) annotations[ANNOTATION.deposed] = formatForcedDemotion(deposition);
   if (Object.keys(annotations).length === 0) return cluster;
-  return kube.patch<MySQLCluster>(refOf(cluster), { metadata: { annotations } });
+  return kube.patch<MySQLCluster>(toObjectRef(cluster), { metadata: { annotations } });
 }
 
 /** This also covers a manifest from before the promotion, which has no `replicaOf`. */
-async function findMissedDeposition(kube: Kube, cluster: MySQLCluster): Promise<Deposition | undefined> {
-  let latest: Deposition | undefined;
+async function findMissedDeposition(
+  kube: KubeClient,
+  cluster: MySQLCluster,
+): Promise<ForcedDemotion | undefined> {
+  let latest: ForcedDemotion | undefined;
   for (const listed of await listClusterMetadata(kube)) {
-    const takeover = takeoverOf(listed);
-    if (!takeover || !clusterIdsOf(cluster).includes(takeover.former)) continue;
-    if (takeover.epoch <= ((latest ?? depositionOf(cluster))?.epoch ?? 0)) continue;
-    const promoted = await kube.get<MySQLCluster>(refOf({ ...listed, ...CLUSTERS }));
-    const [writer] = clusterIdsOf(listed);
+    const takeover = readForcedTakeover(listed);
+    if (!takeover || !listClusterIds(cluster).includes(takeover.former)) continue;
+    if (takeover.epoch <= ((latest ?? readForcedDemotion(cluster))?.epoch ?? 0)) continue;
+    const promoted = await kube.get<MySQLCluster>(toObjectRef({ ...listed, ...CLUSTERS }));
+    const [writer] = listClusterIds(listed);
     // Any tenant can create an object with this annotation, so it counts only with this cluster's consent.
-    if (promoted && writer !== undefined && !accessDenial(promoted, "replicate", cluster))
-      latest = { epoch: takeover.epoch, writer, by: qualifiedName(promoted) };
+    if (promoted && writer !== undefined && !findAccessDenial(promoted, "replicate", cluster))
+      latest = { epoch: takeover.epoch, writer, by: formatQualifiedName(promoted) };
   }
   return latest;
 }

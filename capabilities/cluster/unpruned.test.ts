@@ -3,14 +3,14 @@
  */
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 const OPTIONS = "argocd.argoproj.io/sync-options";
 const COMPARED = "argocd.argoproj.io/compare-options";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 /** With label tracking, Argo CD prunes objects that have its label and no owner. */
@@ -27,13 +27,13 @@ function prunable(): readonly string[] {
 test.each(["retain", "delete"] as const)(
   "leaves nothing for Argo CD to prune with deletion.volumes: %s",
   async (volumes) => {
-    await w.ready({ deletion: { volumes }, readReplicas: [{ name: "eu" }], networkPolicy: {} });
+    await w.createReadyCluster({ deletion: { volumes }, readReplicas: [{ name: "eu" }], networkPolicy: {} });
     expect(prunable()).toEqual([]);
   },
 );
 
 test("annotates objects from an earlier release without restarting pods or overwriting existing values", async () => {
-  await w.ready();
+  await w.createReadyCluster();
   const kept = [...w.kube.all("Secret"), ...w.kube.all("PersistentVolumeClaim")];
   for (const object of kept) {
     const { [OPTIONS]: _, [COMPARED]: __, ...annotations } = object.metadata.annotations ?? {};
@@ -45,7 +45,7 @@ test("annotates objects from an earlier release without restarting pods or overw
   expect(prunable().length).toBe(5);
   await w.run();
   expect(prunable()).toEqual([]);
-  expect(w.deleted("Pod")).toEqual([]);
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
   const after = w.kube.find("PersistentVolumeClaim retail/data-shop-1-0");
   expect(after?.metadata.annotations).toMatchObject({
     [OPTIONS]: "Prune=false",

@@ -1,38 +1,53 @@
 /** Computes the ConfigApplied condition. Pure. */
-import { takesOptionsBack } from "../../api/wire/earlierReleases";
+import { agentResetsRemovedOptions } from "../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { GOOD } from "../../api/kinds/conditions";
-import { isDynamic } from "../../api/plan/effectiveOptions";
-import { names } from "../../api/kinds/names";
-import { isLeftOut, reservation } from "../../api/mysql/reserved";
+import { HEALTHY_REASON } from "../../api/kinds/conditions";
+import { isDynamicOption } from "../../api/plan/effectiveOptions";
+import { resourceNames } from "../../api/kinds/names";
+import { isIgnoredLegacyOption, describeReservedOption } from "../../api/mysql/reserved";
 import type { ObservedInstance } from "../cluster/instance";
-import { epochOf, isBehind } from "../cluster/intent";
-import type { Rollout } from "../run/observed";
-import { bad, good, namesOf, type Facts, type Finding } from "../run/status/facts";
+import { getIntentEpoch, hasOutdatedIntent } from "../cluster/intent";
+import type { RolloutProgress } from "../run/observed";
+import {
+  falseCondition,
+  trueCondition,
+  joinInstanceNames,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
 
 /** The condition is True when mysqld runs with the options in the spec. */
-export function configApplied(facts: Facts): Finding {
+export function computeConfigAppliedCondition(facts: ClusterStatusContext): ConditionFinding {
   const { observed, cluster, members } = facts;
-  const pending = observed.rollout && restartPending(observed.rollout);
+  const pending = observed.rollout && reportPendingRestart(observed.rollout);
   if (pending) return pending;
-  const wantedNow = { epoch: epochOf(cluster), generation: cluster.metadata.generation ?? 0 };
-  const isAsked = (member: MemberStatus): boolean =>
-    !isBehind(member, wantedNow) && member.options?.pending !== true;
-  const behind = members.answers.filter((member) => !isAsked(member));
+  const desiredVersion = { epoch: getIntentEpoch(cluster), generation: cluster.metadata.generation ?? 0 };
+  const hasConfirmed = (member: MemberStatus): boolean =>
+    !hasOutdatedIntent(member, desiredVersion) && member.options?.pending !== true;
+  const behind = members.answers.filter((member) => !hasConfirmed(member));
   if (behind.length > 0 || members.answers.length === 0) {
-    const who = behind.length > 0 ? namesOf(behind) : "any instance";
+    const who = behind.length > 0 ? joinInstanceNames(behind) : "any instance";
     return {
-      ...bad("ConfigApplied", GOOD, `The configuration has not yet been confirmed by ${who}.`),
+      ...falseCondition(
+        "ConfigApplied",
+        HEALTHY_REASON,
+        `The configuration has not yet been confirmed by ${who}.`,
+      ),
       status: "Unknown",
     };
   }
-  const refused = refusedOf(facts);
-  if (refused !== "") return bad("ConfigApplied", "Rejected", refused.slice(0, 4_000));
+  const refused = describeUnappliedSettings(facts);
+  if (refused !== "") return falseCondition("ConfigApplied", "Rejected", refused.slice(0, 4_000));
   const others = (cluster.files?.others ?? []).map((one) => ` ${one}`).join("");
-  return good("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
+  return trueCondition("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
 }
 
-function restartPending({ outdated, byHand, waitsFor, isWindow }: Rollout): Finding | undefined {
+function reportPendingRestart({
+  outdated,
+  byHand,
+  waitsFor,
+  isWindow,
+}: RolloutProgress): ConditionFinding | undefined {
   if (outdated.length === 0) return undefined;
   const what = [...new Set(outdated.map(({ why }) => why))].join("; ");
   const next = byHand
@@ -40,27 +55,31 @@ function restartPending({ outdated, byHand, waitsFor, isWindow }: Rollout): Find
     : waitsFor === undefined
       ? ""
       : ` Waiting for ${waitsFor}.`;
-  const text = `A restart of ${namesOf(outdated)} is pending (${what}).${next}`;
-  return bad("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
+  const text = `A restart of ${joinInstanceNames(outdated)} is pending (${what}).${next}`;
+  return falseCondition("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
 }
 
 /** Describes the settings in the spec and the Secrets that were not applied. Returns "" if there are none. */
-function refusedOf({ observed, cluster: { metadata, spec, files }, members }: Facts): string {
+function describeUnappliedSettings({
+  observed,
+  cluster: { metadata, spec, files },
+  members,
+}: ClusterStatusContext): string {
   const each = [
-    refusals(members.answers),
-    keptBack(observed.instances ?? []),
-    leftOut(Object.keys(spec.config ?? {})),
+    describeRejectedOptions(members.answers),
+    describeOptionsNotReset(observed.instances ?? []),
+    describeIgnoredOptions(Object.keys(spec.config ?? {})),
     ...(files?.left ?? []),
-    reserved(members.writer?.reservedNames ?? [], metadata.name),
-    rootTaken(members.writer),
+    describeReservedNames(members.writer?.reservedNames ?? [], metadata.name),
+    describeRootAccountConflict(members.writer),
     observed.secrets?.frayed,
   ];
   return each.filter((one) => one !== undefined).join(" ");
 }
 
 /** Describes options that release 0.1.0 accepted and that are no longer passed to mysqld. */
-function leftOut(keys: readonly string[]): string | undefined {
-  const found = keys.filter(isLeftOut).map((key) => `${key} ${reservation(key)}`);
+function describeIgnoredOptions(keys: readonly string[]): string | undefined {
+  const found = keys.filter(isIgnoredLegacyOption).map((key) => `${key} ${describeReservedOption(key)}`);
   return found.length === 0
     ? undefined
     : `Ignored in spec.config: ${found.join("; ")}. Remove ${found.length === 1 ? "this option" : "these options"}.`;
@@ -70,40 +89,40 @@ function leftOut(keys: readonly string[]): string | undefined {
  * `found` is reported by the primary's agent. Only known keys are printed, because Secret values must never
  * be shown and the agent's text is untrusted.
  */
-function reserved(found: readonly string[], cluster: string): string | undefined {
+function describeReservedNames(found: readonly string[], cluster: string): string | undefined {
   const where = {
-    "root/username": `${names.rootSecret(cluster)} (username)`,
-    "app/username": `${names.appSecret(cluster)} (username)`,
-    "app/database": `${names.appSecret(cluster)} (database)`,
+    "root/username": `${resourceNames.rootSecret(cluster)} (username)`,
+    "app/username": `${resourceNames.appSecret(cluster)} (username)`,
+    "app/database": `${resourceNames.appSecret(cluster)} (database)`,
   };
   const known = Object.entries(where).flatMap(([key, secret]) => (found.includes(key) ? [secret] : []));
   if (known.length === 0) return undefined;
   return `A name in Secret ${known.join(", ")} is reserved for MySQL or Porpoise, so the account or database was not created. Choose a different name.`;
 }
 
-function rootTaken(writer: MemberStatus | undefined): string | undefined {
+function describeRootAccountConflict(writer: MemberStatus | undefined): string | undefined {
   if (writer?.isRootTaken !== true) return undefined;
   return "spec.rootAccess: remote needs to create root@'%', but an account with that name already exists and is not managed by Porpoise, so it was left unchanged. Drop or rename it, or set rootAccess: local.";
 }
 
 /** Describes the options that mysqld rejected at run time, if any. */
-function refusals(members: readonly MemberStatus[]): string | undefined {
-  const whose = new Map<string, string[]>();
+function describeRejectedOptions(members: readonly MemberStatus[]): string | undefined {
+  const instancesByError = new Map<string, string[]>();
   for (const { name, options } of members)
     for (const [option, why] of Object.entries(options?.refused ?? {}))
-      whose.set(`${option}: ${why}`, [...(whose.get(`${option}: ${why}`) ?? []), name]);
-  if (whose.size === 0) return undefined;
-  const each = [...whose].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
+      instancesByError.set(`${option}: ${why}`, [...(instancesByError.get(`${option}: ${why}`) ?? []), name]);
+  if (instancesByError.size === 0) return undefined;
+  const each = [...instancesByError].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
   return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);
 }
 
-function keptBack(instances: readonly ObservedInstance[]): string | undefined {
+function describeOptionsNotReset(instances: readonly ObservedInstance[]): string | undefined {
   const found = instances.flatMap(({ name, member, pod, target }) => {
     const answer = member?.options;
-    if (answer === undefined || takesOptionsBack(answer) || !target?.options) return [];
+    if (answer === undefined || agentResetsRemovedOptions(answer) || !target?.options) return [];
     const wanted = target.options;
-    const gone = Object.keys(pod?.startedWith ?? {}).filter((option) => wanted[option] === undefined);
-    const options = gone.filter((option) => isDynamic(option) && !isLeftOut(option));
+    const removed = Object.keys(pod?.startedWith ?? {}).filter((option) => wanted[option] === undefined);
+    const options = removed.filter((option) => isDynamicOption(option) && !isIgnoredLegacyOption(option));
     return options.length === 0 ? [] : [`${options.join(", ")} on ${name}`];
   });
   if (found.length === 0) return undefined;

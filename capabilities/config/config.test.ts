@@ -1,24 +1,27 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { expectGolden, sample } from "../../testkit/controller/fakes";
-import { onlineOptions, parseOptions, restartNeeded } from "../cluster/optionChanges";
-import { effective } from "../cluster/options";
-import { configMap, optionsOf } from "./reconcile";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../testkit/controller/fakes";
+import { selectDynamicOptions, parseOptionsJson, listOptionsNeedingRestart } from "../cluster/optionChanges";
+import { computeEffectiveOptions } from "../cluster/options";
+import { buildMyCnfConfigMap, computeClusterMysqlOptions } from "./reconcile";
 
 const GIB = 1024 ** 3;
 
 test("the my.cnf of a minimal cluster matches the golden file", () => {
-  const context = { cluster: sample(), name: "shop", namespace: "retail" };
-  expectGolden(
-    [configMap(context, optionsOf(context.cluster))],
+  const context = { cluster: buildSampleCluster(), name: "shop", namespace: "retail" };
+  expectToMatchGoldenFile(
+    [buildMyCnfConfigMap(context, computeClusterMysqlOptions(context.cluster))],
     join(__dirname, "testdata", "smallest.yaml"),
   );
 });
 
 test("a pool with a different memory request gets its own my.cnf", () => {
   const readReplicas = [{ name: "reports", resources: { requests: { memory: "4Gi" } } }];
-  const cluster = sample({ readReplicas, config: { innodb_buffer_pool_size: "50%" } });
-  const { data } = configMap({ cluster, name: "shop", namespace: "retail" }, optionsOf(cluster));
+  const cluster = buildSampleCluster({ readReplicas, config: { innodb_buffer_pool_size: "50%" } });
+  const { data } = buildMyCnfConfigMap(
+    { cluster, name: "shop", namespace: "retail" },
+    computeClusterMysqlOptions(cluster),
+  );
   expect(data["my.cnf"]).toContain(`innodb_buffer_pool_size = ${GIB / 2}\n`);
   expect(data["pool-reports.cnf"]).toContain(`innodb_buffer_pool_size = ${2 * GIB}\n`);
 });
@@ -30,7 +33,7 @@ test("user options override the defaults regardless of their spelling", () => {
     skip_name_resolve: true,
     general_log: false,
   };
-  expect(effective(config, 16 * GIB)).toMatchObject({
+  expect(computeEffectiveOptions(config, 16 * GIB)).toMatchObject({
     max_connections: "800",
     innodb_buffer_pool_size: String(11468 * 1024 ** 2),
     skip_name_resolve: "ON",
@@ -43,20 +46,20 @@ test.each([
   { memory: GIB, pool: 512, connections: "100" },
   { memory: 64 * GIB, pool: 32768, connections: "1000" },
 ])("sizes the default options for $memory bytes of memory", ({ memory, pool, connections }) => {
-  const options = effective({}, memory);
+  const options = computeEffectiveOptions({}, memory);
   expect(options["innodb_buffer_pool_size"]).toBe(String(pool * 1024 ** 2));
   expect(options["max_connections"]).toBe(connections);
 });
 
 test("an option value cannot inject a line into my.cnf", () => {
-  const context = { cluster: sample(), name: "shop", namespace: "retail" };
-  const options = effective({ init_connect: "x\nserver_id = 7" }, GIB);
-  const text = configMap(context, { options, poolOptions: {} }).data["my.cnf"] ?? "";
+  const context = { cluster: buildSampleCluster(), name: "shop", namespace: "retail" };
+  const options = computeEffectiveOptions({ init_connect: "x\nserver_id = 7" }, GIB);
+  const text = buildMyCnfConfigMap(context, { options, poolOptions: {} }).data["my.cnf"] ?? "";
   expect(text).not.toMatch(/^server_id/m);
 });
 
 test("only dynamic options are applied online, in a form that SET GLOBAL accepts", () => {
-  const online = onlineOptions({
+  const online = selectDynamicOptions({
     innodb_buffer_pool_size: "512M",
     innodb_page_cleaners: "4",
     sql_mode: "ANSI",
@@ -110,11 +113,11 @@ test.each([
     options: ["new_one"],
   },
 ])("lists the options that require a restart when $name", ({ started, wanted, options }) => {
-  expect(restartNeeded(started as never, wanted as never)).toEqual(options);
+  expect(listOptionsNeedingRestart(started as never, wanted as never)).toEqual(options);
 });
 
 test("parses a malformed or missing options annotation as undefined", () => {
-  expect(parseOptions("{")).toBeUndefined();
-  expect(parseOptions(undefined)).toBeUndefined();
-  expect(parseOptions('{"a":"1"}')).toEqual({ a: "1" });
+  expect(parseOptionsJson("{")).toBeUndefined();
+  expect(parseOptionsJson(undefined)).toBeUndefined();
+  expect(parseOptionsJson('{"a":"1"}')).toEqual({ a: "1" });
 });

@@ -2,8 +2,8 @@
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 import { validateCluster } from "../../webhooks/mysqlcluster/validate";
 
 const SPEC: MySQLClusterSpec = {
@@ -11,26 +11,26 @@ const SPEC: MySQLClusterSpec = {
   config: { wait_timeout: 60 },
 };
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
   w.ports = { ...w.ports, rules: (cluster) => validateCluster(cluster) };
 });
 
 const put = (kind: string, name: string, data: object): void =>
   w.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as KubeObject);
-const tuning = (...lines: readonly string[]): void =>
+const putTuningConfigMap = (...lines: readonly string[]): void =>
   put("ConfigMap", "tuning", { "my.cnf": ["[mysqld]", ...lines].join("\r\n") });
-const more = (text: string): void =>
+const putOptionSecret = (text: string): void =>
   put("Secret", "more", { "my.cnf": Buffer.from(text).toString("base64"), other: "" });
-const told = (option: string): unknown =>
+const readSentOption = (option: string): unknown =>
   [...w.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig?.[option])[0];
 const effective = () => w.cluster().status?.effective;
 
 async function ready(): Promise<void> {
-  tuning("max_connections = 300", "wait_timeout = 10", "innodb-page-cleaners=2");
-  more("sort_buffer_size=1M\nmax_connections=400");
-  await w.ready(SPEC);
+  putTuningConfigMap("max_connections = 300", "wait_timeout = 10", "innodb-page-cleaners=2");
+  putOptionSecret("sort_buffer_size=1M\nmax_connections=400");
+  await w.createReadyCluster(SPEC);
 }
 
 test("later option files override earlier ones, and spec.config overrides all files", async () => {
@@ -46,13 +46,13 @@ test("later option files override earlier ones, and spec.config overrides all fi
 
 test("a change to an option file is applied online or by a rolling restart", async () => {
   await ready();
-  more("max_connections=500");
+  putOptionSecret("max_connections=500");
   await w.run();
-  expect(told("max_connections")).toBe("500");
-  expect(w.deleted("Pod")).toEqual([]);
-  tuning("innodb-page-cleaners=4");
+  expect(readSentOption("max_connections")).toBe("500");
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  putTuningConfigMap("innodb-page-cleaners=4");
   await w.run();
-  expect(w.deleted("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });
 
 test("invalid lines of an option file are ignored and reported, and the other lines are applied", async () => {
@@ -60,8 +60,8 @@ test("invalid lines of an option file are ignored and reported, and the other li
     "my.cnf":
       "[client]\nport=3306\n[mysqld]\nport = 3306\nmax_conections=5\nmax_connections=lots\nsql_mode=ANSI\n",
   });
-  more("general_log=1");
-  await w.ready(SPEC);
+  putOptionSecret("general_log=1");
+  await w.createReadyCluster(SPEC);
   expect(effective()).toMatchObject({ sql_mode: "ANSI", general_log: "1", max_connections: "100" });
   expect(w.condition("ConfigApplied")).toEqual({
     status: "False",
@@ -69,13 +69,13 @@ test("invalid lines of an option file are ignored and reported, and the other li
     message:
       "Ignored in ConfigMap tuning, my.cnf: line 4: port is managed by Porpoise; got 3306. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
   });
-  tuning("sql_mode=ANSI");
+  putTuningConfigMap("sql_mode=ANSI");
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
 test("a new cluster waits for a missing option file, and a running cluster keeps the file's last options", async () => {
-  w.kube.put(sample(SPEC));
+  w.kube.put(buildSampleCluster(SPEC));
   await w.run();
   expect(w.kube.all("StatefulSet")).toEqual([]);
   expect(w.condition("Stalled")).toMatchObject({
@@ -87,24 +87,24 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
   w.kube.objects.delete("ConfigMap retail/tuning");
   for (let i = 0; i < 3; i += 1) await w.run();
   expect(effective()).toMatchObject({ max_connections: "400", innodb_page_cleaners: "2" });
-  expect(w.deleted("Pod")).toEqual([]);
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
       "ConfigMap tuning does not exist: the options that were last read remain in effect. Add it, or remove it from spec.configFrom.",
   });
-  w.change({ config: { wait_timeout: 60 } });
-  w.serve(VOTERS);
+  w.applySpec({ config: { wait_timeout: 60 } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(effective()).toMatchObject({ max_connections: "100", wait_timeout: "60" });
 });
 
 test("an option file cannot change lower_case_table_names after initialisation", async () => {
-  tuning("lower_case_table_names=1");
-  more("general_log=1");
-  await w.ready(SPEC);
+  putTuningConfigMap("lower_case_table_names=1");
+  putOptionSecret("general_log=1");
+  await w.createReadyCluster(SPEC);
   for (const lines of [["lower-case-table-names=0"], []]) {
-    tuning(...lines);
+    putTuningConfigMap(...lines);
     await w.run();
     expect(effective()).toMatchObject({ lower_case_table_names: "1" });
   }

@@ -4,20 +4,20 @@
  */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { validateConfig } from "../../webhooks/mysqlcluster/config";
-import { shop } from "../../webhooks/mysqlcluster/sample";
-import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { validateMysqlConfig } from "../../webhooks/mysqlcluster/config";
+import { buildShopCluster } from "../../webhooks/mysqlcluster/sample";
+import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 const OLD: MySQLClusterSpec = { config: { replica_exec_mode: "IDEMPOTENT", max_connections: 77 } };
 
 test("a newly reserved option is reported on an existing cluster and rejected on a new one", async () => {
-  await w.ready(OLD);
+  await w.createReadyCluster(OLD);
   expect(w.condition("ConfigApplied")).toEqual({
     status: "False",
     reason: "Rejected",
@@ -26,45 +26,47 @@ test("a newly reserved option is reported on an existing cluster and rejected on
   });
   expect([w.condition("Ready").status, w.condition("Stalled").status]).toEqual(["True", "False"]);
   expect(w.events("Refused")).toHaveLength(1);
-  const said = (next: MySQLClusterSpec, previous?: ReturnType<typeof shop>): string[] =>
-    validateConfig({ next: shop(next), ...(previous && { previous }), facts: {} }).map(formatProblem);
-  expect(said(OLD)).toEqual([
+  const validate = (next: MySQLClusterSpec, previous?: ReturnType<typeof buildShopCluster>): string[] =>
+    validateMysqlConfig({ next: buildShopCluster(next), ...(previous && { previous }), facts: {} }).map(
+      formatValidationProblem,
+    );
+  expect(validate(OLD)).toEqual([
     "spec.config.replica_exec_mode: is managed by Porpoise: a replica must not skip rows that differ; got IDEMPOTENT. Remove it.",
   ]);
-  const taken = shop(OLD, { metadata: { generation: 1 }, status: { observedGeneration: 1 } });
-  expect(said({ ...OLD, instances: 5 }, taken)).toEqual([]);
+  const existing = buildShopCluster(OLD, { metadata: { generation: 1 }, status: { observedGeneration: 1 } });
+  expect(validate({ ...OLD, instances: 5 }, existing)).toEqual([]);
 });
 
 test("removing a reserved option restarts no instance", async () => {
-  await w.ready(OLD);
-  w.change({ config: { max_connections: 77 } });
-  w.serve(VOTERS);
+  await w.createReadyCluster(OLD);
+  w.applySpec({ config: { max_connections: 77 } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
-  expect(w.deleted("Pod")).toEqual([]);
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("reports a removed option that an older agent cannot reset, with the remedy", async () => {
-  await w.ready({ config: { wait_timeout: 60 } });
-  w.change({});
-  w.serve(VOTERS, { options: {} });
+  await w.createReadyCluster({ config: { wait_timeout: 60 } });
+  w.applySpec({});
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: {} });
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
       "Removed options are still in effect because agents from an older release cannot reset them: wait_timeout on shop-0. Set spec.update.agent: now, or restart the instances.",
   });
-  w.serve(VOTERS, { options: { takesBack: true } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { takesBack: true } });
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
-  expect(w.deleted("Pod")).toEqual([]);
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("reports a conflict between rootAccess: remote and an existing root account, with the remedy", async () => {
-  await w.ready({ rootAccess: "remote" });
-  const told = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
-  expect(new Set(told)).toEqual(new Set([true]));
-  w.serve(VOTERS, { isRootTaken: true });
+  await w.createReadyCluster({ rootAccess: "remote" });
+  const sent = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
+  expect(new Set(sent)).toEqual(new Set([true]));
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { isRootTaken: true });
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
@@ -73,8 +75,8 @@ test("reports a conflict between rootAccess: remote and an existing root account
 });
 
 test("reports a reserved name in a Secret by Secret and key, without revealing the value", async () => {
-  await w.ready();
-  w.serve(VOTERS, { reservedNames: ["app/database", "s3cret"] });
+  await w.createReadyCluster();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { reservedNames: ["app/database", "s3cret"] });
   await w.run();
   expect(w.condition("ConfigApplied")).toEqual({
     status: "False",

@@ -3,20 +3,20 @@
  * options are also sent to the agents, which apply them online.
  */
 import { createHash } from "node:crypto";
-import { depositionOf } from "../../api/kinds/deposed";
-import { ANNOTATION, clusterLabels } from "../../api/kinds/labels";
-import { configOf } from "../../api/plan/effectiveOptions";
-import { VOTERS, type GroupName } from "../../api/kinds/members";
-import { memoryBytes } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import { minimumWriterEpochOf } from "../../api/kinds/siteRole";
-import { deposedLine, writerEpochLine } from "../../api/wire/site";
-import { groupCluster, type Cluster } from "../cluster/cluster";
-import { type Context } from "../run/context";
-import { ownerOf, type KubeObject } from "../../kube/objects";
-import { FILE_OPTIONS, MY_CNF, poolCnf } from "../cluster/configFiles";
-import { effective, myCnf, type Options } from "../cluster/options";
-import { type Observed, withForeign } from "../run/observed";
+import { readForcedDemotion } from "../../api/kinds/deposed";
+import { ANNOTATION, buildClusterLabels } from "../../api/kinds/labels";
+import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
+import { INSTANCES_GROUP, type MemberGroupName } from "../../api/kinds/members";
+import { getMysqlMemoryBytes } from "../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../api/kinds/names";
+import { readMinimumWriterEpoch } from "../../api/kinds/siteRole";
+import { formatDemotionLine, formatWriterEpochLine } from "../../api/wire/site";
+import { resolveClusterForGroup, type DefaultedCluster } from "../cluster/cluster";
+import { type ReconcileContext } from "../run/context";
+import { buildClusterOwnerReference, type KubeObject } from "../../kube/objects";
+import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../cluster/configFiles";
+import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../cluster/options";
+import { type ObservedClusterState, appendNameConflicts } from "../run/observed";
 
 export interface ConfigMap extends KubeObject {
   readonly data: Readonly<Record<string, string>>;
@@ -26,61 +26,68 @@ export interface ConfigMap extends KubeObject {
  * `options` applies to the instances. `poolOptions` is keyed by pool name, or by ordinal for an instance with
  * overridden resources.
  */
-export interface AllOptions {
-  readonly options: Options;
-  readonly poolOptions: Readonly<Record<string, Options>>;
+export interface ClusterMysqlOptions {
+  readonly options: MyCnfOptions;
+  readonly poolOptions: Readonly<Record<string, MyCnfOptions>>;
 }
 
 /** Every group of members gets the same options, sized for that group's memory. Pure. */
-export function optionsOf(cluster: Cluster): AllOptions {
-  const sized = (group: GroupName, ordinal?: number) =>
-    effective(configOf(cluster.spec), memoryBytes(groupCluster(cluster, group, ordinal)));
+export function computeClusterMysqlOptions(cluster: DefaultedCluster): ClusterMysqlOptions {
+  const sized = (group: MemberGroupName, ordinal?: number) =>
+    computeEffectiveOptions(
+      collectRequestedOptions(cluster.spec),
+      getMysqlMemoryBytes(resolveClusterForGroup(cluster, group, ordinal)),
+    );
   const pools = (cluster.spec.readReplicas ?? []).map(({ name }) => [name, sized(name)] as const);
   const others = (cluster.spec.overrides ?? []).flatMap(({ ordinals, resources }) =>
-    resources === undefined ? [] : ordinals.map((one) => [String(one), sized(VOTERS, one)] as const),
+    resources === undefined ? [] : ordinals.map((one) => [String(one), sized(INSTANCES_GROUP, one)] as const),
   );
-  return { options: sized(VOTERS), poolOptions: Object.fromEntries([...pools, ...others]) };
+  return { options: sized(INSTANCES_GROUP), poolOptions: Object.fromEntries([...pools, ...others]) };
 }
 
-export function configMap(
-  context: Pick<Context, "cluster" | "name" | "namespace">,
-  { options, poolOptions }: AllOptions,
+export function buildMyCnfConfigMap(
+  context: Pick<ReconcileContext, "cluster" | "name" | "namespace">,
+  { options, poolOptions }: ClusterMysqlOptions,
 ): ConfigMap {
   const { cluster, name, namespace } = context;
-  const deposition = depositionOf(cluster);
-  const role = `${deposition ? deposedLine(deposition) : ""}${writerEpochLine(minimumWriterEpochOf(cluster))}`;
-  const file = (of: Options): string => `${myCnf(of)}${role}`;
-  const pools = Object.entries(poolOptions).map(([pool, own]) => [poolCnf(pool), file(own)] as const);
+  const deposition = readForcedDemotion(cluster);
+  const role = `${deposition ? formatDemotionLine(deposition) : ""}${formatWriterEpochLine(readMinimumWriterEpoch(cluster))}`;
+  const file = (of: MyCnfOptions): string => `${renderMyCnf(of)}${role}`;
+  const pools = Object.entries(poolOptions).map(([pool, own]) => [getPoolMyCnfKey(pool), file(own)] as const);
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      name: names.configMap(name),
+      name: resourceNames.configMap(name),
       namespace,
-      labels: clusterLabels(name, "config"),
-      annotations: { [ANNOTATION.revision]: revision(options) },
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, "config"),
+      annotations: { [ANNOTATION.revision]: hashMysqlOptions(options) },
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     data: {
-      [MY_CNF]: file(options),
+      [MY_CNF_KEY]: file(options),
       ...Object.fromEntries(pools),
-      ...(cluster.spec.fileOptions && { [FILE_OPTIONS]: JSON.stringify(cluster.spec.fileOptions) }),
+      ...(cluster.spec.fileOptions && {
+        [CACHED_FILE_OPTIONS_KEY]: JSON.stringify(cluster.spec.fileOptions),
+      }),
     },
   };
 }
 
-export function revision(options: Options): string {
+export function hashMysqlOptions(options: MyCnfOptions): string {
   return createHash("sha256").update(JSON.stringify(options)).digest("hex").slice(0, 10);
 }
 
 /** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
-export async function reconcileConfig(context: Context): Promise<Partial<Observed>> {
-  const all = optionsOf(context.cluster);
+export async function reconcileMysqlConfig(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
+  const all = computeClusterMysqlOptions(context.cluster);
   return {
     ...all,
-    ...withForeign(
+    ...appendNameConflicts(
       context,
-      await context.applier.all([configMap(context, all)], { dependents: () => "every pod" }),
+      await context.applier.applyAll([buildMyCnfConfigMap(context, all)], { dependents: () => "every pod" }),
     ),
   };
 }

@@ -1,12 +1,12 @@
 /** Manages my.cnf and reports whether its options are in effect. */
 import type { ClusterEvent } from "../../api/kinds/events";
-import { KEEP } from "../../api/kinds/rights";
-import type { Change, Reconciler } from "../run/reconciler";
-import { DEGRADED_MS } from "../run/pace";
-import { conditionIn, whileRunning } from "../run/status/facts";
-import { configApplied } from "./applied";
-import { reconcileConfig } from "./reconcile";
-import { supported } from "./supported";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
+import type { ClusterStatusChange, Reconciler } from "../run/reconciler";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import { findClusterCondition, evaluateConditionUnlessStopped } from "../run/status/facts";
+import { computeConfigAppliedCondition } from "./applied";
+import { reconcileMysqlConfig } from "./reconcile";
+import { computeSupportedCondition } from "./supported";
 
 export const configReconciler: Reconciler = {
   name: "config",
@@ -14,19 +14,22 @@ export const configReconciler: Reconciler = {
     {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "creates a cluster's my.cnf. Kubernetes deletes it with the cluster; delete is needed to restore its owner on OpenShift",
     },
   ],
   podsDependOnIt: true,
-  reconcile: reconcileConfig,
-  conditions: (facts) => [whileRunning("ConfigApplied", facts, () => configApplied(facts)), supported(facts)],
+  reconcile: reconcileMysqlConfig,
+  conditions: (facts) => [
+    evaluateConditionUnlessStopped("ConfigApplied", facts, () => computeConfigAppliedCondition(facts)),
+    computeSupportedCondition(facts),
+  ],
   status: ({ observed }) => ({ effective: { ...observed.options } }),
-  events: (change) => [...applied(change), ...refused(change)],
+  events: (change) => [...buildAppliedEvents(change), ...buildRejectionEvents(change)],
   // No watch event signals that the agents have applied the options, so the controller polls.
   comeAgainMs: (after) =>
-    after.phase === "Ready" && conditionIn(after, "ConfigApplied")?.status === "Unknown"
-      ? DEGRADED_MS
+    after.phase === "Ready" && findClusterCondition(after, "ConfigApplied")?.status === "Unknown"
+      ? REQUEUE_DEGRADED_MS
       : undefined,
 };
 
@@ -34,10 +37,14 @@ export const configReconciler: Reconciler = {
  * Reports that the last pending restart has finished. Dynamic options get no event, because they take effect
  * almost immediately.
  */
-function applied({ before, after }: Change): ClusterEvent[] {
-  const [was, is] = [conditionIn(before, "ConfigApplied"), conditionIn(after, "ConfigApplied")];
+function buildAppliedEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  const [previous, current] = [
+    findClusterCondition(before, "ConfigApplied"),
+    findClusterCondition(after, "ConfigApplied"),
+  ];
   const isRunning = after.phase === "Ready" || after.phase === "Degraded";
-  if (was?.reason !== "RestartPending" || !is || is.status === "False" || !isRunning) return [];
+  if (previous?.reason !== "RestartPending" || !current || current.status === "False" || !isRunning)
+    return [];
   return [
     {
       reason: "ConfigApplied",
@@ -47,8 +54,15 @@ function applied({ before, after }: Change): ClusterEvent[] {
 }
 
 /** Emits an event only when the rejection message changes. */
-function refused({ before, after }: Change): ClusterEvent[] {
-  const [was, is] = [conditionIn(before, "ConfigApplied"), conditionIn(after, "ConfigApplied")];
-  if (is?.reason !== "Rejected" || (was?.reason === is.reason && was.message === is.message)) return [];
-  return [{ reason: "Refused", message: is.message }];
+function buildRejectionEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  const [previous, current] = [
+    findClusterCondition(before, "ConfigApplied"),
+    findClusterCondition(after, "ConfigApplied"),
+  ];
+  if (
+    current?.reason !== "Rejected" ||
+    (previous?.reason === current.reason && previous.message === current.message)
+  )
+    return [];
+  return [{ reason: "Refused", message: current.message }];
 }

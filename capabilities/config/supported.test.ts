@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { supportFinding } from "./supported";
+import { evaluateVersionSupport } from "./supported";
 
 test.each([
   ["9.7.4-2", "2026-11-21", "True", "AsExpected", "MySQL 9.7 is supported until 2034-04-21."],
@@ -25,7 +25,7 @@ test.each([
     "MySQL 9.7 reached end of life on 2034-04-21 and no longer receives security fixes.",
   ],
   ["9.8.0", "2040-01-01", "True", "AsExpected", "No end-of-life date is known for MySQL 9.8.0."],
-])("for MySQL %s on %s, Supported is %s with reason %s", (version, day, ...said) => {
-  const { type, status, reason, message } = supportFinding(version, new Date(day));
-  expect([type, status, reason, message]).toEqual(["Supported", ...said]);
+])("for MySQL %s on %s, Supported is %s with reason %s", (version, day, ...expected) => {
+  const { type, status, reason, message } = evaluateVersionSupport(version, new Date(day));
+  expect([type, status, reason, message]).toEqual(["Supported", ...expected]);
 });

@@ -1,6 +1,10 @@
 import { API_VERSION } from "../../api/kinds/names";
-import { clusterOf, newsOf, newsOfPrograms } from "../../kube/watchEvents";
-import { admission as clusterAdmission } from "../../webhooks/mysqlcluster/admission";
+import {
+  getClusterKeyForObject,
+  createStatusUpdateFilter,
+  createJobPodChangeFilter,
+} from "../../kube/watchEvents";
+import { clusterAdmission } from "../../webhooks/mysqlcluster/admission";
 import type { CapabilityDefinition } from "../capability";
 import { createBundleMaintenance } from "../installation/backgroundTasks";
 import { watchOwned } from "../watching";
@@ -12,18 +16,18 @@ export const coreCapability: CapabilityDefinition = {
   admits: { MySQLCluster: clusterAdmission },
   setUp({ bundles, log }) {
     // These filters ignore the controller's own status updates and the progress reports of Job pods.
-    const hasClusterChanged = newsOf();
-    const hasPodChanged = newsOfPrograms();
+    const hasClusterChanged = createStatusUpdateFilter();
+    const hasPodChanged = createJobPodChangeFilter();
     return {
       watches: [
         {
           query: { apiVersion: API_VERSION, kind: "MySQLCluster" },
           onChanged(cluster, enqueue) {
-            if (hasClusterChanged(cluster)) enqueue(clusterOf(cluster));
+            if (hasClusterChanged(cluster)) enqueue(getClusterKeyForObject(cluster));
           },
         },
         watchOwned("v1", "Pod", (pod, enqueue) => {
-          if (hasPodChanged(pod)) enqueue(clusterOf(pod));
+          if (hasPodChanged(pod)) enqueue(getClusterKeyForObject(pod));
         }),
       ],
       reconcilers: [],

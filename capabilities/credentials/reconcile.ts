@@ -4,74 +4,92 @@
  * cluster ID, the CA certificate, the connection URLs and the logins of a replica cluster.
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { portOf } from "../../api/plan/services";
-import type { Context } from "../run/context";
-import { hostsOf, readApplicationHost } from "../cluster/applicationHost";
-import { clientAuthorities } from "../cluster/authorities";
-import { identityChange, ownersChange } from "../cluster/retainedSecrets";
-import { changeSecret, ensureSecret, valueOf, together, type SecretChange } from "../cluster/secrets";
-import { followed, ledTo, followedJdbc, type Login } from "./addresses";
-import { NODE_TLS } from "../cluster/nodeUrl";
-import { differing, loginChange, readFollowedLogins } from "./followed";
-import { secretFaults } from "./secretFaults";
-import { makePassword, passwordMaker } from "../cluster/password";
-import { appValues, rootValues, systemValues, type ApplicationAddress } from "./secrets";
+import { resourceNames } from "../../api/kinds/names";
+import { getServiceMysqlPort } from "../../api/plan/services";
+import type { ReconcileContext } from "../run/context";
+import { buildApplicationHosts, readApplicationHost } from "../cluster/applicationHost";
+import { getClientCaBundle } from "../cluster/authorities";
+import { diffIdentityAnnotations, diffSecretOwners } from "../cluster/retainedSecrets";
+import {
+  patchSecret,
+  ensureSecret,
+  decodeSecretValue,
+  awaitAllOrAggregateErrors,
+  type SecretChange,
+} from "../cluster/secrets";
+import { updateUriLogin, updateUrlHost, updateJdbcUrlLogin, type ApplicationLogin } from "./addresses";
+import { MYSQL2_TLS_PARAMETER } from "../cluster/nodeUrl";
+import { describeLoginMismatch, buildLoginPatch, readSourceLogins } from "./followed";
+import { findCredentialSecretProblems } from "./secretFaults";
+import { generatePassword, createPasswordGenerator } from "../cluster/password";
+import {
+  buildAppSecretValues,
+  buildRootSecretValues,
+  buildSystemSecretValues,
+  type ApplicationAddress,
+} from "./secrets";
 import type { Secret } from "../../kube/objects";
-import type { Observed } from "../run/observed";
+import type { ObservedClusterState } from "../run/observed";
 
 /** Runs after the TLS reconciler, because `<cluster>-app` includes the CA certificate. */
-export async function reconcileCredentials(context: Context): Promise<Partial<Observed>> {
+export async function reconcileCredentials(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, name, namespace, settings } = context;
-  const port = portOf(context.cluster.spec.services.primary);
-  const hosts = hostsOf(name, namespace, settings);
-  const place = { host: await readApplicationHost(context), port, replicasHost: hosts.replicas };
-  const authority = clientAuthorities(context.secrets, name) || (await readAuthority(context));
-  const newPassword = passwordMaker(cluster.spec.passwords);
-  const [root, app, system] = await together([
-    ensureSecret(context, names.rootSecret(name), async () => rootValues(newPassword())),
-    ensureSecret(context, names.appSecret(name), async () =>
-      appValues(place, { ...firstNames(cluster), password: newPassword() }, authority),
+  const port = getServiceMysqlPort(context.cluster.spec.services.primary);
+  const hosts = buildApplicationHosts(name, namespace, settings);
+  const endpoint = { host: await readApplicationHost(context), port, replicasHost: hosts.replicas };
+  const authority = getClientCaBundle(context.secrets, name) || (await readCaCertificate(context));
+  const newPassword = createPasswordGenerator(cluster.spec.passwords);
+  const [root, app, system] = await awaitAllOrAggregateErrors([
+    ensureSecret(context, resourceNames.rootSecret(name), async () => buildRootSecretValues(newPassword())),
+    ensureSecret(context, resourceNames.appSecret(name), async () =>
+      buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
     ),
     // The cluster ID is also stored here, so that it survives the loss of either the MySQLCluster or this
     // Secret.
     ensureSecret(
       context,
-      names.systemSecret(name),
-      async () => systemValues(makePassword(), makePassword()),
+      resourceNames.systemSecret(name),
+      async () => buildSystemSecretValues(generatePassword(), generatePassword()),
       {
         [ANNOTATION.clusterId]: context.clusterId,
       },
     ),
   ]);
-  const logins = await readFollowedLogins(context);
-  const login = loginChange(app, logins.app);
-  const own = { ...place, own: [hosts.front, hosts.primary] };
-  const addresses = appChange({ ...app, data: { ...app.data, ...login } }, authority, own);
+  const logins = await readSourceLogins(context);
+  const login = buildLoginPatch(app, logins.app);
+  const own = { ...endpoint, own: [hosts.front, hosts.primary] };
+  const addresses = buildAppSecretPatch({ ...app, data: { ...app.data, ...login } }, authority, own);
   await Promise.all([
-    keep(context, root, { data: loginChange(root, logins.root) }),
-    keep(context, app, { data: (login ?? addresses) && { ...login, ...addresses } }),
-    keep(context, system, { annotations: identityChange(system, context, false) }),
+    updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
+    updateManagedSecret(context, app, { data: (login ?? addresses) && { ...login, ...addresses } }),
+    updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
   ]);
-  const differs = differing(name, { root, app }, logins);
-  const secrets = { ...secretFaults({ root, app, system }), ...(differs !== undefined && { differs }) };
-  return { applicationHost: place.host, secrets };
+  const differs = describeLoginMismatch(name, { root, app }, logins);
+  const secrets = {
+    ...findCredentialSecretProblems({ root, app, system }),
+    ...(differs !== undefined && { differs }),
+  };
+  return { applicationHost: endpoint.host, secrets };
 }
 
 /** Returns the application's user name and database from `spec.bootstrap.init`. */
-function firstNames({ spec }: Context["cluster"]): Pick<Login, "username" | "database"> {
+function getInitialNames({
+  spec,
+}: ReconcileContext["cluster"]): Pick<ApplicationLogin, "username" | "database"> {
   const { owner = "app", database = "app" } = spec.bootstrap?.init ?? {};
   return { username: owner, database };
 }
 
 /** A Secret without the cluster's label is user-managed, so it is neither adopted nor changed. */
-async function keep(
-  { kube, cluster, name }: Context,
+async function updateManagedSecret(
+  { kube, cluster, name }: ReconcileContext,
   secret: Secret,
   change: SecretChange = {},
 ): Promise<void> {
   if (secret.metadata.labels?.[LABEL.cluster] !== name) return;
-  await changeSecret(kube, secret, { ...change, ownerReferences: ownersChange(cluster, secret) });
+  await patchSecret(kube, secret, { ...change, ownerReferences: diffSecretOwners(cluster, secret) });
 }
 
 /**
@@ -79,28 +97,28 @@ async function keep(
  * on retained volumes. The URLs follow the login, the application host (`<cluster>-primary` in earlier
  * releases) and the Service port. A URL keeps any host that a user has set.
  */
-function appChange(
+function buildAppSecretPatch(
   app: Secret,
   authority: string,
-  place: Pick<ApplicationAddress, "host" | "port"> & { readonly own: readonly string[] },
+  endpoint: Pick<ApplicationAddress, "host" | "port"> & { readonly own: readonly string[] },
 ): Record<string, string> | undefined {
   const [username, password, database] = [
-    valueOf(app, "username"),
-    valueOf(app, "password"),
-    valueOf(app, "database"),
+    decodeSecretValue(app, "username"),
+    decodeSecretValue(app, "password"),
+    decodeSecretValue(app, "database"),
   ];
   const login = { username, password, database };
-  const isOurs = place.own.includes(valueOf(app, "host"));
-  const address = (key: string): string => ledTo(valueOf(app, key), place);
+  const isClusterHost = endpoint.own.includes(decodeSecretValue(app, "host"));
+  const address = (key: string): string => updateUrlHost(decodeSecretValue(app, key), endpoint);
   const wanted = {
     "ca.crt": authority,
-    ...(isOurs && { host: place.host, port: String(place.port) }),
-    uri: followed(address("uri"), login),
-    "node-url": followed(address("node-url"), login) || nodeUrlOf(address("uri"), login),
-    "jdbc-url": followedJdbc(address("jdbc-url"), login),
+    ...(isClusterHost && { host: endpoint.host, port: String(endpoint.port) }),
+    uri: updateUriLogin(address("uri"), login),
+    "node-url": updateUriLogin(address("node-url"), login) || deriveNodeUrl(address("uri"), login),
+    "jdbc-url": updateJdbcUrlLogin(address("jdbc-url"), login),
   };
   const changed = Object.entries(wanted).filter(
-    ([key, value]) => value !== "" && value !== valueOf(app, key),
+    ([key, value]) => value !== "" && value !== decodeSecretValue(app, key),
   );
   if (changed.length === 0) return undefined;
   return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
@@ -109,12 +127,12 @@ function appChange(
 /**
  * Derives the key that Secrets from 0.1.0 and 0.2.0 do not have. Returns "" if a user has customised `uri`.
  */
-function nodeUrlOf(uri: string, login: Login): string {
-  const own = followed(uri, login);
-  return URL.canParse(own) && new URL(own).search === "" ? `${own}?${NODE_TLS}` : "";
+function deriveNodeUrl(uri: string, login: ApplicationLogin): string {
+  const own = updateUriLogin(uri, login);
+  return URL.canParse(own) && new URL(own).search === "" ? `${own}?${MYSQL2_TLS_PARAMETER}` : "";
 }
 
-async function readAuthority({ kube, name, namespace }: Context): Promise<string> {
-  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: names.caSecret(name) };
-  return valueOf(await kube.get(ref), "ca.crt");
+async function readCaCertificate({ kube, name, namespace }: ReconcileContext): Promise<string> {
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.caSecret(name) };
+  return decodeSecretValue(await kube.get(ref), "ca.crt");
 }

@@ -1,28 +1,28 @@
 /** The reconciler for the Secrets that hold the root, application and agent passwords. */
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
-import { SECRETS } from "../cluster/secrets";
+import { SECRET_PERMISSION } from "../cluster/secrets";
 import type { Reconciler } from "../run/reconciler";
-import { stuck, type Facts } from "../run/status/facts";
+import { stalledCondition, type ClusterStatusContext } from "../run/status/facts";
 import { reconcileCredentials } from "./reconcile";
 
 /** Its name is "accounts" because that is a released metric label value. */
 export const credentialsReconciler: Reconciler = {
   name: "accounts",
-  rights: [SECRETS],
+  rights: [SECRET_PERMISSION],
   podsDependOnIt: true,
   reconcile: reconcileCredentials,
   conditions({ observed, members }) {
     const lacking = observed.secrets?.lacking;
     const isStuck = lacking !== undefined && members.all.some(({ member }) => !member);
-    return isStuck ? [stuck("SecretIncomplete", lacking)] : [];
+    return isStuck ? [stalledCondition("SecretIncomplete", lacking)] : [];
   },
   status: (facts) => ({
-    linkAccount: linkAccountOf(facts),
+    linkAccount: getLinkAccount(facts),
     secrets: {
-      app: names.appSecret(facts.cluster.metadata.name),
-      root: names.rootSecret(facts.cluster.metadata.name),
-      ca: names.caSecret(facts.cluster.metadata.name),
+      app: resourceNames.appSecret(facts.cluster.metadata.name),
+      root: resourceNames.rootSecret(facts.cluster.metadata.name),
+      ca: resourceNames.caSecret(facts.cluster.metadata.name),
     },
   }),
 };
@@ -31,7 +31,7 @@ export const credentialsReconciler: Reconciler = {
  * Agents that report a safety level create the account. It stays named while there is no primary, so that an
  * election never hands the members' own login to a replica cluster.
  */
-function linkAccountOf({ cluster, members, initialised }: Facts): string | undefined {
+function getLinkAccount({ cluster, members, initialised }: ClusterStatusContext): string | undefined {
   const agents = initialised ? [members.leader] : members.all.map(({ member }) => member);
   return agents.some((agent) => agent?.safetyLevel !== undefined)
     ? LINK_USERNAME

@@ -1,10 +1,10 @@
 /** Mistakes in Secrets that a user created before the cluster must be reported before a login fails. */
 import { expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
-const mine = (data: Record<string, string>) =>
+const buildUserSecret = (data: Record<string, string>) =>
   ({
     apiVersion: "v1",
     kind: "Secret",
@@ -15,9 +15,9 @@ const mine = (data: Record<string, string>) =>
   }) as KubeObject;
 
 test("reports Stalled when a Secret is missing a key that the pods need", async () => {
-  const w = new PlayedCluster();
-  w.kube.put(mine({ password: "secret" }));
-  w.kube.put(sample());
+  const w = new ClusterTestHarness();
+  w.kube.put(buildUserSecret({ password: "secret" }));
+  w.kube.put(buildSampleCluster());
   await w.run();
   expect(w.condition("Stalled")).toEqual({
     status: "True",
@@ -28,17 +28,17 @@ test("reports Stalled when a Secret is missing a key that the pods need", async 
 });
 
 test("reports a trailing line break in a user name but not in a password, and stays Ready", async () => {
-  const w = new PlayedCluster();
-  w.kube.put(mine({ username: "app\n", password: "secret\n", database: "app" }));
-  await w.ready();
+  const w = new ClusterTestHarness();
+  w.kube.put(buildUserSecret({ username: "app\n", password: "secret\n", database: "app" }));
+  await w.createReadyCluster();
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "False", reason: "Rejected" });
   expect(w.condition("ConfigApplied").message).toMatch(
     /Secret shop-app \(username\) has leading or trailing white space/,
   );
   expect(w.condition("Ready").status).toBe("True");
   expect(w.events("Refused")).toHaveLength(1);
-  w.kube.put(mine({ username: "app", password: "secret\n", database: "app" }));
-  w.serve(VOTERS);
+  w.kube.put(buildUserSecret({ username: "app", password: "secret\n", database: "app" }));
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(w.condition("ConfigApplied").status).toBe("True");
 });

@@ -3,33 +3,34 @@
  * Passwords are used byte for byte (agent/mysqld/secrets.ts), but names are trimmed, because a MySQL database
  * name cannot end in a line break.
  */
-import { SECRET_KEYS } from "../../api/wire/paths";
-import { valueOf } from "../cluster/secrets";
+import { REQUIRED_SECRET_KEYS } from "../../api/wire/paths";
+import { decodeSecretValue } from "../cluster/secrets";
 import type { Secret } from "../../kube/objects";
-import type { Observed } from "../run/observed";
+import type { ObservedClusterState } from "../run/observed";
 
-const NAMES: readonly string[] = ["username", "database"];
+const NAME_KEYS: readonly string[] = ["username", "database"];
 
-export function secretFaults(
-  secrets: Readonly<Record<keyof typeof SECRET_KEYS, Secret>>,
-): Observed["secrets"] {
-  const each = (isWrong: (secret: Secret, key: string) => boolean): string[] =>
+export function findCredentialSecretProblems(
+  secrets: Readonly<Record<keyof typeof REQUIRED_SECRET_KEYS, Secret>>,
+): ObservedClusterState["secrets"] {
+  const listKeysWhere = (isWrong: (secret: Secret, key: string) => boolean): string[] =>
     (["root", "app", "system"] as const).flatMap((which) => {
       const secret = secrets[which];
-      const wrong = SECRET_KEYS[which].filter((key) => isWrong(secret, key));
+      const wrong = REQUIRED_SECRET_KEYS[which].filter((key) => isWrong(secret, key));
       return wrong.length === 0 ? [] : [`${secret.metadata.name} (${wrong.join(", ")})`];
     });
-  const lacking = each(({ data }, key) => data?.[key] === undefined);
-  const frayed = each(
-    (secret, key) => NAMES.includes(key) && valueOf(secret, key) !== valueOf(secret, key).trim(),
+  const missing = listKeysWhere(({ data }, key) => data?.[key] === undefined);
+  const untrimmed = listKeysWhere(
+    (secret, key) =>
+      NAME_KEYS.includes(key) && decodeSecretValue(secret, key) !== decodeSecretValue(secret, key).trim(),
   );
   return {
-    ...(lacking.length > 0 && {
-      lacking: `Required keys are missing from Secret ${lacking.join(", ")}. Add them so that the pods can start.`,
+    ...(missing.length > 0 && {
+      lacking: `Required keys are missing from Secret ${missing.join(", ")}. Add them so that the pods can start.`,
     }),
-    ...(frayed.length > 0 && {
+    ...(untrimmed.length > 0 && {
       frayed:
-        `A name in Secret ${frayed.join(", ")} has leading or trailing white space, often left by echo or --from-file. ` +
+        `A name in Secret ${untrimmed.join(", ")} has leading or trailing white space, often left by echo or --from-file. ` +
         "MySQL uses the trimmed name, so logins with the Secret's value fail. Rewrite it with printf or --from-literal.",
     }),
   };

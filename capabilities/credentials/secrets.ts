@@ -1,7 +1,7 @@
 /** Builds the contents of the Secrets of the built-in MySQL accounts. */
-import { JDBC_TLS } from "../cluster/jdbc";
-import { NODE_TLS } from "../cluster/nodeUrl";
-import { uriOf, type Login } from "./addresses";
+import { JDBC_TLS_PARAMETERS } from "../cluster/jdbc";
+import { MYSQL2_TLS_PARAMETER } from "../cluster/nodeUrl";
+import { buildMysqlUri, type ApplicationLogin } from "./addresses";
 
 export interface ApplicationAddress {
   /** The host that applications connect to (cluster/applicationHost.ts). */
@@ -12,12 +12,15 @@ export interface ApplicationAddress {
 }
 
 /** The root account has neither SUPER nor CONNECTION_ADMIN (protocol.md, Acknowledgements). */
-export function rootValues(password: string): Record<string, string> {
+export function buildRootSecretValues(password: string): Record<string, string> {
   return { username: "root", password };
 }
 
 /** The system Secret holds the agents' local account and the replication account. */
-export function systemValues(password: string, replicationPassword: string): Record<string, string> {
+export function buildSystemSecretValues(
+  password: string,
+  replicationPassword: string,
+): Record<string, string> {
   return {
     username: "porpoise",
     password,
@@ -27,12 +30,12 @@ export function systemValues(password: string, replicationPassword: string): Rec
 }
 
 /** The app Secret holds everything that an application needs to connect. */
-export function appValues(
+export function buildAppSecretValues(
   { host, port, replicasHost }: ApplicationAddress,
-  login: Login,
+  login: ApplicationLogin,
   authority: string,
 ): Record<string, string> {
-  const uri = uriOf(login, `${host}:${port}`);
+  const uri = buildMysqlUri(login, `${host}:${port}`);
   return {
     username: login.username,
     password: login.password,
@@ -41,8 +44,8 @@ export function appValues(
     "replicas-host": replicasHost,
     database: login.database,
     uri,
-    "node-url": `${uri}?${NODE_TLS}`,
-    "jdbc-url": `jdbc:mysql://${host}:${port}/${encodeURIComponent(login.database)}?${JDBC_TLS.checked}`,
+    "node-url": `${uri}?${MYSQL2_TLS_PARAMETER}`,
+    "jdbc-url": `jdbc:mysql://${host}:${port}/${encodeURIComponent(login.database)}?${JDBC_TLS_PARAMETERS.checked}`,
     "ca.crt": authority,
   };
 }

@@ -3,26 +3,26 @@
  * The schedule acts only when a window opens or the last one closes. It starts only a cluster that it has
  * stopped itself, because a user may have stopped a writer in order to promote another site. Pure.
  */
-import { isOpen, lastClosing, type Windows } from "../../api/plan/windows";
+import { isAnyWindowOpen, findLastWindowEnd, type MaintenanceWindows } from "../../api/plan/windows";
 
 /**
  * `running`: within the operating hours. `resting`: outside them and stopped by the schedule. `manual`:
  * outside them and under the user's control.
  */
-export type HoursState = "running" | "resting" | "manual";
+export type OperatingHoursState = "running" | "resting" | "manual";
 
-export type HoursStep =
+export type OperatingHoursAction =
   | { readonly do: "nothing" }
   /** Only records the state. `why` is the event message if the stop was skipped. */
-  | { readonly do: "note"; readonly state: HoursState | undefined; readonly why?: string }
+  | { readonly do: "note"; readonly state: OperatingHoursState | undefined; readonly why?: string }
   | { readonly do: "wait"; readonly waitsFor: string }
-  | { readonly do: "write"; readonly stopped: boolean; readonly state: HoursState };
+  | { readonly do: "write"; readonly stopped: boolean; readonly state: OperatingHoursState };
 
 /** After this long, a blocked stop is skipped until the operating hours next end. */
-const PATIENCE_MS = 2 * 3_600_000;
+const MAX_STOP_DELAY_MS = 2 * 3_600_000;
 
-export interface HoursInput {
-  readonly hours: Windows | undefined;
+export interface OperatingHoursInput {
+  readonly hours: MaintenanceWindows | undefined;
   /** The state that is recorded in the cluster's annotation. */
   readonly noted: string | undefined;
   readonly isStopped: boolean;
@@ -31,10 +31,16 @@ export interface HoursInput {
   readonly now: Date;
 }
 
-export function decideHours({ hours, noted, isStopped, busy, now }: HoursInput): HoursStep {
+export function decideOperatingHoursAction({
+  hours,
+  noted,
+  isStopped,
+  busy,
+  now,
+}: OperatingHoursInput): OperatingHoursAction {
   if (hours === undefined) return noted === undefined ? { do: "nothing" } : { do: "note", state: undefined };
   const isStoppedBySchedule = isStopped && noted === "resting";
-  if (isOpen(hours, now)) {
+  if (isAnyWindowOpen(hours, now)) {
     if (isStoppedBySchedule) return { do: "write", stopped: false, state: "running" };
     return noted === "running" ? { do: "nothing" } : { do: "note", state: "running" };
   }
@@ -44,10 +50,10 @@ export function decideHours({ hours, noted, isStopped, busy, now }: HoursInput):
   return decideStop(hours, busy, now);
 }
 
-function decideStop(hours: Windows, busy: string | undefined, now: Date): HoursStep {
+function decideStop(hours: MaintenanceWindows, busy: string | undefined, now: Date): OperatingHoursAction {
   if (busy === undefined) return { do: "write", stopped: true, state: "resting" };
-  const closedMs = lastClosing(hours, now)?.getTime() ?? now.getTime();
-  if (now.getTime() - closedMs < PATIENCE_MS) return { do: "wait", waitsFor: busy };
+  const closedMs = findLastWindowEnd(hours, now)?.getTime() ?? now.getTime();
+  if (now.getTime() - closedMs < MAX_STOP_DELAY_MS) return { do: "wait", waitsFor: busy };
   return {
     do: "note",
     state: "manual",

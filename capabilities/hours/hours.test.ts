@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
-import { decideHours, type HoursInput, type HoursStep } from "./decide";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { decideOperatingHoursAction, type OperatingHoursInput, type OperatingHoursAction } from "./decide";
 
 const hours = [{ schedule: "0 7 * * 1-5", duration: "12h" }];
 const [noon, evening, night] = ["12:00", "19:10", "21:30"].map(
@@ -9,7 +9,7 @@ const [noon, evening, night] = ["12:00", "19:10", "21:30"].map(
 ) as [Date, Date, Date];
 const busy = "MySQLBackup nightly to finish";
 
-test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
+test.each<[what: string, input: Partial<OperatingHoursInput>, step: OperatingHoursAction]>([
   ["does nothing without operating hours", { hours: undefined }, { do: "nothing" }],
   [
     "clears its state when the hours are removed",
@@ -66,16 +66,23 @@ test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
   ],
 ])("the schedule %s", (_, input, step) => {
   expect(
-    decideHours({ hours, noted: undefined, isStopped: false, busy: undefined, now: noon, ...input }),
+    decideOperatingHoursAction({
+      hours,
+      noted: undefined,
+      isStopped: false,
+      busy: undefined,
+      now: noon,
+      ...input,
+    }),
   ).toEqual(step);
 });
 
 test("stops a cluster in the evening once it is healthy, and starts it in the morning", async () => {
-  const played = new PlayedCluster();
+  const played = new ClusterTestHarness();
   const at = (time: string) => void (played.nowMs = Date.parse(time));
   const isStopped = () => played.cluster().spec.stopped === true;
   at("2026-11-23T12:00:00Z");
-  await played.ready({ maintenance: { hours } });
+  await played.createReadyCluster({ maintenance: { hours } });
   expect(played.cluster().metadata.annotations).toMatchObject({ "porpoise.dev/hours": "running" });
   at("2026-11-23T19:00:00Z");
   const ill = played.agents.members.get("shop-2")!;
@@ -85,7 +92,7 @@ test("stops a cluster in the evening once it is healthy, and starts it in the mo
   expect(played.cluster().status?.pending?.[0]).toContain(
     "Stopping the cluster on schedule: waiting for shop-2",
   );
-  played.serve(VOTERS);
+  played.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await played.run();
   expect(isStopped()).toBe(true);
   at("2026-11-24T07:00:00Z");
@@ -95,10 +102,10 @@ test("stops a cluster in the evening once it is healthy, and starts it in the mo
 });
 
 test("does not start a cluster that a user has stopped", async () => {
-  const played = new PlayedCluster();
+  const played = new ClusterTestHarness();
   played.nowMs = noon.getTime();
-  await played.ready({ maintenance: { hours } });
-  played.change({ ...played.cluster().spec, stopped: true });
+  await played.createReadyCluster({ maintenance: { hours } });
+  played.applySpec({ ...played.cluster().spec, stopped: true });
   for (const time of [noon, evening, new Date("2026-11-24T07:00:00Z")]) {
     played.nowMs = time.getTime();
     await played.run();

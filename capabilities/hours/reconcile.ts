@@ -1,22 +1,24 @@
 /** Stops and starts a cluster according to `spec.maintenance.hours`. */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { refOf } from "../../kube/objects";
-import { isStopped } from "../cluster/cluster";
-import type { Context } from "../run/context";
-import { afterDisruption } from "../run/disruption";
-import type { Observed } from "../run/observed";
-import { busyWith } from "./busy";
-import { decideHours } from "./decide";
+import { toObjectRef } from "../../kube/objects";
+import { isStopRequested } from "../cluster/cluster";
+import type { ReconcileContext } from "../run/context";
+import { describeDisruptionWait } from "../run/disruption";
+import type { ObservedClusterState } from "../run/observed";
+import { findScheduledStopBlocker } from "./busy";
+import { decideOperatingHoursAction } from "./decide";
 
 /** Runs after the reconcilers whose work can delay a stop. */
-export async function reconcileHours(context: Context): Promise<Partial<Observed>> {
+export async function reconcileScheduledStop(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, disruption, kube, now } = context;
   const { metadata, spec } = cluster;
-  const step = decideHours({
+  const step = decideOperatingHoursAction({
     hours: spec.maintenance?.hours,
     noted: metadata.annotations?.[ANNOTATION.hours],
-    isStopped: isStopped(cluster),
-    busy: afterDisruption(disruption) ?? busyWith(context),
+    isStopped: isStopRequested(cluster),
+    busy: describeDisruptionWait(disruption) ?? findScheduledStopBlocker(context),
     now,
   });
   if (step.do === "nothing") return {};
@@ -26,7 +28,7 @@ export async function reconcileHours(context: Context): Promise<Partial<Observed
   const annotations = { [ANNOTATION.hours]: step.state ?? null };
   const change = { metadata: { resourceVersion, annotations } };
   await kube.patch(
-    refOf(cluster),
+    toObjectRef(cluster),
     step.do === "write" ? { ...change, spec: { stopped: step.stopped } } : change,
   );
   return step.do === "note" && step.why !== undefined ? { hours: { givenUp: step.why } } : {};

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { untilAnswered } from "./apiServerAnswers";
+import { waitForApiServer } from "./apiServerAnswers";
 import { KubeError } from "../../kube/port";
 
 const cases: readonly (readonly [string, readonly number[], number])[] = [
@@ -11,20 +11,20 @@ const cases: readonly (readonly [string, readonly number[], number])[] = [
 ];
 
 test.each(cases)("stops waiting when the API server %s", async (_case, statuses, tries) => {
-  let asked = 0;
-  const told: unknown[] = [];
+  let requests = 0;
+  const reportedErrors: unknown[] = [];
   const kube = {
     get: async () => {
-      const status = statuses[asked++];
+      const status = statuses[requests++];
       if (status !== undefined) throw new KubeError(status, "get PeprStore", `HTTP ${status}`);
       return undefined;
     },
   };
-  await untilAnswered(
+  await waitForApiServer(
     kube,
-    (error) => void told.push(error),
+    (error) => void reportedErrors.push(error),
     async () => undefined,
   );
-  expect(asked).toBe(tries);
-  expect(told).toHaveLength(tries > 1 ? 1 : 0);
+  expect(requests).toBe(tries);
+  expect(reportedErrors).toHaveLength(tries > 1 ? 1 : 0);
 });

@@ -3,9 +3,9 @@
  * or opens a watch (pepr.md, HTTPS server). Pepr is therefore constructed only after the API server has given
  * a response, even an error.
  */
-import { isAway } from "../../kube/errors";
-import { MODULE, NAMESPACE } from "./names";
-import type { Kube } from "../../kube/port";
+import { isApiServerUnavailable } from "../../kube/errors";
+import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE } from "./names";
+import type { KubeClient } from "../../kube/port";
 
 const POLL_MS = 1_000;
 
@@ -13,14 +13,14 @@ const POLL_MS = 1_000;
 const STORE = {
   apiVersion: "pepr.dev/v1",
   kind: "PeprStore",
-  namespace: NAMESPACE,
-  name: `${MODULE}-store`,
+  namespace: OPERATOR_NAMESPACE,
+  name: `${PEPR_MODULE_NAME}-store`,
 } as const;
 
 /** Waits indefinitely. `onWaiting` is called once, if the first attempt fails. */
-export async function untilAnswered(
-  kube: Pick<Kube, "get">,
-  told: (error: unknown) => void,
+export async function waitForApiServer(
+  kube: Pick<KubeClient, "get">,
+  onWaiting: (error: unknown) => void,
   pause: (ms: number) => Promise<void> = (ms) => new Promise((resume) => setTimeout(resume, ms)),
 ): Promise<void> {
   for (let tries = 1; ; tries++) {
@@ -28,8 +28,8 @@ export async function untilAnswered(
       await kube.get(STORE);
       return;
     } catch (error) {
-      if (!isAway(error)) return;
-      if (tries === 1) told(error);
+      if (!isApiServerUnavailable(error)) return;
+      if (tries === 1) onWaiting(error);
     }
     await pause(POLL_MS);
   }

@@ -11,11 +11,11 @@ import { hasKeyIdentifiers } from "../cluster/certificates";
 
 const DAY_MS = 86_400_000;
 /** Like cluster certificates, it is renewed when a third of its lifetime remains. */
-export const LEAF_DAYS = 90;
-export const RENEW_BEFORE_DAYS = 30;
+export const WEBHOOK_CERTIFICATE_DAYS = 90;
+export const WEBHOOK_RENEW_BEFORE_DAYS = 30;
 const OVERLAP_MS = DAY_MS;
 
-export interface Facts {
+export interface WebhookCertificateState {
   /** The Secret's PEM values, if it exists. A Secret from `pepr build` has no `authority`. */
   readonly stored?: { readonly certificate: string; readonly authority?: string };
   /** Each webhook's caBundle as PEM, or "" if it has none. */
@@ -25,7 +25,7 @@ export interface Facts {
   readonly now: Date;
 }
 
-export type Step =
+export type WebhookCertificateStep =
   | { readonly what: "nothing" }
   /** `trusted` holds the PEM CAs to keep alongside the new one. */
   | { readonly what: "renew"; readonly why: string; readonly trusted: readonly string[] }
@@ -33,32 +33,41 @@ export type Step =
   | { readonly what: "trust"; readonly bundle: string };
 
 /** The goal is a certificate that is far from expiry, and whose CA is the only trusted one. */
-export function nextStep({ stored, bundles, hosts, now }: Facts): Step {
-  const known = authoritiesOf([...bundles, stored?.authority ?? ""]).filter(({ cert }) =>
-    endsAfter(cert, now, 0),
+export function decideWebhookCertificateStep({
+  stored,
+  bundles,
+  hosts,
+  now,
+}: WebhookCertificateState): WebhookCertificateStep {
+  const known = parseAuthorities([...bundles, stored?.authority ?? ""]).filter(({ cert }) =>
+    expiresAfter(cert, now, 0),
   );
-  const renew = (why: string): Step => ({ what: "renew", why, trusted: known.map(({ pem }) => pem) });
+  const renew = (why: string): WebhookCertificateStep => ({
+    what: "renew",
+    why,
+    trusted: known.map(({ pem }) => pem),
+  });
   if (!stored) return renew("no certificate exists");
-  const leaf = read(stored.certificate);
+  const leaf = tryParseCertificate(stored.certificate);
   if (!leaf) return renew("the certificate cannot be parsed");
-  const foreignObject = hosts.find((host) => !isFor(leaf, host));
-  if (foreignObject !== undefined) return renew(`the certificate is not valid for ${foreignObject}`);
+  const uncoveredHost = hosts.find((host) => !isValidForHost(leaf, host));
+  if (uncoveredHost !== undefined) return renew(`the certificate is not valid for ${uncoveredHost}`);
   const signer = known.find(({ cert }) => isSigned(leaf, cert));
-  if (!endsAfter(leaf, now, RENEW_BEFORE_DAYS * DAY_MS))
+  if (!expiresAfter(leaf, now, WEBHOOK_RENEW_BEFORE_DAYS * DAY_MS))
     return renew(`the certificate's expiry date is ${leaf.validTo}`);
   if (!signer) return renew("the certificate's CA is unknown");
-  if (!endsAfter(signer.cert, now, RENEW_BEFORE_DAYS * DAY_MS))
+  if (!expiresAfter(signer.cert, now, WEBHOOK_RENEW_BEFORE_DAYS * DAY_MS))
     return renew(`the CA's expiry date is ${signer.cert.validTo}`);
   if (!hasKeyIdentifiers(stored.certificate)) return renew("the certificate has no key identifiers");
   const others = known.filter((one) => one !== signer && (isNew(leaf, now) || isNew(one.cert, now)));
   const wanted = [signer, ...others];
-  const isAsWanted = (bundle: string) => sameMembers(authoritiesOf([bundle]), wanted);
+  const isAsWanted = (bundle: string) => haveSameCertificates(parseAuthorities([bundle]), wanted);
   return bundles.every(isAsWanted)
     ? { what: "nothing" }
-    : { what: "trust", bundle: bundleOf(wanted.map(({ pem }) => pem)) };
+    : { what: "trust", bundle: joinPemCertificates(wanted.map(({ pem }) => pem)) };
 }
 
-export function bundleOf(certificates: readonly string[]): string {
+export function joinPemCertificates(certificates: readonly string[]): string {
   return certificates.map((pem) => `${pem.trim()}\n`).join("");
 }
 
@@ -68,22 +77,22 @@ interface Authority {
 }
 
 /** Skips duplicates and certificates that cannot be parsed. */
-function authoritiesOf(texts: readonly string[]): Authority[] {
+function parseAuthorities(texts: readonly string[]): Authority[] {
   const found = new Map<string, Authority>();
   for (const pem of texts.join("\n").match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ??
     []) {
-    const cert = read(pem);
+    const cert = tryParseCertificate(pem);
     if (cert) found.set(cert.fingerprint256, { pem, cert });
   }
   return [...found.values()];
 }
 
-function sameMembers(some: readonly Authority[], others: readonly Authority[]): boolean {
+function haveSameCertificates(some: readonly Authority[], others: readonly Authority[]): boolean {
   const prints = new Set(others.map(({ cert }) => cert.fingerprint256));
   return some.length === others.length && some.every(({ cert }) => prints.has(cert.fingerprint256));
 }
 
-function read(pem: string): X509Certificate | undefined {
+function tryParseCertificate(pem: string): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
   } catch {
@@ -91,7 +100,7 @@ function read(pem: string): X509Certificate | undefined {
   }
 }
 
-const isFor = (leaf: X509Certificate, host: string): boolean =>
+const isValidForHost = (leaf: X509Certificate, host: string): boolean =>
   (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host)) !== undefined;
 
 /** Checks only the signature, because Pepr's leaf names no issuer (pepr.md, Manifests). */
@@ -103,7 +112,7 @@ function isSigned(leaf: X509Certificate, authority: X509Certificate): boolean {
   }
 }
 
-const endsAfter = ({ validTo }: X509Certificate, now: Date, ms: number): boolean =>
+const expiresAfter = ({ validTo }: X509Certificate, now: Date, ms: number): boolean =>
   Date.parse(validTo) - now.getTime() > ms;
 const isNew = ({ validFrom }: X509Certificate, now: Date): boolean =>
   now.getTime() - Date.parse(validFrom) < OVERLAP_MS;

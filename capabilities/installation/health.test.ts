@@ -2,17 +2,17 @@ import { EventEmitter } from "node:events";
 import { get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
-import type { SweepEnd } from "../run/sweeps";
+import type { ResyncOutcome } from "../run/sweeps";
 import {
-  admissionTroubles,
-  controllerTroubles,
-  controllerUnready,
-  storeTroubles,
-  type AdmissionFacts,
+  listAdmissionProblems,
+  checkControllerLiveness,
+  checkControllerReadiness,
+  checkPeprStoreLoaded,
+  type AdmissionHealthState,
 } from "./health";
-import { Monitor } from "./monitor";
-import { makePair } from "./renewal";
-import { WatchBoard } from "../../kube/watches";
+import { HealthServer } from "./monitor";
+import { createWebhookCertificate } from "./renewal";
+import { WatchHealthTracker } from "../../kube/watches";
 
 const watch = (ageS: number, refused = false) => ({
   watch: "/api/v1/pods",
@@ -52,10 +52,12 @@ describe("the controller", () => {
   ];
   test.each(cases)("liveness probe %s", (_case, last, facts, troubles) => {
     const watches = [watch(1), last as ReturnType<typeof watch>];
-    expect(controllerTroubles({ watches, sweeps: facts as ReturnType<typeof sweeps> })).toEqual(troubles);
+    expect(checkControllerLiveness({ watches, sweeps: facts as ReturnType<typeof sweeps> })).toEqual(
+      troubles,
+    );
   });
 
-  const ready: readonly (readonly [string, boolean, SweepEnd | undefined, RegExp | undefined])[] = [
+  const ready: readonly (readonly [string, boolean, ResyncOutcome | undefined, RegExp | undefined])[] = [
     ["fails before the first resync", false, undefined, /no resync has succeeded yet/],
     ["fails when starting during an API server outage", false, "away", /no resync has succeeded yet/],
     ["passes after a resync", true, "done", undefined],
@@ -63,7 +65,7 @@ describe("the controller", () => {
     ["fails without permissions", true, "refused", /403/],
   ];
   test.each(ready)("readiness probe %s", (_case, hasSwept, last, trouble) => {
-    const [found, ...more] = controllerUnready(hasSwept, { ...(last && { last }) });
+    const [found, ...more] = checkControllerReadiness(hasSwept, { ...(last && { last }) });
     expect(more).toEqual([]);
     if (trouble === undefined) expect(found).toBeUndefined();
     else expect(found).toMatch(trouble);
@@ -71,21 +73,23 @@ describe("the controller", () => {
 });
 
 test("fails the liveness probe if Pepr has not read its store within a minute", () => {
-  expect(storeTroubles({ status: 404, servedMs: 59_000 })).toEqual([]);
-  expect(storeTroubles({ status: 404, servedMs: 61_000 })).toEqual(["Pepr has not read its store for 61 s"]);
-  expect(storeTroubles({ status: 200, servedMs: 61_000 })).toEqual([]);
-  expect(storeTroubles({ servedMs: 61_000 })).toEqual([]);
+  expect(checkPeprStoreLoaded({ status: 404, servedMs: 59_000 })).toEqual([]);
+  expect(checkPeprStoreLoaded({ status: 404, servedMs: 61_000 })).toEqual([
+    "Pepr has not read its store for 61 s",
+  ]);
+  expect(checkPeprStoreLoaded({ status: 200, servedMs: 61_000 })).toEqual([]);
+  expect(checkPeprStoreLoaded({ servedMs: 61_000 })).toEqual([]);
 });
 
 test("reports each reason why admission is not ready", async () => {
-  const { leaf } = await makePair(new Date());
-  const well: AdmissionFacts = {
+  const { leaf } = await createWebhookCertificate(new Date());
+  const well: AdmissionHealthState = {
     status: 200,
     certificate: leaf.certificate,
     draining: false,
     now: new Date(),
   };
-  const troubles = (change: Partial<AdmissionFacts>) => admissionTroubles({ ...well, ...change });
+  const troubles = (change: Partial<AdmissionHealthState>) => listAdmissionProblems({ ...well, ...change });
   expect(troubles({})).toEqual([]);
   expect(troubles({ status: undefined })).toEqual(["the webhook port is not responding"]);
   expect(troubles({ status: 404 })).toEqual(["the webhook port responded with HTTP 404"]);
@@ -98,14 +102,14 @@ test("reports each reason why admission is not ready", async () => {
 
 test("tracks each watch's last activity and missed events", () => {
   let nowMs = 0;
-  const board = new WatchBoard(() => nowMs);
+  const board = new WatchHealthTracker(() => nowMs);
   const [pods, more] = [new EventEmitter(), new EventEmitter()];
-  board.follow(pods);
-  board.follow(more);
-  const own = board.begin("own");
+  board.trackFluentWatcher(pods);
+  board.trackFluentWatcher(more);
+  const own = board.register("own");
   [pods, more].forEach((events) => events.emit("connect", "/api/v1/pods"));
   const store = new EventEmitter();
-  board.follow(store);
+  board.trackFluentWatcher(store);
   store.emit("list", { kind: "PeprStoreList" }); // Not tracked, because it idles for ten minutes at a time.
   pods.emit("list", { kind: "PodList" });
   pods.emit("cache_miss"); // Misses in the initial list do not count.
@@ -125,10 +129,10 @@ test("tracks each watch's last activity and missed events", () => {
 });
 
 test("marks a watch as forbidden until it is active again", () => {
-  const board = new WatchBoard(() => 0);
+  const board = new WatchHealthTracker(() => 0);
   const pods = new EventEmitter();
-  board.follow(pods);
-  const own = board.begin("own");
+  board.trackFluentWatcher(pods);
+  const own = board.register("own");
   const refused = () => board.ages().map((age) => age.refused);
   pods.emit("list_error", new Error("list failed: 500 Internal Server Error []"));
   pods.emit("watch_error", new Error('watch failed: 404 Not Found [["x","403"]]'));
@@ -147,7 +151,7 @@ describe("the health server", () => {
   let close = (): void => undefined;
   afterEach(() => close());
 
-  async function up(monitor: Monitor): Promise<(path: string) => Promise<string>> {
+  async function up(monitor: HealthServer): Promise<(path: string) => Promise<string>> {
     const server = monitor.listen(0, () => undefined);
     close = () => void server.close();
     await new Promise((listening) => server.on("listening", listening));
@@ -163,10 +167,10 @@ describe("the health server", () => {
   }
 
   test("reports liveness and readiness failures separately", async () => {
-    const monitor = new Monitor();
+    const monitor = new HealthServer();
     let dead: readonly string[] = [];
-    monitor.live(() => dead);
-    monitor.ready(async () => ["not yet", "really"]);
+    monitor.addLivenessCheck(() => dead);
+    monitor.addReadinessCheck(async () => ["not yet", "really"]);
     const ask = await up(monitor);
     expect(await ask("/healthz")).toBe("200 ok");
     expect(await ask("/readyz?verbose")).toBe("503 not yet\nreally");
@@ -177,8 +181,8 @@ describe("the health server", () => {
   });
 
   test("responds with 500 when a check throws", async () => {
-    const monitor = new Monitor();
-    monitor.live(() => {
+    const monitor = new HealthServer();
+    monitor.addLivenessCheck(() => {
       throw new Error("broken");
     });
     const ask = await up(monitor);

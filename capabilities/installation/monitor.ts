@@ -5,14 +5,14 @@
  */
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { Registry, collectDefaultMetrics } from "prom-client";
-import type { Troubles } from "./health";
-import { errorText } from "../../api/kinds/errorText";
+import type { ProbeFailures } from "./health";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
-export const MONITOR_PORT = 8081;
+export const HEALTH_SERVER_PORT = 8081;
 
-type Check = () => Promise<Troubles> | Troubles;
+type Check = () => Promise<ProbeFailures> | ProbeFailures;
 
-export class Monitor {
+export class HealthServer {
   private readonly registries: Registry[] = [];
   private readonly checks: { readonly path: "/healthz" | "/readyz"; readonly check: Check }[] = [];
 
@@ -23,16 +23,16 @@ export class Monitor {
   }
 
   /** Metric names must be unique across all registries. */
-  expose(registry: Registry): void {
+  addRegistry(registry: Registry): void {
     this.registries.push(registry);
   }
 
   /** Use this only for problems that a restart would fix. */
-  live(check: Check): void {
+  addLivenessCheck(check: Check): void {
     this.checks.push({ path: "/healthz", check });
   }
 
-  ready(check: Check): void {
+  addReadinessCheck(check: Check): void {
     this.checks.push({ path: "/readyz", check });
   }
 
@@ -42,17 +42,17 @@ export class Monitor {
   }
 
   /** An error, such as a port in use, is passed to `onError` and never crashes the process. */
-  listen(port: number, failed: (error: Error) => void): Server {
+  listen(port: number, onError: (error: Error) => void): Server {
     const server = createServer((request, response) => {
-      this.answer(request.url?.split("?")[0] ?? "", response).catch((error: unknown) =>
-        response.writeHead(500).end(`${errorText(error)}\n`),
+      this.respond(request.url?.split("?")[0] ?? "", response).catch((error: unknown) =>
+        response.writeHead(500).end(`${getErrorMessage(error)}\n`),
       );
     });
-    server.on("error", failed);
+    server.on("error", onError);
     return server.listen(port);
   }
 
-  private async answer(path: string, response: ServerResponse): Promise<void> {
+  private async respond(path: string, response: ServerResponse): Promise<void> {
     if (path === "/metrics") {
       response.setHeader("content-type", Registry.PROMETHEUS_CONTENT_TYPE).end(await this.metrics());
       return;
@@ -61,12 +61,12 @@ export class Monitor {
       response.writeHead(404).end();
       return;
     }
-    const troubles = await this.troubles(path);
-    response.writeHead(troubles.length === 0 ? 200 : 503, { "content-type": "text/plain" });
-    response.end(troubles.length === 0 ? "ok\n" : `${troubles.join("\n")}\n`);
+    const failures = await this.runChecks(path);
+    response.writeHead(failures.length === 0 ? 200 : 503, { "content-type": "text/plain" });
+    response.end(failures.length === 0 ? "ok\n" : `${failures.join("\n")}\n`);
   }
 
-  private async troubles(path: string): Promise<Troubles> {
+  private async runChecks(path: string): Promise<ProbeFailures> {
     const checks = this.checks.filter((one) => one.path === path);
     return (await Promise.all(checks.map(async ({ check }) => check()))).flat();
   }

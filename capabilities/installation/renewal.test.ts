@@ -1,9 +1,9 @@
 /** Tests complete renewals. A pod must never serve a certificate that the API server does not trust. */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
-import type { KubeObject, Ref } from "../../kube/objects";
-import { MODULE, NAMESPACE, TLS_SECRET, WEBHOOK_KINDS } from "./names";
-import { WebhookCertificates, makePair } from "./renewal";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
+import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, WEBHOOK_TLS_SECRET, WEBHOOK_KINDS } from "./names";
+import { WebhookCertificateRenewer, createWebhookCertificate } from "./renewal";
 import { KubeError } from "../../kube/port";
 
 const DAY_MS = 86_400_000;
@@ -18,7 +18,7 @@ interface Configuration extends KubeObject {
 }
 
 /** Holds the API server's objects, and every leaf that a pod may still serve. */
-class Installed {
+class FakeInstallation {
   readonly objects = new Map<string, KubeObject>();
   readonly leaves = new Set<string>();
   readonly log: string[] = [];
@@ -28,7 +28,7 @@ class Installed {
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   paused = 0;
 
-  async get<T extends KubeObject>({ kind, name }: Ref): Promise<T | undefined> {
+  async get<T extends KubeObject>({ kind, name }: KubeObjectRef): Promise<T | undefined> {
     return this.objects.get(`${kind} ${name}`) as T | undefined;
   }
 
@@ -45,7 +45,7 @@ class Installed {
 
   bundles(): string[] {
     return WEBHOOK_KINDS.flatMap((kind) => {
-      const found = this.objects.get(`${kind} ${MODULE}`) as Configuration | undefined;
+      const found = this.objects.get(`${kind} ${PEPR_MODULE_NAME}`) as Configuration | undefined;
       return (found?.webhooks ?? []).map(({ clientConfig }) => decode(clientConfig.caBundle));
     });
   }
@@ -65,14 +65,14 @@ class Installed {
 
   install(bundle: string): void {
     for (const kind of WEBHOOK_KINDS) {
-      const webhooks = [{ name: `${MODULE}.pepr.dev`, clientConfig: { caBundle: base64(bundle) } }];
+      const webhooks = [{ name: `${PEPR_MODULE_NAME}.pepr.dev`, clientConfig: { caBundle: base64(bundle) } }];
       const object = {
         apiVersion: "admissionregistration.k8s.io/v1",
         kind,
-        metadata: { name: MODULE },
+        metadata: { name: PEPR_MODULE_NAME },
         webhooks,
       };
-      this.objects.set(`${kind} ${MODULE}`, object);
+      this.objects.set(`${kind} ${PEPR_MODULE_NAME}`, object);
     }
   }
 
@@ -81,8 +81,8 @@ class Installed {
       "tls.crt": base64(certificate),
       ...(authority !== undefined && { "ca.crt": base64(authority) }),
     };
-    const metadata = { name: TLS_SECRET, namespace: NAMESPACE };
-    this.objects.set(`Secret ${TLS_SECRET}`, {
+    const metadata = { name: WEBHOOK_TLS_SECRET, namespace: OPERATOR_NAMESPACE };
+    this.objects.set(`Secret ${WEBHOOK_TLS_SECRET}`, {
       apiVersion: "v1",
       kind: "Secret",
       metadata,
@@ -92,26 +92,26 @@ class Installed {
   }
 }
 
-let installed: Installed;
-let certificates: WebhookCertificates;
+let installed: FakeInstallation;
+let certificates: WebhookCertificateRenewer;
 const told: object[] = [];
 
 beforeEach(() => {
-  installed = new Installed();
+  installed = new FakeInstallation();
   told.length = 0;
   const line = (details: object, message: string) =>
     void installed.log.push(`${message} ${JSON.stringify(details)}`);
-  certificates = new WebhookCertificates({
+  certificates = new WebhookCertificateRenewer({
     kube: installed,
     log: { info: line, warn: line, error: line },
     now: () => new Date(installed.nowMs),
     pause: async () => void (installed.paused += 1),
-    told: (event) => void told.push(event),
+    onCertificate: (event) => void told.push(event),
   });
 });
 
 test("renews by trusting both CAs, storing the leaf, and dropping the old CA a day later", async () => {
-  const old = await makePair(new Date(installed.nowMs - 61 * DAY_MS));
+  const old = await createWebhookCertificate(new Date(installed.nowMs - 61 * DAY_MS));
   installed.install(old.authority);
   installed.store(old.leaf.certificate); // `pepr build` stores no ca.crt.
   expect(await certificates.check()).toBe(false);
@@ -136,12 +136,12 @@ test("renews by trusting both CAs, storing the leaf, and dropping the old CA a d
 });
 
 test("keeps every leaf trusted when a renewal is interrupted, and completes it later", async () => {
-  const old = await makePair(new Date(installed.nowMs - 61 * DAY_MS));
+  const old = await createWebhookCertificate(new Date(installed.nowMs - 61 * DAY_MS));
   installed.install(old.authority);
   installed.store(old.leaf.certificate, old.authority);
-  installed.refuse = `Secret ${TLS_SECRET}`;
+  installed.refuse = `Secret ${WEBHOOK_TLS_SECRET}`;
   await expect(certificates.check()).rejects.toThrow("refused by the test");
-  installed.refuse = `ValidatingWebhookConfiguration ${MODULE}`;
+  installed.refuse = `ValidatingWebhookConfiguration ${PEPR_MODULE_NAME}`;
   await expect(certificates.check()).rejects.toThrow("refused by the test");
   installed.refuse = undefined;
   await certificates.check();

@@ -3,37 +3,52 @@
  * neither an upgrade nor `kubectl apply` reverts its changes.
  */
 import { isIP } from "node:net";
-import type { Right } from "../../api/kinds/rights";
-import type { Log } from "../../kube/log";
+import type { RbacPermission } from "../../api/kinds/rights";
+import type { ControllerLogger } from "../../kube/log";
 import type { KubeObject, Secret } from "../../kube/objects";
-import { valueOf } from "../cluster/secrets";
-import { issue, makeAuthority, type KeyPair } from "../cluster/certificates";
-import { validFor } from "../cluster/certificateRenewal";
-import { LEAF_DAYS, bundleOf, nextStep, type Step } from "./certificates";
-import { endOf } from "./health";
-import { MODULE, NAMESPACE, SERVICE_NAME, TLS_SECRET, WEBHOOK_KINDS } from "./names";
-import type { Kube } from "../../kube/port";
-import { errorText } from "../../api/kinds/errorText";
+import { decodeSecretValue } from "../cluster/secrets";
+import {
+  issueCertificate,
+  createCertificateAuthority,
+  type CertificateKeyPair,
+} from "../cluster/certificates";
+import { computeValidityFromDays } from "../cluster/certificateRenewal";
+import {
+  WEBHOOK_CERTIFICATE_DAYS,
+  joinPemCertificates,
+  decideWebhookCertificateStep,
+  type WebhookCertificateStep,
+} from "./certificates";
+import { parseCertificateExpiry } from "./health";
+import {
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  WEBHOOK_SERVICE_HOST,
+  WEBHOOK_TLS_SECRET,
+  WEBHOOK_KINDS,
+} from "./names";
+import type { KubeClient } from "../../kube/port";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
-export const FIELD_MANAGER = "porpoise-certificates";
+export const CERTIFICATE_FIELD_MANAGER = "porpoise-certificates";
 /** The time allowed for every API server to see a new caBundle, which normally takes under a second. */
-const SETTLE_MS = 10_000;
-const LOOK_MS = 60_000;
+const CA_PROPAGATION_MS = 10_000;
+const CHECK_INTERVAL_MS = 60_000;
 /** Used during an installation and after a failure. */
 const RETRY_MS = 5_000;
 
-export const RENEWAL_RIGHTS: readonly Right[] = [
+export const WEBHOOK_RENEWAL_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "admissionregistration.k8s.io/v1",
     kinds: WEBHOOK_KINDS,
-    names: [MODULE],
+    names: [PEPR_MODULE_NAME],
     verbs: ["get", "patch"],
     why: "updates the CA bundle when the webhook certificate is renewed",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
-    names: [TLS_SECRET],
+    names: [WEBHOOK_TLS_SECRET],
     verbs: ["get", "create", "patch"],
     why: "renews the webhook certificate",
   },
@@ -46,25 +61,25 @@ interface WebhookConfiguration extends KubeObject {
   }[];
 }
 
-export interface Ports {
+export interface WebhookRenewalDependencies {
   /** Must apply as CERTIFICATE_FIELD_MANAGER. */
-  readonly kube: Pick<Kube, "get" | "apply">;
-  readonly log: Log;
+  readonly kube: Pick<KubeClient, "get" | "apply">;
+  readonly log: ControllerLogger;
   readonly now: () => Date;
   readonly pause: (ms: number) => Promise<void>;
   /** Receives the stored certificate's expiry, and each renewal. */
-  readonly told: (event: { readonly ends?: Date; readonly renewed?: true }) => void;
+  readonly onCertificate: (event: { readonly ends?: Date; readonly renewed?: true }) => void;
 }
 
-export class WebhookCertificates {
+export class WebhookCertificateRenewer {
   private stopped = false;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly ports: Ports) {}
+  constructor(private readonly ports: WebhookRenewalDependencies) {}
 
   /** Checks immediately, and then periodically. */
   start(): void {
-    void this.look();
+    void this.checkAndReschedule();
   }
 
   stop(): void {
@@ -74,64 +89,83 @@ export class WebhookCertificates {
 
   /** Performs the next step. Returns true if nothing was needed and both webhook configurations exist. */
   async check(): Promise<boolean> {
-    const { kube, now, log, told } = this.ports;
+    const { kube, now, log, onCertificate: told } = this.ports;
     const [secret, ...found] = await Promise.all([
-      kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: TLS_SECRET }),
+      kube.get<Secret>({
+        apiVersion: "v1",
+        kind: "Secret",
+        namespace: OPERATOR_NAMESPACE,
+        name: WEBHOOK_TLS_SECRET,
+      }),
       ...WEBHOOK_KINDS.map((kind) =>
-        kube.get<WebhookConfiguration>({ apiVersion: "admissionregistration.k8s.io/v1", kind, name: MODULE }),
+        kube.get<WebhookConfiguration>({
+          apiVersion: "admissionregistration.k8s.io/v1",
+          kind,
+          name: PEPR_MODULE_NAME,
+        }),
       ),
     ]);
     const configurations = found.flatMap((one) => one ?? []);
-    const hosts = hostsOf(configurations);
-    const step = nextStep({
-      stored: storedIn(secret),
-      bundles: bundlesOf(configurations),
+    const hosts = listWebhookHosts(configurations);
+    const step = decideWebhookCertificateStep({
+      stored: readStoredCertificate(secret),
+      bundles: listCaBundles(configurations),
       hosts,
       now: now(),
     });
-    told({ ends: endOf(valueOf(secret, "tls.crt")) });
+    told({ ends: parseCertificateExpiry(decodeSecretValue(secret, "tls.crt")) });
     if (step.what === "renew") await this.renew(step, configurations, secret);
     if (step.what === "trust") {
-      await this.trust(configurations, step.bundle);
-      log.info({ certificates: count(step.bundle) }, "updated the webhook CA bundle");
+      await this.applyCaBundle(configurations, step.bundle);
+      log.info({ certificates: countCertificates(step.bundle) }, "updated the webhook CA bundle");
     }
     return step.what === "nothing" && configurations.length === WEBHOOK_KINDS.length;
   }
 
-  private async look(): Promise<void> {
-    let isWell = false;
+  private async checkAndReschedule(): Promise<void> {
+    let isUpToDate = false;
     try {
-      isWell = await this.check();
+      isUpToDate = await this.check();
     } catch (error) {
-      this.ports.log.warn({ error: errorText(error) }, "failed to check or renew the webhook certificate");
+      this.ports.log.warn(
+        { error: getErrorMessage(error) },
+        "failed to check or renew the webhook certificate",
+      );
     }
-    if (!this.stopped) this.timer = setTimeout(() => void this.look(), isWell ? LOOK_MS : RETRY_MS);
+    if (!this.stopped)
+      this.timer = setTimeout(
+        () => void this.checkAndReschedule(),
+        isUpToDate ? CHECK_INTERVAL_MS : RETRY_MS,
+      );
   }
 
   private async renew(
-    { why, trusted }: Extract<Step, { what: "renew" }>,
+    { why, trusted }: Extract<WebhookCertificateStep, { what: "renew" }>,
     configurations: readonly WebhookConfiguration[],
     secret: Secret | undefined,
   ): Promise<void> {
-    const { kube, log, now, pause, told } = this.ports;
-    const { leaf, authority } = await makePair(now(), hostsOf(configurations));
-    await this.trust(configurations, bundleOf([authority, ...trusted]));
+    const { kube, log, now, pause, onCertificate: told } = this.ports;
+    const { leaf, authority } = await createWebhookCertificate(now(), listWebhookHosts(configurations));
+    await this.applyCaBundle(configurations, joinPemCertificates([authority, ...trusted]));
     // No wait is needed if no certificate is being served yet.
-    if (secret && configurations.length > 0) await pause(SETTLE_MS);
-    await kube.apply(secretOf(leaf, authority, secret?.type));
-    const ends = endOf(leaf.certificate);
+    if (secret && configurations.length > 0) await pause(CA_PROPAGATION_MS);
+    await kube.apply(buildTlsSecret(leaf, authority, secret?.type));
+    const ends = parseCertificateExpiry(leaf.certificate);
     told({ ends, renewed: true });
     log.info({ reason: why, until: ends?.toISOString() }, "issued a new webhook certificate");
   }
 
-  private async trust(configurations: readonly WebhookConfiguration[], bundle: string): Promise<void> {
+  private async applyCaBundle(
+    configurations: readonly WebhookConfiguration[],
+    bundle: string,
+  ): Promise<void> {
     const clientConfig = { caBundle: Buffer.from(bundle).toString("base64") };
     for (const { apiVersion, kind, webhooks = [] } of configurations) {
       const ours = webhooks.map(({ name }) => ({ name, clientConfig }));
       await this.ports.kube.apply<KubeObject>({
         apiVersion,
         kind,
-        metadata: { name: MODULE },
+        metadata: { name: PEPR_MODULE_NAME },
         webhooks: ours,
       } as KubeObject);
     }
@@ -139,14 +173,18 @@ export class WebhookCertificates {
 }
 
 /** Creates a leaf and a single-use CA, whose key is discarded. */
-export async function makePair(
+export async function createWebhookCertificate(
   now: Date,
-  hosts: readonly string[] = [SERVICE_NAME],
-): Promise<{ readonly leaf: KeyPair; readonly authority: string }> {
-  const { notBefore, notAfter } = validFor(LEAF_DAYS, now);
-  const authority = await makeAuthority(`porpoise webhooks ${now.toISOString()}`, notBefore, notAfter);
-  const leaf = await issue(authority, {
-    commonName: MODULE,
+  hosts: readonly string[] = [WEBHOOK_SERVICE_HOST],
+): Promise<{ readonly leaf: CertificateKeyPair; readonly authority: string }> {
+  const { notBefore, notAfter } = computeValidityFromDays(WEBHOOK_CERTIFICATE_DAYS, now);
+  const authority = await createCertificateAuthority(
+    `porpoise webhooks ${now.toISOString()}`,
+    notBefore,
+    notAfter,
+  );
+  const leaf = await issueCertificate(authority, {
+    commonName: PEPR_MODULE_NAME,
     dnsNames: hosts.filter((host) => isIP(host) === 0),
     ipAddresses: hosts.filter((host) => isIP(host) !== 0),
     usages: ["server"],
@@ -156,10 +194,14 @@ export async function makePair(
   return { leaf, authority: authority.certificate };
 }
 
-function secretOf({ certificate, key }: KeyPair, authority: string, type = "kubernetes.io/tls"): KubeObject {
+function buildTlsSecret(
+  { certificate, key }: CertificateKeyPair,
+  authority: string,
+  type = "kubernetes.io/tls",
+): KubeObject {
   const values = { "tls.crt": certificate, "tls.key": key, "ca.crt": authority };
   const data = Object.entries(values).map(([name, value]) => [name, Buffer.from(value).toString("base64")]);
-  const metadata = { name: TLS_SECRET, namespace: NAMESPACE };
+  const metadata = { name: WEBHOOK_TLS_SECRET, namespace: OPERATOR_NAMESPACE };
   return {
     apiVersion: "v1",
     kind: "Secret",
@@ -170,22 +212,25 @@ function secretOf({ certificate, key }: KeyPair, authority: string, type = "kube
 }
 
 /** Returns the Service's host name, and the hosts of any webhooks that use a URL instead. */
-function hostsOf(configurations: readonly WebhookConfiguration[]): string[] {
+function listWebhookHosts(configurations: readonly WebhookConfiguration[]): string[] {
   const urls = configurations.flatMap(({ webhooks = [] }) =>
     webhooks.flatMap(({ clientConfig: { url } }) => (url === undefined ? [] : [new URL(url).hostname])),
   );
-  return [...new Set([SERVICE_NAME, ...urls])];
+  return [...new Set([WEBHOOK_SERVICE_HOST, ...urls])];
 }
 
-function storedIn(secret: Secret | undefined) {
+function readStoredCertificate(secret: Secret | undefined) {
   if (!secret) return undefined;
-  return { certificate: valueOf(secret, "tls.crt"), authority: valueOf(secret, "ca.crt") };
+  return {
+    certificate: decodeSecretValue(secret, "tls.crt"),
+    authority: decodeSecretValue(secret, "ca.crt"),
+  };
 }
 
-function bundlesOf(configurations: readonly WebhookConfiguration[]): string[] {
+function listCaBundles(configurations: readonly WebhookConfiguration[]): string[] {
   return configurations.flatMap(({ webhooks = [] }) =>
     webhooks.map(({ clientConfig }) => Buffer.from(clientConfig.caBundle ?? "", "base64").toString()),
   );
 }
 
-const count = (bundle: string): number => bundle.split("-----BEGIN").length - 1;
+const countCertificates = (bundle: string): number => bundle.split("-----BEGIN").length - 1;

@@ -6,16 +6,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SERVICE_NAME } from "./names";
-import { makePair } from "./renewal";
-import { improve, type Serving } from "./serving";
+import { WEBHOOK_SERVICE_HOST } from "./names";
+import { createWebhookCertificate } from "./renewal";
+import { extendWebhookServer, type WebhookServerHandle } from "./serving";
 
-type Pair = Awaited<ReturnType<typeof makePair>>;
+type Pair = Awaited<ReturnType<typeof createWebhookCertificate>>;
 
 let directory: string;
 let generation = 0;
 let pairs: readonly [Pair, Pair];
-let serving: Serving;
+let serving: WebhookServerHandle;
 let told: string[] = [];
 let port: number;
 
@@ -38,18 +38,18 @@ function put(name: string, text: string): void {
 beforeEach(async () => {
   const heard: string[] = (told = []);
   directory = mkdtempSync(join(tmpdir(), "porpoise-serving-"));
-  pairs = [await makePair(new Date()), await makePair(new Date())];
+  pairs = [await createWebhookCertificate(new Date()), await createWebhookCertificate(new Date())];
   mount(pairs[0]);
   const files = { certificate: join(directory, "..data/tls.crt"), key: join(directory, "..data/tls.key") };
   const made = { cert: pairs[0].leaf.certificate, key: pairs[0].leaf.key };
   const server = https.createServer(made, (_request, response) => {
     setTimeout(() => response.end("answer"), 20);
   });
-  serving = improve(server, made, {
+  serving = extendWebhookServer(server, made, {
     files,
     lookMs: 20,
     drainMs: 2_000,
-    told: (event) => void heard.push("error" in event ? event.error : "renewed"),
+    onReload: (event) => void heard.push("error" in event ? event.error : "renewed"),
   });
   await new Promise<void>((up) => server.listen(0, "127.0.0.1", up));
   ({ port } = server.address() as AddressInfo);
@@ -67,10 +67,10 @@ interface Answer {
 }
 
 /** Uses a new connection unless `agent` keeps one alive. */
-function ask(agent?: https.Agent): Promise<Answer> {
+function sendRequest(agent?: https.Agent): Promise<Answer> {
   const ca = pairs.map(({ authority }) => authority);
   return new Promise((resolve, reject) => {
-    const options = { host: "127.0.0.1", port, ca, servername: SERVICE_NAME, agent: agent ?? false };
+    const options = { host: "127.0.0.1", port, ca, servername: WEBHOOK_SERVICE_HOST, agent: agent ?? false };
     const request = https.get(options, (response) => {
       const socket = response.socket as TLSSocket;
       const certificate = socket.getPeerX509Certificate()?.toString() ?? "";
@@ -88,7 +88,7 @@ async function load(
   const [answers, failures]: [Answer[], string[]] = [[], []];
   const client = async () => {
     while (!end())
-      await ask().then(
+      await sendRequest().then(
         (one) => answers.push(one),
         (error: Error) => failures.push(error.message),
       );
@@ -116,7 +116,7 @@ test("serves a renewed certificate without failing any handshake", async () => {
   expect(failures).toEqual([]);
   const seen = new Set(answers.map(({ certificate }) => certificate.trim()));
   expect(seen).toEqual(new Set([before, after]));
-  expect((await ask()).certificate.trim()).toBe(after);
+  expect((await sendRequest()).certificate.trim()).toBe(after);
   expect(told).toEqual(["renewed", "renewed", "renewed"]);
 });
 
@@ -125,26 +125,26 @@ test("keeps the old certificate and reports one error while the key does not mat
   await until(() => told.length > 0);
   await new Promise((more) => setTimeout(more, 100));
   expect(told).toHaveLength(1);
-  expect((await ask()).certificate.trim()).toBe(pairs[0].leaf.certificate.trim());
+  expect((await sendRequest()).certificate.trim()).toBe(pairs[0].leaf.certificate.trim());
   put("tls.key", pairs[1].leaf.key);
   await until(() => told.length > 1);
-  expect((await ask()).certificate.trim()).toBe(pairs[1].leaf.certificate.trim());
+  expect((await sendRequest()).certificate.trim()).toBe(pairs[1].leaf.certificate.trim());
 });
 
 test("keeps responding without keep-alive while draining, and then closes", async () => {
   const agent = new https.Agent({ keepAlive: true });
-  expect(await ask(agent)).toMatchObject({ kept: true });
+  expect(await sendRequest(agent)).toMatchObject({ kept: true });
   let closed = false;
   const startMs = performance.now();
   serving.server.close(() => (closed = true));
   expect(serving.draining()).toBe(true);
-  expect(await ask(agent)).toMatchObject({ kept: false });
+  expect(await sendRequest(agent)).toMatchObject({ kept: false });
   // New connections arrive until the pod has left the Service.
   const { answers, failures } = await load(() => performance.now() - startMs > 1_000);
   expect(failures).toEqual([]);
   expect(answers.length).toBeGreaterThan(5);
   expect(closed).toBe(false);
   await until(() => closed);
-  await expect(ask()).rejects.toThrow("ECONNREFUSED");
+  await expect(sendRequest()).rejects.toThrow("ECONNREFUSED");
   agent.destroy();
 });

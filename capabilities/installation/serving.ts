@@ -10,16 +10,16 @@
 import { readFileSync } from "node:fs";
 import type { Server, ServerOptions } from "node:https";
 import { createSecureContext } from "node:tls";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
 /** The files of the mounted Secret. */
-export interface Files {
+export interface TlsFilePaths {
   readonly certificate: string;
   readonly key: string;
 }
 
 /** Uses the same variables and defaults as Pepr. */
-export function filesOf(environment: Readonly<Record<string, string | undefined>>): Files {
+export function getWebhookTlsPaths(environment: Readonly<Record<string, string | undefined>>): TlsFilePaths {
   return {
     certificate: environment["SSL_CERT_PATH"] ?? "/etc/certs/tls.crt",
     key: environment["SSL_KEY_PATH"] ?? "/etc/certs/tls.key",
@@ -27,11 +27,11 @@ export function filesOf(environment: Readonly<Record<string, string | undefined>
 }
 
 /** Defaults to Pepr's port. */
-export const webhookPort = (environment: Readonly<Record<string, string | undefined>>): number =>
+export const getWebhookPort = (environment: Readonly<Record<string, string | undefined>>): number =>
   Number(environment["PORPOISE_WEBHOOK_PORT"] ?? 3000);
 
-export interface ServingOptions {
-  readonly files: Files;
+export interface WebhookServerOptions {
+  readonly files: TlsFilePaths;
   /**
    * The poll interval for the files. The kubelet swaps a symlink, which file watches miss on some file
    * systems.
@@ -40,17 +40,17 @@ export interface ServingOptions {
   /** The time from SIGTERM until new connections are refused. */
   readonly drainMs: number;
   /** Receives each newly loaded certificate, or the error that prevents loading it. */
-  readonly told: (event: { readonly certificate: string } | { readonly error: string }) => void;
+  readonly onReload: (event: { readonly certificate: string } | { readonly error: string }) => void;
 }
 
 /** A Service normally drops a terminating pod within two seconds, but a loaded sandbox takes longer. */
-export const DRAIN_MS = 8_000;
-export const LOOK_MS = 5_000;
+export const WEBHOOK_DRAIN_MS = 8_000;
+export const CERTIFICATE_POLL_MS = 5_000;
 /** No request outlasts the webhook timeout of 10 s. */
-const LAST_ANSWERS_MS = 10_000;
+const MAX_REQUEST_MS = 10_000;
 
 /** The server state that the health checks read. */
-export interface Serving {
+export interface WebhookServerHandle {
   readonly server: Server;
   /** Returns the current serving certificate, as PEM. */
   certificate(): string;
@@ -58,16 +58,24 @@ export interface Serving {
 }
 
 /** `serverOptions` are the options that `server` was created with. */
-export function improve(server: Server, made: ServerOptions, options: ServingOptions): Serving {
+export function extendWebhookServer(
+  server: Server,
+  serverOptions: ServerOptions,
+  options: WebhookServerOptions,
+): WebhookServerHandle {
   server.keepAliveTimeout = 90_000;
   server.headersTimeout = 95_000;
-  const certificate = followFiles(server, made, options);
-  return { server, certificate, draining: drainFirst(server, options.drainMs) };
+  const certificate = reloadCertificateOnChange(server, serverOptions, options);
+  return { server, certificate, draining: drainBeforeClose(server, options.drainMs) };
 }
 
-function followFiles(server: Server, made: ServerOptions, { files, lookMs, told }: ServingOptions) {
-  let served = { cert: String(made.cert ?? ""), key: String(made.key ?? "") };
-  let complaint = "";
+function reloadCertificateOnChange(
+  server: Server,
+  serverOptions: ServerOptions,
+  { files, lookMs, onReload: told }: WebhookServerOptions,
+) {
+  let served = { cert: String(serverOptions.cert ?? ""), key: String(serverOptions.key ?? "") };
+  let lastError = "";
   const timer = setInterval(() => {
     try {
       const found = { cert: readFileSync(files.certificate, "utf8"), key: readFileSync(files.key, "utf8") };
@@ -76,12 +84,12 @@ function followFiles(server: Server, made: ServerOptions, { files, lookMs, told 
       createSecureContext(found);
       server.setSecureContext(found);
       served = found;
-      complaint = "";
+      lastError = "";
       told({ certificate: served.cert });
     } catch (error) {
-      const text = errorText(error);
-      if (text !== complaint) told({ error: text });
-      complaint = text;
+      const text = getErrorMessage(error);
+      if (text !== lastError) told({ error: text });
+      lastError = text;
     }
   }, lookMs);
   timer.unref();
@@ -90,7 +98,7 @@ function followFiles(server: Server, made: ServerOptions, { files, lookMs, told 
 }
 
 /** Delays the first close() by `drainMs`. Responses during that time close their connections. */
-function drainFirst(server: Server, drainMs: number): () => boolean {
+function drainBeforeClose(server: Server, drainMs: number): () => boolean {
   const close = server.close.bind(server);
   let draining = false;
   server.prependListener("request", (_request, response) => {
@@ -102,7 +110,7 @@ function drainFirst(server: Server, drainMs: number): () => boolean {
     draining = true;
     setTimeout(() => {
       close(callback);
-      setTimeout(() => server.closeAllConnections(), LAST_ANSWERS_MS).unref();
+      setTimeout(() => server.closeAllConnections(), MAX_REQUEST_MS).unref();
     }, drainMs);
     return server;
   };

@@ -1,15 +1,15 @@
 /** Assembles the controller from the capabilities, which share one client, one cache and one cluster queue. */
-import { HttpAgents } from "../../agentClient/agents";
-import { Applier } from "../../kube/apply";
-import type { Cache } from "../../kube/cache";
-import { HttpKube } from "../../kube/client";
-import { Secrecy, discreet, type Log } from "../../kube/log";
-import { meteredKube } from "../../kube/metered";
-import { redactedKube } from "../../kube/redacted";
-import { RefusedNamespaces } from "../../kube/refusedNamespaces";
-import { limitedTo, watchedNamespaces } from "../../kube/scope";
-import { newsOf } from "../../kube/watchEvents";
-import type { WatchBoard } from "../../kube/watches";
+import { HttpAgentClient } from "../../agentClient/agents";
+import { KubeObjectApplier } from "../../kube/apply";
+import type { KubeObjectCache } from "../../kube/cache";
+import { HttpKubeClient } from "../../kube/client";
+import { SecretRedactor, withLogRedaction, type ControllerLogger } from "../../kube/log";
+import { withKubeRequestMetrics } from "../../kube/metered";
+import { withKubeSecretRedaction } from "../../kube/redacted";
+import { NamespaceAccessTracker } from "../../kube/refusedNamespaces";
+import { limitKubeToNamespaces, parseWatchedNamespaces } from "../../kube/scope";
+import { createStatusUpdateFilter } from "../../kube/watchEvents";
+import type { WatchHealthTracker } from "../../kube/watches";
 import { validateCluster } from "../../webhooks/mysqlcluster/validate";
 import type {
   BackgroundReconciler,
@@ -17,24 +17,29 @@ import type {
   CapabilityDependencies,
   CapabilityRuntime,
 } from "../capability";
-import { readBundle, readLimits, readPiece, readSettings } from "../cluster/settings";
-import { PackageMaps } from "../programs/packageMaps";
-import { CachedRuns } from "../run/cachedRun";
+import {
+  readAgentBundle,
+  readLivenessLimits,
+  readPackageChunk,
+  readControllerSettings,
+} from "../cluster/settings";
+import { PackageConfigMapManager } from "../programs/packageMaps";
+import { CachedReconcileRunner } from "../run/cachedRun";
 import { ClusterLookup, type CacheReader } from "../run/clusterLookup";
-import { Controller } from "../run/controller";
-import { makeMetrics } from "../run/metrics";
-import type { Ports } from "../run/ports";
-import { reconcile } from "../run/reconcile";
+import { ClusterController } from "../run/controller";
+import { createControllerMetrics } from "../run/metrics";
+import type { ReconcileDependencies } from "../run/ports";
+import { reconcileCluster } from "../run/reconcile";
 import { sortReconcilers } from "../run/reconcilerOrder";
 import { createWatchCache } from "../watching";
-import { LIMITS, controllerTroubles, controllerUnready } from "./health";
-import type { Monitor } from "./monitor";
+import { DEFAULT_LIVENESS_LIMITS, checkControllerLiveness, checkControllerReadiness } from "./health";
+import type { HealthServer } from "./monitor";
 
 interface ControllerOptions {
-  readonly log: Log;
-  readonly monitor: Monitor;
-  readonly board: WatchBoard;
-  readonly approvalKey: Ports["approvalKey"];
+  readonly log: ControllerLogger;
+  readonly monitor: HealthServer;
+  readonly board: WatchHealthTracker;
+  readonly approvalKey: ReconcileDependencies["approvalKey"];
 }
 
 export function startController(
@@ -42,11 +47,11 @@ export function startController(
   options: ControllerOptions,
 ): void {
   const { monitor, board, approvalKey } = options;
-  const secrecy = new Secrecy();
-  const log = discreet(options.log, secrecy);
-  const namespaces = watchedNamespaces(process.env);
-  const refusals = new RefusedNamespaces(namespaces, log, () => Date.now());
-  const metrics = makeMetrics({
+  const secrecy = new SecretRedactor();
+  const log = withLogRedaction(options.log, secrecy);
+  const namespaces = parseWatchedNamespaces(process.env);
+  const refusals = new NamespaceAccessTracker(namespaces, log, () => Date.now());
+  const metrics = createControllerMetrics({
     backups: () => runtimes.flatMap(({ gauges }) => gauges?.backups?.() ?? []),
     archives: () => runtimes.flatMap(({ gauges }) => gauges?.archives?.() ?? []),
     known: () => dependencies.clusters.listCached(),
@@ -55,8 +60,12 @@ export function startController(
     watches: () => board.ages(),
     namespaces: () => refusals.states,
   });
-  const server = HttpKube.fromEnvironment();
-  const kube = limitedTo(redactedKube(meteredKube(server, metrics.api), secrecy), namespaces, refusals);
+  const server = HttpKubeClient.fromEnvironment();
+  const kube = limitKubeToNamespaces(
+    withKubeSecretRedaction(withKubeRequestMetrics(server, metrics.api), secrecy),
+    namespaces,
+    refusals,
+  );
   const dependencies = createDependencies(
     { kube, log, metrics, enqueue: (key) => controller.enqueue(key) },
     () => cache,
@@ -65,7 +74,7 @@ export function startController(
   const runtimes = capabilities.map((capability) => capability.setUp(dependencies));
   const background = runtimes.flatMap((runtime) => runtime.background ?? []);
   const checkCluster = (key: string) => background.forEach((task) => task.checkCluster?.(key));
-  const cache: Cache = createWatchCache(server, {
+  const cache: KubeObjectCache = createWatchCache(server, {
     watches: runtimes.flatMap(({ watches }) => watches),
     namespaces,
     refusals,
@@ -76,20 +85,20 @@ export function startController(
       checkCluster(key);
     },
   });
-  const controller: Controller = new Controller(
+  const controller: ClusterController = new ClusterController(
     { ...createPorts(dependencies, runtimes), approvalKey },
     log,
     {
-      cachedRuns: new CachedRuns(cache, (ports, key) => {
+      cachedRuns: new CachedReconcileRunner(cache, (ports, key) => {
         checkCluster(key);
-        return reconcile(ports, key);
+        return reconcileCluster(ports, key);
       }),
       sweepRecords: () => resyncAll(background),
     },
   );
 
   controller.metrics = metrics;
-  monitor.expose(metrics.registry);
+  monitor.addRegistry(metrics.registry);
   registerProbes(controller, options);
   cache.start();
   controller.start();
@@ -100,13 +109,17 @@ export function startController(
 /** The cache is resolved lazily, because it is built from the watches that the capabilities return. */
 function createDependencies(
   base: Pick<CapabilityDependencies, "kube" | "log" | "metrics" | "enqueue">,
-  getCache: () => Cache,
+  getCache: () => KubeObjectCache,
 ): CapabilityDependencies {
-  const settings = readSettings(process.env);
+  const settings = readControllerSettings(process.env);
   const { packages = [] } = settings;
-  const bundles = new PackageMaps(base.kube, { packages, read: readPiece, nowMs: () => Date.now() });
+  const bundles = new PackageConfigMapManager(base.kube, {
+    packages,
+    read: readPackageChunk,
+    nowMs: () => Date.now(),
+  });
   // This client creates a pod's bundle ConfigMaps before it creates the pod.
-  const kube = bundles.door();
+  const kube = bundles.wrapClient();
   const cache: CacheReader = {
     get: (ref) => getCache().get(ref),
     list: (query) => getCache().list(query),
@@ -118,9 +131,9 @@ function createDependencies(
     cache,
     bundles,
     settings,
-    agents: new HttpAgents(),
+    agents: new HttpAgentClient(),
     clusters: new ClusterLookup(kube, cache),
-    hasRecordChanged: newsOf(),
+    hasRecordChanged: createStatusUpdateFilter(),
     now: () => new Date(),
   };
 }
@@ -128,12 +141,12 @@ function createDependencies(
 function createPorts(
   { kube, cache, agents, settings, log, metrics, now }: CapabilityDependencies,
   runtimes: readonly CapabilityRuntime[],
-): Ports {
+): ReconcileDependencies {
   return {
     kube,
     agents,
     // While a watch is down, the cache may be stale and must not be a reason to skip an apply.
-    applier: new Applier(
+    applier: new KubeObjectApplier(
       kube,
       () => Date.now(),
       (ref) => (cache.syncedIn(ref.namespace) ? (cache.get(ref) ?? undefined) : undefined),
@@ -143,7 +156,7 @@ function createPorts(
     reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
     lastIntentByPod: new Map<string, string>(),
     bundleSentAtByPod: new Map<string, number>(),
-    bundle: readBundle(process.env),
+    bundle: readAgentBundle(process.env),
     log,
     meter: metrics,
     now,
@@ -156,14 +169,16 @@ async function resyncAll(background: readonly BackgroundReconciler[]): Promise<r
   return [...new Set(keys.flat())];
 }
 
-function registerProbes(controller: Controller, { monitor, board }: ControllerOptions): void {
-  const limits = { ...LIMITS, ...readLimits(process.env) };
-  monitor.live(() => controllerTroubles({ watches: board.ages(), sweeps: controller.swept }, limits));
-  monitor.ready(() => controllerUnready(controller.hasSwept, controller.swept));
+function registerProbes(controller: ClusterController, { monitor, board }: ControllerOptions): void {
+  const limits = { ...DEFAULT_LIVENESS_LIMITS, ...readLivenessLimits(process.env) };
+  monitor.addLivenessCheck(() =>
+    checkControllerLiveness({ watches: board.ages(), sweeps: controller.resyncHealth }, limits),
+  );
+  monitor.addReadinessCheck(() => checkControllerReadiness(controller.hasSwept, controller.resyncHealth));
 }
 
 /** An interrupted reconcile would be repeated, but its partial result would be visible until then. */
-function stopOnSigterm(tasks: readonly Pick<BackgroundReconciler, "stop">[], log: Log): void {
+function stopOnSigterm(tasks: readonly Pick<BackgroundReconciler, "stop">[], log: ControllerLogger): void {
   process.once("SIGTERM", () => {
     log.info({}, "shutting down after the running reconciles finish");
     void Promise.all(tasks.map(async (task) => task.stop?.())).then(() => process.exit(143));

@@ -2,27 +2,27 @@
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Log, type PeprModule } from "pepr";
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { API_VERSION } from "../../api/kinds/names";
-import type { ApiObject } from "../../api/kinds/object";
-import { readImages } from "../../api/mysql/images";
+import type { PorpoiseResource } from "../../api/kinds/object";
+import { readInstallationImages } from "../../api/mysql/images";
 import { findNodeVersionProblem } from "../../api/mysql/nodeVersion";
-import { HttpKube } from "../../kube/client";
+import { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { watchedNamespaces } from "../../kube/scope";
-import { WatchedLists } from "../../kube/watchedLists";
-import { hears, serving, watches } from "../../runtime-patches";
-import { facts } from "../../webhooks";
-import { sourceOf } from "../../webhooks/common/source";
-import { asNeighbour, knownFirst, WATCHED } from "../../webhooks/common/watched";
+import { parseWatchedNamespaces } from "../../kube/scope";
+import { WatchedListCache } from "../../kube/watchedLists";
+import { certificateReloadHooks, peprServer, processWatchHealth } from "../../runtime-patches";
+import { admissionLookups } from "../../webhooks";
+import { createApiServerSource } from "../../webhooks/common/source";
+import { trimForAdmissionCache, withWatchCache, ADMISSION_CACHED_KINDS } from "../../webhooks/common/watched";
 import { AdmissionMetrics } from "../../webhooks/metrics";
 import type { CapabilityDefinition } from "../capability";
-import { untilAnswered } from "./apiServerAnswers";
-import { admissionTroubles, endOf, storeTroubles } from "./health";
-import { MONITOR_PORT, Monitor } from "./monitor";
-import { askOwnPort } from "./ownPort";
+import { waitForApiServer } from "./apiServerAnswers";
+import { listAdmissionProblems, parseCertificateExpiry, checkPeprStoreLoaded } from "./health";
+import { HEALTH_SERVER_PORT, HealthServer } from "./monitor";
+import { probeWebhookPort } from "./ownPort";
 import { isPeprBuild } from "./peprCapability";
-import { filesOf, webhookPort } from "./serving";
+import { getWebhookTlsPaths, getWebhookPort } from "./serving";
 import { startController } from "./startController";
 
 const CERTIFICATE_POLL_MS = 500;
@@ -31,7 +31,7 @@ const isController = process.env["PEPR_WATCH_MODE"] === "true";
 const log = Log.child({ component: isController ? "controller" : "admission" });
 
 /** Admission and the controller both mount the webhooks' private key, and no tenant can read it. */
-const approvalKey = () => readFileSync(filesOf(process.env).key, "utf8");
+const approvalKey = () => readFileSync(getWebhookTlsPaths(process.env).key, "utf8");
 
 /**
  * `createModule` is not called until the API server responds, because Pepr requests its store only once, when
@@ -43,27 +43,27 @@ export function startModule(
 ): void {
   if (isPeprBuild()) return void createModule();
   if (isController) checkNodeVersion();
-  hears.serving = (event) => {
+  certificateReloadHooks.serving = (event) => {
     if ("error" in event) log.error(event, "failed to load the webhook certificate");
-    else log.info({ until: endOf(event.certificate) }, "serving a renewed certificate");
+    else log.info({ until: parseCertificateExpiry(event.certificate) }, "serving a renewed certificate");
   };
-  facts.source = { ...sourceOf(() => HttpKube.fromEnvironment()), approvalKey };
+  admissionLookups.source = { ...createApiServerSource(() => HttpKubeClient.fromEnvironment()), approvalKey };
 
-  const monitor = new Monitor();
+  const monitor = new HealthServer();
   // In development mode, one process has both roles.
   if (isController || process.env["PEPR_MODE"] === "dev")
     startController(capabilities, {
       log: Log.child({ component: "controller" }),
       monitor,
-      board: watches,
+      board: processWatchHealth,
       approvalKey,
     });
-  monitor.listen(MONITOR_PORT, (error) =>
+  monitor.listen(HEALTH_SERVER_PORT, (error) =>
     log.error({ error: error.message }, "failed to serve probes and metrics"),
   );
   if (!isController) {
-    monitor.ready(checkAdmissionReadiness);
-    monitor.live(checkAdmissionLiveness);
+    monitor.addReadinessCheck(checkAdmissionReadiness);
+    monitor.addLivenessCheck(checkAdmissionLiveness);
     startAdmissionCache();
   }
   void startPeprServer(createModule, monitor);
@@ -71,60 +71,65 @@ export function startModule(
 
 /** The controller must stop before it writes an unusable Node.js image into the pod templates. */
 function checkNodeVersion(): void {
-  const problem = findNodeVersionProblem(readImages(process.env), process.versions.node);
+  const problem = findNodeVersionProblem(readInstallationImages(process.env), process.versions.node);
   if (problem?.isFatal) throw new Error(problem.message);
   if (problem) log.warn(problem.message);
 }
 
 /** Caches the existing objects with which admission compares a new user, database or backup. */
 function startAdmissionCache(): void {
-  const queries = WATCHED.map((kind) => ({
+  const queries = ADMISSION_CACHED_KINDS.map((kind) => ({
     apiVersion: API_VERSION,
     kind,
-    trim: (object: KubeObject) => asNeighbour(object as ApiObject),
+    trim: (object: KubeObject) => trimForAdmissionCache(object as PorpoiseResource),
   }));
-  const lists = new WatchedLists(HttpKube.fromEnvironment(), queries, {
-    namespaces: watchedNamespaces(process.env),
+  const lists = new WatchedListCache(HttpKubeClient.fromEnvironment(), queries, {
+    namespaces: parseWatchedNamespaces(process.env),
     failed: ({ kind }, error) =>
       log.warn(
-        { watch: kind, error: errorText(error) },
+        { watch: kind, error: getErrorMessage(error) },
         "watch lost; querying the API server until it reconnects",
       ),
   });
   lists.start();
-  facts.source = knownFirst((kind, namespace) => lists.list(kind, namespace), facts.source);
+  admissionLookups.source = withWatchCache(
+    (kind, namespace) => lists.list(kind, namespace),
+    admissionLookups.source,
+  );
 }
 
-async function startPeprServer(createModule: () => PeprModule, monitor: Monitor): Promise<void> {
-  const { certificate, key } = filesOf(process.env);
+async function startPeprServer(createModule: () => PeprModule, monitor: HealthServer): Promise<void> {
+  const { certificate, key } = getWebhookTlsPaths(process.env);
   while (![certificate, key].every(existsSync)) await sleep(CERTIFICATE_POLL_MS);
-  await untilAnswered(HttpKube.fromEnvironment(), (error) =>
-    log.warn({ error: errorText(error) }, "waiting for the API server"),
+  await waitForApiServer(HttpKubeClient.fromEnvironment(), (error) =>
+    log.warn({ error: getErrorMessage(error) }, "waiting for the API server"),
   );
-  createModule().start(webhookPort(process.env));
+  createModule().start(getWebhookPort(process.env));
   const startedMs = performance.now();
-  monitor.live(async () =>
-    storeTroubles({
-      status: serving && (await askOwnPort(serving)),
+  monitor.addLivenessCheck(async () =>
+    checkPeprStoreLoaded({
+      status: peprServer && (await probeWebhookPort(peprServer)),
       servedMs: performance.now() - startedMs,
     }),
   );
-  if (!serving || isController) return;
-  const { certificate: getCertificate } = serving;
-  const metrics = new AdmissionMetrics(() => (endOf(getCertificate())?.getTime() ?? 0) / 1_000);
-  metrics.follow(serving.server);
-  monitor.expose(metrics.registry);
+  if (!peprServer || isController) return;
+  const { certificate: getCertificate } = peprServer;
+  const metrics = new AdmissionMetrics(
+    () => (parseCertificateExpiry(getCertificate())?.getTime() ?? 0) / 1_000,
+  );
+  metrics.instrumentServer(peprServer.server);
+  monitor.addRegistry(metrics.registry);
 }
 
 /** Passes on any HTTP response from the webhook port, and while the server is starting or draining. */
 async function checkAdmissionLiveness() {
-  const isUp = !serving || serving.draining() || (await askOwnPort(serving)) !== undefined;
+  const isUp = !peprServer || peprServer.draining() || (await probeWebhookPort(peprServer)) !== undefined;
   return isUp ? [] : ["the webhook port is not responding"];
 }
 
 async function checkAdmissionReadiness() {
-  if (!serving) return ["waiting for the webhook certificate or the API server"];
-  const { certificate, draining } = serving;
-  const status = await askOwnPort(serving);
-  return admissionTroubles({ status, certificate: certificate(), draining: draining(), now: new Date() });
+  if (!peprServer) return ["waiting for the webhook certificate or the API server"];
+  const { certificate, draining } = peprServer;
+  const status = await probeWebhookPort(peprServer);
+  return listAdmissionProblems({ status, certificate: certificate(), draining: draining(), now: new Date() });
 }

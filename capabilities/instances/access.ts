@@ -3,27 +3,32 @@
  * events.
  */
 import type { V1Role, V1RoleBinding, V1ServiceAccount } from "@kubernetes/client-node";
-import { clusterLabels } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { KEEP, type Right } from "../../api/kinds/rights";
-import type { ClusterPlace } from "../run/context";
-import { ownerOf, type Built, type KubeObject, type Metadata } from "../../kube/objects";
+import { buildClusterLabels } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../api/kinds/rights";
+import type { ClusterLocation } from "../run/context";
+import {
+  buildClusterOwnerReference,
+  type TypedKubeObject,
+  type KubeObject,
+  type KubernetesMetadata,
+} from "../../kube/objects";
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kinds: ["EndpointSlice"] } as const;
 
 /** Includes the permissions that the Role grants, because Kubernetes prevents privilege escalation. */
-export const ACCESS: readonly Right[] = [
+export const POD_RBAC_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
-    verbs: KEEP,
+    verbs: MANAGED_RESOURCE_VERBS,
     why: "creates the ServiceAccount of a cluster's pods. Delete is needed for the same reason as for ConfigMaps",
   },
   {
     apiVersion: RBAC,
     kinds: ["Role", "RoleBinding"],
-    verbs: KEEP,
+    verbs: MANAGED_RESOURCE_VERBS,
     why: "creates the pods' Role. Kubernetes prevents privilege escalation, so that Role never exceeds this table. Delete is needed for the same reason as for ConfigMaps",
   },
   {
@@ -51,7 +56,7 @@ export const ACCESS: readonly Right[] = [
   },
 ];
 
-export interface AccessInput {
+export interface PodRbacInput {
   /** The names of all existing and desired members. */
   readonly instances: readonly string[];
   readonly pools?: readonly string[];
@@ -62,34 +67,34 @@ export interface AccessInput {
 }
 
 /** Returns the ServiceAccount, Role and RoleBinding named `<c>`. */
-export function access(place: ClusterPlace, input: AccessInput): KubeObject[] {
+export function buildPodRbacObjects(place: ClusterLocation, input: PodRbacInput): KubeObject[] {
   const { instances, pools = [], accounts = [], bothFamilies = false } = input;
-  const { name: c, namespace } = place;
+  const { name: clusterName, namespace } = place;
   const slices = [
-    names.primarySlice(c),
-    names.replicasSlice(c),
-    ...pools.map((pool) => names.poolService(c, pool)),
+    resourceNames.primarySlice(clusterName),
+    resourceNames.replicasSlice(clusterName),
+    ...pools.map((pool) => resourceNames.poolService(clusterName, pool)),
   ];
-  const account: Built<V1ServiceAccount> = {
+  const account: TypedKubeObject<V1ServiceAccount> = {
     apiVersion: "v1",
     kind: "ServiceAccount",
-    metadata: meta(place, names.serviceAccount(c)),
+    metadata: buildMetadata(place, resourceNames.serviceAccount(clusterName)),
   };
-  const role: Built<V1Role> = {
+  const role: TypedKubeObject<V1Role> = {
     apiVersion: RBAC,
     kind: "Role",
-    metadata: meta(place, names.role(c)),
+    metadata: buildMetadata(place, resourceNames.role(clusterName)),
     rules: [
       {
         apiGroups: [""],
         resources: ["pods"],
-        resourceNames: instances.map(names.pod),
+        resourceNames: instances.map(resourceNames.pod),
         verbs: ["get", "patch"],
       },
       {
         apiGroups: ["discovery.k8s.io"],
         resources: ["endpointslices"],
-        resourceNames: [...slices, ...(bothFamilies ? slices.map(names.secondSlice) : [])],
+        resourceNames: [...slices, ...(bothFamilies ? slices.map(resourceNames.secondSlice) : [])],
         // OwnerReferencesPermissionEnforcement requires delete in order to restore an owner reference.
         verbs: ["get", "update", "patch", "delete"],
       },
@@ -102,15 +107,20 @@ export function access(place: ClusterPlace, input: AccessInput): KubeObject[] {
       },
       { apiGroups: ["", "events.k8s.io"], resources: ["events"], verbs: ["create", "patch"] },
       // Events refer to the MySQLCluster by UID, which the agents must read.
-      { apiGroups: ["porpoise.dev"], resources: ["mysqlclusters"], resourceNames: [c], verbs: ["get"] },
+      {
+        apiGroups: ["porpoise.dev"],
+        resources: ["mysqlclusters"],
+        resourceNames: [clusterName],
+        verbs: ["get"],
+      },
     ],
   };
-  const binding: Built<V1RoleBinding> = {
+  const binding: TypedKubeObject<V1RoleBinding> = {
     apiVersion: RBAC,
     kind: "RoleBinding",
-    metadata: meta(place, names.role(c)),
-    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: names.role(c) },
-    subjects: [names.serviceAccount(c), ...accounts].map((name) => ({
+    metadata: buildMetadata(place, resourceNames.role(clusterName)),
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: resourceNames.role(clusterName) },
+    subjects: [resourceNames.serviceAccount(clusterName), ...accounts].map((name) => ({
       kind: "ServiceAccount",
       name,
       namespace,
@@ -119,6 +129,14 @@ export function access(place: ClusterPlace, input: AccessInput): KubeObject[] {
   return [account, role, binding];
 }
 
-function meta({ cluster, name: c, namespace }: ClusterPlace, name: string): Metadata {
-  return { name, namespace, labels: clusterLabels(c, "access"), ownerReferences: [ownerOf(cluster)] };
+function buildMetadata(
+  { cluster, name: clusterName, namespace }: ClusterLocation,
+  name: string,
+): KubernetesMetadata {
+  return {
+    name,
+    namespace,
+    labels: buildClusterLabels(clusterName, "access"),
+    ownerReferences: [buildClusterOwnerReference(cluster)],
+  };
 }

@@ -1,13 +1,13 @@
 /** The PodDisruptionBudget that preserves quorum during node drains (docs/adr/0006). */
 import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
-import { LABEL, clusterLabels } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import type { ClusterPlace } from "../run/context";
-import { ownerOf, type Built } from "../../kube/objects";
+import { LABEL, buildClusterLabels } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import type { ClusterLocation } from "../run/context";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
 
-export type DisruptionBudget = Built<V1PodDisruptionBudget>;
+export type DisruptionBudget = TypedKubeObject<V1PodDisruptionBudget>;
 
-export interface BudgetInput {
+export interface DisruptionBudgetInput {
   /** Includes voters that are being removed. */
   readonly voters: number;
   /** 0 blocks every eviction. */
@@ -16,9 +16,9 @@ export interface BudgetInput {
   readonly pools?: readonly string[];
 }
 
-export function disruptionBudget(
-  { cluster, name, namespace }: ClusterPlace,
-  { voters, maxUnavailable, pools = [] }: BudgetInput,
+export function buildVoterDisruptionBudget(
+  { cluster, name, namespace }: ClusterLocation,
+  { voters, maxUnavailable, pools = [] }: DisruptionBudgetInput,
 ): DisruptionBudget {
   const others = { matchExpressions: [{ key: LABEL.pool, operator: "NotIn", values: [...pools] }] };
   const matchLabels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
@@ -26,15 +26,15 @@ export function disruptionBudget(
     apiVersion: "policy/v1",
     kind: "PodDisruptionBudget",
     metadata: {
-      name: names.budget(name),
+      name: resourceNames.budget(name),
       namespace,
-      labels: clusterLabels(name, "budget"),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, "budget"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
       // maxUnavailable would be unsafe. Kubernetes derives the expected count from the StatefulSets of
       // existing pods, so a missing pod (rejected, or about to be recreated) would not count as unavailable.
-      minAvailable: staying(voters, maxUnavailable),
+      minAvailable: computeMinAvailable(voters, maxUnavailable),
       selector: { matchLabels, ...(pools.length > 0 && others) },
     },
   };
@@ -44,7 +44,7 @@ export function disruptionBudget(
  * With fewer than three voters, all can be evicted, or no node could be drained. An explicit 0 overrides
  * this.
  */
-function staying(voters: number, maxUnavailable: number): number {
+function computeMinAvailable(voters: number, maxUnavailable: number): number {
   if (maxUnavailable === 0) return voters;
   return voters < 3 ? 0 : Math.max(0, voters - maxUnavailable);
 }

@@ -4,18 +4,18 @@
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedVolumes } from "../../testkit/controller/playedVolumes";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { VolumeTestHarness } from "../../testkit/controller/playedVolumes";
 
-let w: PlayedVolumes;
+let w: VolumeTestHarness;
 beforeEach(() => {
-  w = new PlayedVolumes();
+  w = new VolumeTestHarness();
 });
 
 const settle = () => w.settle();
 
 describe("deleted volumes in a cluster of three", () => {
-  beforeEach(() => w.ready());
+  beforeEach(() => w.createReadyCluster());
 
   test("are reported immediately, with the next step, in one event", async () => {
     w.deleteVolumes("shop-1");
@@ -38,7 +38,7 @@ describe("deleted volumes in a cluster of three", () => {
     ],
     [
       "all",
-      VOTERS,
+      SAMPLE_VOTER_NAMES,
       [
         ...["delete Pod retail/shop-2-0", "delete Pod retail/shop-1-0"],
         ...["transfer shop-0", "delete Pod retail/shop-0-0"],
@@ -49,7 +49,7 @@ describe("deleted volumes in a cluster of three", () => {
     async (_, volumes, expected) => {
       w.deleteVolumes(...volumes);
       expect(await settle()).toEqual(expected);
-      expect(w.lost()).toEqual([]);
+      expect(w.listInstancesWithDeletedVolume()).toEqual([]);
       expect(w.condition("StorageHealthy").status).toBe("True");
       expect(w.cluster().status?.phase).toBe("Ready");
     },
@@ -69,8 +69,8 @@ describe("deleted volumes in a cluster of three", () => {
   });
 
   test("are replaced even with update.strategy: onDelete", async () => {
-    w.change({ update: { strategy: "onDelete" } });
-    w.answer();
+    w.applySpec({ update: { strategy: "onDelete" } });
+    w.refreshMemberStatuses();
     w.deleteVolumes("shop-1");
     expect(await settle()).toEqual(["delete Pod retail/shop-1-0"]);
   });
@@ -87,20 +87,20 @@ describe("deleted volumes in a cluster of three", () => {
     const { quorum } = w.agents.members.get("shop-0")!;
     w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, quorum: { ...quorum!, alive: 2 } });
     for (let i = 0; i < 5; i++) await w.run();
-    expect(w.away()).toEqual([]);
+    expect(w.listInstancesWithoutPod()).toEqual([]);
     expect(w.cluster().status?.rollout?.waitingFor).toContain("shop-2");
   });
 
   test("prevent the replacement of a failing pod that holds the last copy", async () => {
-    w.deleteVolumes(...VOTERS);
+    w.deleteVolumes(...SAMPLE_VOTER_NAMES);
     w.agents.members.clear();
     const pod = w.kube.find("Pod retail/shop-0-0")!;
     const waiting = { reason: "ImagePullBackOff", message: "no such image" };
     const status = { phase: "Pending", containerStatuses: [{ name: "mysql", state: { waiting } }] };
     w.kube.put({ ...pod, status } as never);
-    w.change({ image: "another" });
+    w.applySpec({ image: "another" });
     for (let i = 0; i < 5; i++) await w.run();
-    expect(w.away()).toEqual([]);
+    expect(w.listInstancesWithoutPod()).toEqual([]);
   });
 });
 
@@ -111,31 +111,31 @@ describe("deleted volumes in a cluster that cannot lose a voter", () => {
     ["one instance", { instances: 1 }],
     ["two without a witness", { instances: 2 }],
   ])("block restarts, drains and stops with %s", async (_, spec) => {
-    await w.ready(spec, VOTERS.slice(0, spec.instances));
-    w.deleteVolumes(...w.names());
-    w.change({ ...spec, config: { innodb_page_cleaners: 2 } });
-    w.answer();
+    await w.createReadyCluster(spec, SAMPLE_VOTER_NAMES.slice(0, spec.instances));
+    w.deleteVolumes(...w.listInstanceNames());
+    w.applySpec({ ...spec, config: { innodb_page_cleaners: 2 } });
+    w.refreshMemberStatuses();
     for (let i = 0; i < 5; i++) await w.run();
     expect(w.condition("StorageHealthy").message).toContain(advice);
     expect(w.kube.find("PodDisruptionBudget retail/shop")).toMatchObject({
       spec: { minAvailable: spec.instances },
     });
-    w.change({ ...spec, stopped: true });
-    w.answer();
+    w.applySpec({ ...spec, stopped: true });
+    w.refreshMemberStatuses();
     for (let i = 0; i < 5; i++) await w.run();
-    expect(w.away()).toEqual([]);
+    expect(w.listInstancesWithoutPod()).toEqual([]);
     expect(w.condition("Reconciling").message).toContain("Set spec.stopped: false");
     const told = w.agents.intents.get("shop-0-0.shop-instances.retail.svc")?.at(-1);
     expect(told?.stopped).toBeUndefined(); // The cluster keeps serving.
   });
 
   test("are replaced automatically after a scale-out", async () => {
-    await w.ready({ instances: 1 }, ["shop-0"]);
+    await w.createReadyCluster({ instances: 1 }, ["shop-0"]);
     w.deleteVolumes("shop-0");
     await w.run();
-    w.change({ instances: 3 });
+    w.applySpec({ instances: 3 });
     await w.run();
-    w.comeBack();
+    w.recreatePods();
     expect(await settle()).toEqual(["transfer shop-0", "delete Pod retail/shop-0-0"]);
     expect(w.condition("StorageHealthy").status).toBe("True");
   });

@@ -3,33 +3,33 @@
  * keeps them until the pod terminates and cannot undo the deletion, so the next restart would lose the data.
  */
 import { LABEL } from "../../api/kinds/labels";
-import type { SpecMember } from "../../api/kinds/members";
-import { isInPods } from "../../api/kinds/podData";
-import { names } from "../../api/kinds/names";
+import type { DeclaredMember } from "../../api/kinds/members";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { resourceNames } from "../../api/kinds/names";
 import type { KubeObject, Pod } from "../../kube/objects";
-import type { Context } from "../run/context";
-import { findPod } from "./observe";
+import type { ReconcileContext } from "../run/context";
+import { findMemberPod } from "./observe";
 
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 
 /** Call this after listing the pods, so that a pod is never compared with its predecessor's volume. */
-export function listClaims({ kube, namespace, name }: NamedCluster): Promise<KubeObject[]> {
+export function listClusterVolumeClaims({ kube, namespace, name }: NamedCluster): Promise<KubeObject[]> {
   return kube.list<KubeObject>({ ...CLAIM, namespace, labels: { [LABEL.cluster]: name } });
 }
 
-type NamedCluster = Pick<Context, "kube" | "namespace" | "name">;
+type NamedCluster = Pick<ReconcileContext, "kube" | "namespace" | "name">;
 
 /** Returns an empty set for emptyDir storage. */
-export async function deletedVolumes(
-  { kube, namespace, cluster }: Pick<Context, "kube" | "namespace" | "cluster">,
-  members: readonly SpecMember[],
+export async function findInstancesOnDeletedVolumes(
+  { kube, namespace, cluster }: Pick<ReconcileContext, "kube" | "namespace" | "cluster">,
+  members: readonly DeclaredMember[],
   { pods, claims }: { readonly pods: readonly Pod[]; readonly claims: readonly KubeObject[] },
 ): Promise<ReadonlySet<string>> {
-  if (isInPods(cluster.spec)) return new Set();
-  const isDeleted = async (member: SpecMember): Promise<boolean> => {
-    const pod = findPod(member.name, pods);
+  if (usesEphemeralStorage(cluster.spec)) return new Set();
+  const isDeleted = async (member: DeclaredMember): Promise<boolean> => {
+    const pod = findMemberPod(member.name, pods);
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
-    const name = names.dataVolume(member.name);
+    const name = resourceNames.dataVolume(member.name);
     const listed = claims.find(({ metadata }) => metadata.name === name);
     // A restored claim may lack the label. A claim whose finalizer was removed manually is gone although its
     // pod still runs.

@@ -1,9 +1,9 @@
 /** The additional environment and volumes of an encrypted cluster's pods. */
 import type { V1EnvVar } from "@kubernetes/client-node";
-import type { SpecMember } from "../../api/kinds/members";
+import type { DeclaredMember } from "../../api/kinds/members";
 import { POD_ENV, type EncryptionEnv } from "../../api/wire/paths";
-import type { Cluster } from "../cluster/cluster";
-import { keyringMemory, keyringSecret } from "../cluster/keyring";
+import type { DefaultedCluster } from "../cluster/cluster";
+import { KEYRING_MEMORY_VOLUME, buildKeyringSecretVolume } from "../cluster/keyring";
 import type { PodVolumes } from "../cluster/pods/volumes";
 
 interface EncryptionParts {
@@ -12,13 +12,16 @@ interface EncryptionParts {
 }
 
 /** Adds nothing for an unencrypted cluster, or for a witness, which has no data. */
-export function encryptionParts({ spec }: Cluster, { kind }: SpecMember): EncryptionParts {
+export function buildPodEncryptionSettings(
+  { spec }: DefaultedCluster,
+  { kind }: DeclaredMember,
+): EncryptionParts {
   if (spec.encryption === undefined || kind === "witness") return { env: [], volumes: [] };
   const { keyring, binlog = true } = spec.encryption;
   const { secretName, key = "key" } = keyring;
-  const told: EncryptionEnv = { secretName, key, binlog };
+  const settings: EncryptionEnv = { secretName, key, binlog };
   return {
-    env: [{ name: POD_ENV.encryption, value: JSON.stringify(told) }],
-    volumes: [keyringSecret(keyring), keyringMemory],
+    env: [{ name: POD_ENV.encryption, value: JSON.stringify(settings) }],
+    volumes: [buildKeyringSecretVolume(keyring), KEYRING_MEMORY_VOLUME],
   };
 }

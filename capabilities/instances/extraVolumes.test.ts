@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { membersOf } from "../../api/kinds/members";
-import { defaulted } from "../cluster/cluster";
-import { missingClaims } from "./extraVolumes";
+import { listDeclaredMembers } from "../../api/kinds/members";
+import { toDefaultedCluster } from "../cluster/cluster";
+import { buildMissingExtraClaims } from "./extraVolumes";
 import type { StatefulSet } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 
 const logs = (size = "20Gi") => ({ name: "logs", size, mountPath: "/logs" });
-const CLAIMS = VOTERS.map((name) => `logs-${name}-0`);
+const CLAIMS = SAMPLE_VOTER_NAMES.map((name) => `logs-${name}-0`);
 
-const claims = ({ kube }: PlayedCluster): string[] =>
+const claims = ({ kube }: ClusterTestHarness): string[] =>
   kube.all("PersistentVolumeClaim").map(({ metadata }) => metadata.name);
 
-async function ready(spec: MySQLClusterSpec): Promise<PlayedCluster> {
-  const made = new PlayedCluster();
-  await made.ready(spec);
+async function ready(spec: MySQLClusterSpec): Promise<ClusterTestHarness> {
+  const made = new ClusterTestHarness();
+  await made.createReadyCluster(spec);
   return made;
 }
 
@@ -30,9 +30,9 @@ test("creates and mounts an extra volume for each instance", async () => {
 
 test("expands an extra volume and reports the progress", async () => {
   const w = await ready({ storage: { extra: [logs()] } });
-  w.expand();
-  w.change({ storage: { extra: [logs("40Gi")] } });
-  w.serve(VOTERS);
+  w.expandVolumes();
+  w.applySpec({ storage: { extra: [logs("40Gi")] } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   const shown = w.cluster().status?.volumes?.find(({ name }) => name === "logs-shop-0-0");
   expect(shown).toMatchObject({ instance: "shop-0", has: "20Gi", wanted: "40Gi" });
@@ -49,13 +49,15 @@ test("recreates a deleted extra volume, and keeps one that is removed from the s
   });
   await w.run();
   expect(claims(w)).toContain(CLAIMS[0]);
-  w.change({});
+  w.applySpec({});
   await w.run();
   expect(claims(w)).toEqual(expect.arrayContaining(CLAIMS));
 });
 
 test("creates no extra volume for a witness", () => {
-  const cluster = defaulted(sample({ instances: 2, witness: {}, storage: { extra: [logs()] } }));
-  const made = missingClaims(cluster, membersOf(cluster), []);
+  const cluster = toDefaultedCluster(
+    buildSampleCluster({ instances: 2, witness: {}, storage: { extra: [logs()] } }),
+  );
+  const made = buildMissingExtraClaims(cluster, listDeclaredMembers(cluster), []);
   expect(made.map(({ metadata }) => metadata.name)).toEqual(CLAIMS.slice(0, 2));
 });

@@ -4,68 +4,80 @@
  * its pod, and afterwards only expanded (storage/). A claim that is removed from the spec is kept.
  */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { clusterLabels, LABEL } from "../../api/kinds/labels";
-import type { SpecMember } from "../../api/kinds/members";
-import { names } from "../../api/kinds/names";
-import { canonicalQuantity } from "../../api/kinds/quantity";
-import { extraVolumes } from "../../api/plan/extraVolumes";
-import { groupCluster, type Cluster } from "../cluster/cluster";
-import { writable, type PodVolumes } from "../cluster/pods/volumes";
-import type { Built, KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
+import { buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import type { DeclaredMember } from "../../api/kinds/members";
+import { resourceNames } from "../../api/kinds/names";
+import { canonicaliseQuantity } from "../../api/kinds/quantity";
+import { listExtraVolumes } from "../../api/plan/extraVolumes";
+import { resolveClusterForGroup, type DefaultedCluster } from "../cluster/cluster";
+import { mountWritable, type PodVolumes } from "../cluster/pods/volumes";
+import type { TypedKubeObject, KubeObject } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
 
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 const COMPONENT = "extra";
 
 /** A witness writes no logs, so it has no extra volumes. */
-export function extraFolders({ spec }: Cluster, { name: instance, kind }: SpecMember): readonly PodVolumes[] {
+export function buildExtraVolumeMounts(
+  { spec }: DefaultedCluster,
+  { name: instance, kind }: DeclaredMember,
+): readonly PodVolumes[] {
   if (kind === "witness") return [];
-  return extraVolumes(spec.storage).map(({ name, mountPath }) => {
-    const persistentVolumeClaim = { claimName: names.extraVolume(instance, name) };
-    return writable({ name, persistentVolumeClaim }, mountPath);
+  return listExtraVolumes(spec.storage).map(({ name, mountPath }) => {
+    const persistentVolumeClaim = { claimName: resourceNames.extraVolume(instance, name) };
+    return mountWritable({ name, persistentVolumeClaim }, mountPath);
   });
 }
 
-export function missingClaims(
-  cluster: Cluster,
-  members: readonly SpecMember[],
+export function buildMissingExtraClaims(
+  cluster: DefaultedCluster,
+  members: readonly DeclaredMember[],
   claims: readonly KubeObject[],
 ): readonly KubeObject[] {
   const known = new Set(claims.map(({ metadata }) => metadata.name));
   const wanted = members
     .filter(({ kind }) => kind !== "witness")
-    .flatMap((member) => claimsOf(groupCluster(cluster, member.group, member.ordinal), member.name));
+    .flatMap((member) =>
+      buildExtraClaims(resolveClusterForGroup(cluster, member.group, member.ordinal), member.name),
+    );
   return wanted.filter(({ metadata }) => !known.has(metadata.name));
 }
 
-function claimsOf({ metadata, spec }: Cluster, instance: string): readonly Built<V1PersistentVolumeClaim>[] {
-  return extraVolumes(spec.storage).map(({ name, size, storageClass }) => ({
+function buildExtraClaims(
+  { metadata, spec }: DefaultedCluster,
+  instance: string,
+): readonly TypedKubeObject<V1PersistentVolumeClaim>[] {
+  return listExtraVolumes(spec.storage).map(({ name, size, storageClass }) => ({
     ...CLAIM,
     metadata: {
-      name: names.extraVolume(instance, name),
+      name: resourceNames.extraVolume(instance, name),
       namespace: metadata.namespace,
-      labels: labelsOf(metadata.name, instance),
+      labels: buildClaimLabels(metadata.name, instance),
     },
     spec: {
       accessModes: [...spec.storage.accessModes],
-      resources: { requests: { storage: canonicalQuantity(size) } },
+      resources: { requests: { storage: canonicaliseQuantity(size) } },
       ...(storageClass !== undefined && { storageClassName: storageClass }),
     },
   }));
 }
 
-const labelsOf = (cluster: string, instance: string): Record<string, string> => ({
-  ...clusterLabels(cluster, COMPONENT),
+const buildClaimLabels = (cluster: string, instance: string): Record<string, string> => ({
+  ...buildClusterLabels(cluster, COMPONENT),
   [LABEL.member]: instance,
 });
 
 /** Used when an instance is removed together with its volumes. */
 export async function deleteExtraClaims(
-  kube: Pick<Kube, "list" | "delete">,
-  { metadata: { name, namespace } }: Pick<Cluster, "metadata">,
+  kube: Pick<KubeClient, "list" | "delete">,
+  { metadata: { name, namespace } }: Pick<DefaultedCluster, "metadata">,
   instance: string,
 ): Promise<void> {
-  const found = await kube.list<KubeObject>({ ...CLAIM, namespace, labels: labelsOf(name, instance) });
+  const found = await kube.list<KubeObject>({
+    ...CLAIM,
+    namespace,
+    labels: buildClaimLabels(name, instance),
+  });
   await Promise.all(
     found.map(({ metadata }) => kube.delete({ ...CLAIM, namespace, name: metadata.name }, metadata.uid)),
   );

@@ -1,43 +1,47 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { memoryBytes, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { membersOf } from "../../api/kinds/members";
-import { effective } from "../cluster/options";
-import { groupCluster } from "../cluster/cluster";
-import { readSettings } from "../cluster/settings";
-import { expectGolden, sample, settings } from "../../testkit/controller/fakes";
-import { access } from "./access";
-import { disruptionBudget } from "./budget";
-import { templateRevision } from "./pod";
-import { statefulSet } from "./statefulset";
-import { podTrouble } from "../cluster/podTrouble";
+import { getMysqlMemoryBytes, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { listDeclaredMembers } from "../../api/kinds/members";
+import { computeEffectiveOptions } from "../cluster/options";
+import { resolveClusterForGroup } from "../cluster/cluster";
+import { readControllerSettings } from "../cluster/settings";
+import {
+  expectToMatchGoldenFile,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
+import { buildPodRbacObjects } from "./access";
+import { buildVoterDisruptionBudget } from "./budget";
+import { computePodRevision } from "./pod";
+import { buildStatefulSet } from "./statefulset";
+import { findPodProblem } from "../cluster/podTrouble";
 
 const golden = (name: string) => join(__dirname, "testdata", name);
 
-function built(spec: MySQLClusterSpec = {}, name = "shop-0", uid?: string) {
-  const whole = sample(spec, uid === undefined ? {} : { uid });
-  const member = membersOf(whole).find((one) => one.name === name)!;
-  const cluster = groupCluster(whole, member.group);
-  const options = effective(cluster.spec.config, memoryBytes(cluster));
-  return statefulSet({ cluster, member, options, settings });
+function buildMemberSet(spec: MySQLClusterSpec = {}, name = "shop-0", uid?: string) {
+  const whole = buildSampleCluster(spec, uid === undefined ? {} : { uid });
+  const member = listDeclaredMembers(whole).find((one) => one.name === name)!;
+  const cluster = resolveClusterForGroup(whole, member.group);
+  const options = computeEffectiveOptions(cluster.spec.config, getMysqlMemoryBytes(cluster));
+  return buildStatefulSet({ cluster, member, options, settings: SAMPLE_CONTROLLER_SETTINGS });
 }
 
 test("builds the StatefulSet for a default cluster", () => {
-  expectGolden([built()], golden("smallest.yaml"));
+  expectToMatchGoldenFile([buildMemberSet()], golden("smallest.yaml"));
 });
 
 test("changes only the agent's topology setting for Group Replication", () => {
-  expectGolden([built({ topology: "group" })], golden("group.yaml"));
+  expectToMatchGoldenFile([buildMemberSet({ topology: "group" })], golden("group.yaml"));
 });
 
 test("loads the bundles from a ConfigMap when there is no Porpoise image", () => {
-  const cluster = sample();
-  const [member] = membersOf(cluster);
+  const cluster = buildSampleCluster();
+  const [member] = listDeclaredMembers(cluster);
   const packages = [{ name: "agent", digest: "ab".repeat(32), pieces: 1 }] as const;
-  const images = readSettings({ PORPOISE_IMAGE: "any" }).images;
-  const imageless = { ...settings, images: { ...images, porpoise: "" }, packages };
-  expectGolden(
-    [statefulSet({ cluster, member, options: {}, settings: imageless })],
+  const images = readControllerSettings({ PORPOISE_IMAGE: "any" }).images;
+  const imageless = { ...SAMPLE_CONTROLLER_SETTINGS, images: { ...images, porpoise: "" }, packages };
+  expectToMatchGoldenFile(
+    [buildStatefulSet({ cluster, member, options: {}, settings: imageless })],
     golden("imageless.yaml"),
   );
 });
@@ -63,7 +67,7 @@ test("applies the user's settings to the pod", () => {
     },
     deletion: { volumes: "delete" },
   };
-  expectGolden([built(spec, "shop-2")], golden("full.yaml"));
+  expectToMatchGoldenFile([buildMemberSet(spec, "shop-2")], golden("full.yaml"));
 });
 
 test("mounts the encryption key and an in-memory keyring, except on the witness", () => {
@@ -72,13 +76,15 @@ test("mounts the encryption key and an in-memory keyring, except on the witness"
     witness: {},
     encryption: { keyring: { secretName: "vault" } },
   };
-  expectGolden([built(spec)], golden("encrypted.yaml"));
-  expect(built(spec, "shop-witness")).toEqual(built({ instances: 2, witness: {} }, "shop-witness"));
+  expectToMatchGoldenFile([buildMemberSet(spec)], golden("encrypted.yaml"));
+  expect(buildMemberSet(spec, "shop-witness")).toEqual(
+    buildMemberSet({ instances: 2, witness: {} }, "shop-witness"),
+  );
 });
 
 test("sets limits on every container, but only the user's limits on mysqld", () => {
   const limitsOf = (name: string, spec: MySQLClusterSpec = {}) => {
-    const { initContainers = [], containers = [] } = built(spec, name).spec?.template.spec ?? {};
+    const { initContainers = [], containers = [] } = buildMemberSet(spec, name).spec?.template.spec ?? {};
     return [...initContainers, ...containers].map(({ resources }) => resources?.limits);
   };
   const both = { requests: { cpu: "500m", memory: "1Gi" }, limits: { cpu: 1, memory: "1Gi" } };
@@ -99,7 +105,7 @@ test("gives a witness a small volume, small resources, its role and its own pod 
     pod: { nodeSelector: { disk: "nvme" }, priorityClassName: "high" },
     witness: { pod },
   };
-  expectGolden([built(spec, "shop-witness")], golden("witness.yaml"));
+  expectToMatchGoldenFile([buildMemberSet(spec, "shop-witness")], golden("witness.yaml"));
 });
 
 test("a read replica has its pool's resources, volume and my.cnf", () => {
@@ -114,7 +120,7 @@ test("a read replica has its pool's resources, volume and my.cnf", () => {
       },
     ],
   };
-  expectGolden([built(spec, "shop-reports-1")], golden("pool.yaml"));
+  expectToMatchGoldenFile([buildMemberSet(spec, "shop-reports-1")], golden("pool.yaml"));
 });
 
 describe("the user's affinity", () => {
@@ -130,7 +136,7 @@ describe("the user's affinity", () => {
    */
   const termsOf = (antiAffinity: "none" | "preferred" | "required", own: object) => {
     const pod = { antiAffinity, affinity: { nodeAffinity, podAntiAffinity: own as Record<string, unknown> } };
-    const { affinity } = built({ pod }).spec?.template.spec ?? {};
+    const { affinity } = buildMemberSet({ pod }).spec?.template.spec ?? {};
     expect(affinity?.nodeAffinity).toEqual(nodeAffinity);
     const { [must]: hard = [], [may]: soft = [] } = affinity?.podAntiAffinity ?? {};
     const isThere = hard.at(-1) === term || soft.at(-1)?.podAffinityTerm === term;
@@ -167,36 +173,49 @@ test.each<[string, MySQLClusterSpec, MySQLClusterSpec, boolean]>([
   ["a toleration", {}, { pod: { tolerations: [{ key: "db" }] } }, false],
 ])("changes the pod revision only if a restart is needed: %s", (_, before, after, same) => {
   const revision = (spec: MySQLClusterSpec) =>
-    built(spec).spec?.template.metadata?.annotations?.["porpoise.dev/revision"];
+    buildMemberSet(spec).spec?.template.metadata?.annotations?.["porpoise.dev/revision"];
   expect(revision(before) === revision(after)).toBe(same);
 });
 
 test("keeps the pod revision across a Porpoise upgrade, so that MySQL is not restarted", () => {
-  const cluster = sample();
+  const cluster = buildSampleCluster();
   const other = {
-    ...settings,
-    images: { ...settings.images, porpoise: "localhost/porpoise/porpoise:0.2.0" },
+    ...SAMPLE_CONTROLLER_SETTINGS,
+    images: { ...SAMPLE_CONTROLLER_SETTINGS.images, porpoise: "localhost/porpoise/porpoise:0.2.0" },
   };
-  expect(templateRevision({ cluster, settings: other })).toBe(templateRevision({ cluster, settings }));
+  expect(computePodRevision({ cluster, settings: other })).toBe(
+    computePodRevision({ cluster, settings: SAMPLE_CONTROLLER_SETTINGS }),
+  );
 });
 
 test("grants the pods only the expected permissions", () => {
-  const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
-  expectGolden(access(place, { instances: ["shop-0", "shop-1", "shop-2"] }), golden("access.yaml"));
+  const place = {
+    cluster: buildSampleCluster(),
+    name: "shop",
+    namespace: "retail",
+    clusterDomain: "cluster.local",
+  };
+  expectToMatchGoldenFile(
+    buildPodRbacObjects(place, { instances: ["shop-0", "shop-1", "shop-2"] }),
+    golden("access.yaml"),
+  );
 });
 
 test("keeps an existing claim template, which Kubernetes does not allow to change", () => {
-  const before = built({ storage: { size: "10Gi" } });
-  const cluster = sample({ storage: { size: "20Gi", storageClass: "other" } });
-  const [member] = membersOf(cluster);
-  const after = statefulSet({ cluster, member, options: {}, settings }, before);
+  const before = buildMemberSet({ storage: { size: "10Gi" } });
+  const cluster = buildSampleCluster({ storage: { size: "20Gi", storageClass: "other" } });
+  const [member] = listDeclaredMembers(cluster);
+  const after = buildStatefulSet(
+    { cluster, member, options: {}, settings: SAMPLE_CONTROLLER_SETTINGS },
+    before,
+  );
   expect(after.spec?.volumeClaimTemplates).toEqual(before.spec?.volumeClaimTemplates);
 });
 
 test("server ids differ between instances and between clusters", () => {
   const spec = { instances: 9, readReplicas: [{ name: "reports", instances: 2 }, { name: "eu" }] };
   const id = (uid: string, name: string) => {
-    const env = built(spec, name, uid).spec?.template.spec?.containers[0]?.env ?? [];
+    const env = buildMemberSet(spec, name, uid).spec?.template.spec?.containers[0]?.env ?? [];
     return Number(env.find((one) => one.name === "PORPOISE_SERVER_ID")?.value);
   };
   const instances = ["shop-0", "shop-1", "shop-8", "shop-reports-0", "shop-reports-1", "shop-eu-0"];
@@ -218,17 +237,27 @@ test.each([
 ])(
   "sets minAvailable to $stay for $voters voters and maxUnavailable $maxUnavailable",
   ({ voters, maxUnavailable, stay }) => {
-    const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
+    const place = {
+      cluster: buildSampleCluster(),
+      name: "shop",
+      namespace: "retail",
+      clusterDomain: "cluster.local",
+    };
     // Unlike maxUnavailable, minAvailable also works when a member's pod does not exist.
-    const { spec } = disruptionBudget(place, { voters, maxUnavailable });
+    const { spec } = buildVoterDisruptionBudget(place, { voters, maxUnavailable });
     expect(spec).toMatchObject({ minAvailable: stay });
     expect(spec?.maxUnavailable).toBeUndefined();
   },
 );
 
 test("excludes read replicas from the disruption budget", () => {
-  const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
-  const budget = disruptionBudget(place, { voters: 3, maxUnavailable: 1, pools: ["reports"] });
+  const place = {
+    cluster: buildSampleCluster(),
+    name: "shop",
+    namespace: "retail",
+    clusterDomain: "cluster.local",
+  };
+  const budget = buildVoterDisruptionBudget(place, { voters: 3, maxUnavailable: 1, pools: ["reports"] });
   expect(budget.spec?.selector?.matchExpressions).toEqual([
     { key: "porpoise.dev/pool", operator: "NotIn", values: ["reports"] },
   ]);
@@ -265,7 +294,7 @@ test.each([
   },
   { name: "no status", status: undefined, reason: undefined },
 ])("classifies a pod problem: $name", ({ status, reason }) => {
-  expect(podTrouble({ status: status as never })?.reason).toBe(reason);
+  expect(findPodProblem({ status: status as never })?.reason).toBe(reason);
 });
 
 function waiting(reason: string) {

@@ -1,8 +1,8 @@
 /** A sidecar that does not exit must delay its pod for seconds, not for MySQL's whole grace period. */
 import { expect, test } from "vitest";
 import type { Pod } from "../../kube/objects";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { isLingering } from "./lingering";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import { isTerminationBlockedBySidecar } from "./lingering";
 
 const now = new Date("2026-11-21T12:00:00Z");
 const ended = { name: "mysql", state: { terminated: { finishedAt: "2026-11-21T11:59:45Z" } } };
@@ -37,16 +37,18 @@ test.each<[string, Pod, boolean]>([
     pod([ended, runs("tail")], { deletionGracePeriodSeconds: 1 }),
     false,
   ],
-])("decides whether a pod is lingering when %s", (_, one, is) => expect(isLingering(one, now)).toBe(is));
+])("decides whether a pod is lingering when %s", (_, one, is) =>
+  expect(isTerminationBlockedBySidecar(one, now)).toBe(is),
+);
 
 test("shortens the grace period of lingering pods only", async () => {
-  const w = new PlayedCluster();
-  await w.ready();
+  const w = new ClusterTestHarness();
+  await w.createReadyCluster();
   const stored = w.kube.find<Pod>("Pod retail/shop-2-0")!;
   const { status, metadata } = pod([ended, runs("tail")]);
   const { deletionTimestamp } = metadata;
   const going = { ...stored.metadata, deletionTimestamp, deletionGracePeriodSeconds: 120 };
   w.kube.put({ ...stored, status, metadata: going } as Pod);
   await w.run();
-  expect(w.deleted("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });

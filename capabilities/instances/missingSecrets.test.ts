@@ -1,15 +1,15 @@
 /** Admission cannot read the Secrets that the spec refers to, so the status must report missing ones. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 /** Creates a cluster whose containers are waiting with this reason. */
-async function waiting(spec: MySQLClusterSpec, reason: string, message: string): Promise<PlayedCluster> {
-  const w = new PlayedCluster();
-  w.kube.put(sample(spec));
+async function waiting(spec: MySQLClusterSpec, reason: string, message: string): Promise<ClusterTestHarness> {
+  const w = new ClusterTestHarness();
+  w.kube.put(buildSampleCluster(spec));
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
   for (const pod of w.kube.all("Pod")) {
     const state = { waiting: { reason, message } };
     const status = { phase: "Pending", containerStatuses: [{ name: "mysql", state }] };

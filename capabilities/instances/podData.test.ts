@@ -5,18 +5,18 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { StatefulSet } from "../../kube/objects";
-import { primarySlice, sample } from "../../testkit/controller/fakes";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedVolumes } from "../../testkit/controller/playedVolumes";
-import { holdsData, sparedPods } from "./podData";
+import { buildSamplePrimarySlice, buildSampleCluster } from "../../testkit/controller/fakes";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { VolumeTestHarness } from "../../testkit/controller/playedVolumes";
+import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./podData";
 
 const IN_PODS: MySQLClusterSpec = { storage: { emptyDir: {} } };
 const RESTARTING: MySQLClusterSpec = { ...IN_PODS, config: { innodb_page_cleaners: 2 } };
 
-class PlayedPods extends PlayedVolumes {
+class PlayedPods extends VolumeTestHarness {
   /** Every member whose pod is gone has lost its data. */
-  override lost(): readonly string[] {
-    return this.away();
+  override listInstancesWithDeletedVolume(): readonly string[] {
+    return this.listInstancesWithoutPod();
   }
 
   budget(): unknown {
@@ -42,7 +42,7 @@ beforeEach(() => {
 });
 
 describe("an emptyDir cluster of three", () => {
-  beforeEach(() => w.ready(IN_PODS));
+  beforeEach(() => w.createReadyCluster(IN_PODS));
 
   test("has no volume claims, and reports healthy storage", async () => {
     await w.runs(2);
@@ -58,8 +58,8 @@ describe("an emptyDir cluster of three", () => {
   });
 
   test("restarts one pod at a time, with a switchover before the primary", async () => {
-    w.change(RESTARTING);
-    w.answer();
+    w.applySpec(RESTARTING);
+    w.refreshMemberStatuses();
     expect(await w.settle()).toEqual([
       ...["delete Pod retail/shop-2-0", "delete Pod retail/shop-1-0"],
       ...["transfer shop-0", "delete Pod retail/shop-0-0"],
@@ -70,49 +70,49 @@ describe("an emptyDir cluster of three", () => {
   test("blocks restarts and drains while a member is unavailable", async () => {
     await w.runs(2);
     expect(w.budget()).toBe(2);
-    w.change(RESTARTING);
-    w.answer();
+    w.applySpec(RESTARTING);
+    w.refreshMemberStatuses();
     w.lose("shop-2");
     await w.runs();
-    expect(w.away()).toEqual([]);
+    expect(w.listInstancesWithoutPod()).toEqual([]);
     expect(w.budget()).toBe(3);
-    w.answer();
+    w.refreshMemberStatuses();
     await w.run();
   });
 
   test("keeps its pods despite a stop request that bypassed admission", async () => {
-    w.change({ ...IN_PODS, stopped: true });
-    w.answer();
+    w.applySpec({ ...IN_PODS, stopped: true });
+    w.refreshMemberStatuses();
     await w.runs();
-    expect(w.away()).toEqual([]);
+    expect(w.listInstancesWithoutPod()).toEqual([]);
     expect(w.condition("Reconciling").message).toContain(
       "stopping would lose the data, which is in emptyDir volumes",
     );
   });
 
   test("deletes an instance's data on scale-in", async () => {
-    w.change({ ...IN_PODS, instances: 2 });
-    w.serve(["shop-0", "shop-1"]);
+    w.applySpec({ ...IN_PODS, instances: 2 });
+    w.simulateHealthyMembers(["shop-0", "shop-1"]);
     w.agents.members.delete("shop-2");
     await w.run();
-    expect(w.sets()).toEqual(["shop-0", "shop-1"]);
+    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
     const message = "Removed shop-2 from the cluster. Its data is deleted with its pod.";
     expect(w.events("MemberRemoved")).toEqual([message]);
   });
 
   test("rebuilds an instance by replacing its pod", async () => {
-    w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+    w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
     await w.run();
-    expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
-    expect(w.deleted("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
-    w.comeBack();
+    expect(w.listDeleteCalls("PersistentVolumeClaim")).toEqual([]);
+    expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+    w.recreatePods();
     await w.runs(3);
     expect(w.status("act")).toMatchObject({ phase: "Succeeded" });
-    expect(w.deleted("Pod")).toHaveLength(1);
+    expect(w.listDeleteCalls("Pod")).toHaveLength(1);
   });
 
   test("reports DataLost with a remedy, instead of bootstrapping again, when all pods are lost", async () => {
-    for (const name of VOTERS) {
+    for (const name of SAMPLE_VOTER_NAMES) {
       const found = w.agents.members.get(name)!;
       const { configuration: _, quorum: __, ...blank } = { ...found, memberId: `${name}.9`, term: 0 };
       w.agents.members.set(name, { ...blank, role: "unknown", ready: false });
@@ -125,26 +125,26 @@ describe("an emptyDir cluster of three", () => {
 });
 
 test("does not create an emptyDir cluster while volumes of a previous cluster with that name exist", async () => {
-  w.kube.put(sample(IN_PODS));
+  w.kube.put(buildSampleCluster(IN_PODS));
   const metadata = { name: "data-shop-1-0", namespace: "retail" };
   w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
   await w.runs(2);
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   expect(w.condition("Stalled").message).toBe(
     "spec.storage.emptyDir: volumes of a previous cluster named shop still exist: data-shop-1-0. Choose another name, or delete the volumes.",
   );
   w.kube.objects.delete("PersistentVolumeClaim retail/data-shop-1-0");
   await w.run();
-  expect(w.sets()).toEqual(VOTERS);
+  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 
 test("does not repeat a bootstrap that happened while the controller was down", async () => {
-  w.kube.put(sample(IN_PODS));
+  w.kube.put(buildSampleCluster(IN_PODS));
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
   const id = w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"] ?? "";
-  w.serve(VOTERS, { role: "unknown" });
-  const slice = primarySlice();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { role: "unknown" });
+  const slice = buildSamplePrimarySlice();
   const annotations = { ...slice.metadata.annotations, "porpoise.dev/cluster-id": id };
   w.kube.put({ ...slice, metadata: { ...slice.metadata, annotations } });
   await w.run();
@@ -155,11 +155,11 @@ test.each<[string, MySQLClusterSpec]>([
   ["one instance", { instances: 1 }],
   ["two without a witness", { instances: 2 }],
 ])("blocks restarts and drains of an emptyDir cluster with %s", async (_, size) => {
-  await w.ready({ ...IN_PODS, ...size }, VOTERS.slice(0, size.instances));
-  w.change({ ...RESTARTING, ...size });
-  w.answer();
+  await w.createReadyCluster({ ...IN_PODS, ...size }, SAMPLE_VOTER_NAMES.slice(0, size.instances));
+  w.applySpec({ ...RESTARTING, ...size });
+  w.refreshMemberStatuses();
   await w.runs();
-  expect(w.away()).toEqual([]);
+  expect(w.listInstancesWithoutPod()).toEqual([]);
   expect(w.cluster().status?.rollout?.waitingFor).toMatch(
     /^manual intervention: .*Set spec\.instances: 3 until the change is complete$/,
   );
@@ -175,9 +175,9 @@ test.each([
   { name: "there is one instance", quorum: [1, 1], voters: 1, most: 1, spared: 0 },
   { name: "the quorum is unknown", quorum: undefined, voters: 3, most: 1, spared: 0 },
 ])("lets a drain evict $spared emptyDir pods when $name", ({ quorum, voters, most, spared }) => {
-  const { spec } = sample({ ...IN_PODS, pdb: { maxUnavailable: most } });
+  const { spec } = buildSampleCluster({ ...IN_PODS, pdb: { maxUnavailable: most } });
   const status = quorum && { quorum: { voters: quorum[0], alive: quorum[1] } };
-  expect(sparedPods({ spec, ...(status && { status }) }, voters)).toBe(spared);
+  expect(computeEmptyDirMaxUnavailable({ spec, ...(status && { status }) }, voters)).toBe(spared);
 });
 
 test.each([
@@ -188,6 +188,8 @@ test.each([
 ])(
   "decides whether a pod holds emptyDir data for $name",
   ({ spec, phase = "Running", initialised = true, holds = false }) => {
-    expect(holdsData({ cluster: sample(spec), initialised }, { phase, terminating: false })).toBe(holds);
+    expect(
+      holdsEmptyDirData({ cluster: buildSampleCluster(spec), initialised }, { phase, terminating: false }),
+    ).toBe(holds);
   },
 );

@@ -2,17 +2,17 @@
  * Detects missing `spec.imagePullSecrets`. The kubelet ignores them, and the registry's error does not reveal
  * the cause. The Secrets are read only while an image pull is failing.
  */
-import type { Context } from "../run/context";
+import type { ReconcileContext } from "../run/context";
 import type { KubeObject } from "../../kube/objects";
 import type { ObservedInstance } from "../cluster/instance";
 
 /** Adds the missing Secrets to the message of each pod whose image pull is failing. */
-export async function explainPulls(
-  { kube, namespace, cluster }: Pick<Context, "kube" | "namespace" | "cluster">,
+export async function explainImagePullFailures(
+  { kube, namespace, cluster }: Pick<ReconcileContext, "kube" | "namespace" | "cluster">,
   instances: readonly ObservedInstance[],
 ): Promise<readonly ObservedInstance[]> {
   const names = [...new Set((cluster.spec.imagePullSecrets ?? []).map(({ name }) => name))];
-  if (names.length === 0 || !instances.some(isWithoutImage)) return instances;
+  if (names.length === 0 || !instances.some(hasImagePullFailure)) return instances;
   const missing = await Promise.all(
     names.map(async (name) => {
       const found = await kube.get<KubeObject>({ apiVersion: "v1", kind: "Secret", namespace, name });
@@ -24,7 +24,7 @@ export async function explainPulls(
   const why = `${noun} ${missing.join(", ")} in spec.imagePullSecrets ${verb} not exist.`;
   return instances.map((instance) => {
     const { pod } = instance;
-    if (!pod?.trouble || !isWithoutImage(instance)) return instance;
+    if (!pod?.trouble || !hasImagePullFailure(instance)) return instance;
     return {
       ...instance,
       pod: { ...pod, trouble: { ...pod.trouble, message: `${why} ${pod.trouble.message}` } },
@@ -32,4 +32,4 @@ export async function explainPulls(
   });
 }
 
-const isWithoutImage = ({ pod }: ObservedInstance): boolean => pod?.trouble?.reason === "ImagePull";
+const hasImagePullFailure = ({ pod }: ObservedInstance): boolean => pod?.trouble?.reason === "ImagePull";

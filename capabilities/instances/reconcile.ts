@@ -3,115 +3,124 @@
  * depend on an object that Porpoise is not known to own is neither created nor changed (foreign.ts).
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { VOTERS, membersOf, type SpecMember } from "../../api/kinds/members";
-import { names } from "../../api/kinds/names";
-import { isInPods } from "../../api/kinds/podData";
-import { sizeOf } from "../../api/plan/groups";
-import { planOf } from "../../api/plan/plan";
-import { imageOf } from "../../api/mysql/images";
-import { toleratedLosses } from "../../api/plan/quorum";
-import { wantsBothFamilies } from "../../api/plan/services";
-import type { MemberState } from "../../api/plan/state";
-import { ApplyError, type ApplyOptions } from "../../kube/apply";
-import { errorText } from "../../api/kinds/errorText";
-import { groupCluster, isStopped } from "../cluster/cluster";
-import { forbidPruning } from "../cluster/volumes";
-import { placeOf, type Context } from "../run/context";
-import { type KubeObject, type Pod, refOf, type StatefulSet } from "../../kube/objects";
+import { INSTANCES_GROUP, listDeclaredMembers, type DeclaredMember } from "../../api/kinds/members";
+import { resourceNames } from "../../api/kinds/names";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { getOptionSetName } from "../../api/plan/groups";
+import { computeChangePlan } from "../../api/plan/plan";
+import { resolveComponentImage } from "../../api/mysql/images";
+import { countToleratedFailures } from "../../api/plan/quorum";
+import { needsDualStackAddresses } from "../../api/plan/services";
+import type { PlanMemberState } from "../../api/plan/state";
+import { ObjectApplyError, type ObjectApplyOptions } from "../../kube/apply";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { resolveClusterForGroup, isStopRequested } from "../cluster/cluster";
+import { protectVolumesFromPruning } from "../cluster/volumes";
+import { getClusterLocation, type ReconcileContext } from "../run/context";
+import { type KubeObject, type Pod, toObjectRef, type StatefulSet } from "../../kube/objects";
 import type { ForeignObject } from "../../kube/foreign";
-import type { Refusal } from "../../kube/errors";
-import { access } from "./access";
-import { requestedRestart } from "./rolloutRestart";
-import { disruptionBudget } from "./budget";
-import { deletedVolumes, listClaims } from "./deletedVolumes";
-import { missingClaims } from "./extraVolumes";
-import { blockerOf, type Obstacles } from "../run/blocked";
-import { controllerOf, findPod, isSettled, leftover, podOf } from "./observe";
-import { templateRevision, type InstanceInput } from "./pod";
-import { holdsData, sparedPods } from "./podData";
-import { endLingering } from "./lingering";
-import { explainPulls } from "./pullSecrets";
-import { readRefusals } from "./podRefusals";
-import { withSize } from "./sizes";
-import { statefulSet } from "./statefulset";
+import type { PersistentApiRejection } from "../../kube/errors";
+import { buildPodRbacObjects } from "./access";
+import { findKubectlRestartRequest } from "./rolloutRestart";
+import { buildVoterDisruptionBudget } from "./budget";
+import { findInstancesOnDeletedVolumes, listClusterVolumeClaims } from "./deletedVolumes";
+import { buildMissingExtraClaims } from "./extraVolumes";
+import { findPodPrerequisiteBlocker, type ApplyProblems } from "../run/blocked";
+import {
+  getPodControllerUid,
+  findMemberPod,
+  isStatefulSetUpToDate,
+  inferMemberFromStatefulSet,
+  observeMemberPod,
+} from "./observe";
+import { computePodRevision, type MemberPodInput } from "./pod";
+import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./podData";
+import { terminateLingeringPods } from "./lingering";
+import { explainImagePullFailures } from "./pullSecrets";
+import { readPodRejections } from "./podRefusals";
+import { observeInstanceResize } from "./sizes";
+import { buildStatefulSet } from "./statefulset";
 import type { ObservedInstance } from "../cluster/instance";
-import { Unfinished } from "../run/runReconcilers";
-import { type Observed, withForeign } from "../run/observed";
+import { PartialReconcileError } from "../run/runReconcilers";
+import { type ObservedClusterState, appendNameConflicts } from "../run/observed";
 
 /** Runs after the config reconciler, because the pods record their startup options. */
-export async function reconcileInstances(context: Context): Promise<Partial<Observed>> {
+export async function reconcileInstances(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, name, kube, namespace, applier } = context;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const [sets, pods] = await Promise.all([
     kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, labels }),
     kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
   ]);
-  await endLingering(context, pods);
-  const wanted = membersOf(cluster);
+  await terminateLingeringPods(context, pods);
+  const wanted = listDeclaredMembers(cluster);
   // A failure to list volumes is thrown at the end, so that it blocks nothing else.
-  let unread: unknown;
-  const claims = await listClaims(context).catch((error: unknown) => void (unread = error));
-  const deleted = await deletedVolumes(context, claims ? wanted : [], { pods, claims: claims ?? [] });
+  let listError: unknown;
+  const claims = await listClusterVolumeClaims(context).catch((error: unknown) => void (listError = error));
+  const deleted = await findInstancesOnDeletedVolumes(context, claims ? wanted : [], {
+    pods,
+    claims: claims ?? [],
+  });
   // No pod depends on this, and the next reconcile retries.
-  await forbidPruning(kube, claims ?? []).catch((error: unknown) =>
+  await protectVolumesFromPruning(kube, claims ?? []).catch((error: unknown) =>
     context.log?.warn(
-      { cluster: `${namespace}/${name}`, error: errorText(error) },
+      { cluster: `${namespace}/${name}`, error: getErrorMessage(error) },
       "failed to protect volumes from GitOps pruning",
     ),
   );
   const existing = new Map(sets.map((set) => [set.metadata.name, set]));
-  const { fresh, left } = comersAndGoers(
-    sets.map((set) => leftover(name, set)),
+  const { fresh, left } = diffMembers(
+    sets.map((set) => inferMemberFromStatefulSet(name, set)),
     wanted,
   );
   const built = wanted.map((member) => {
     const before = existing.get(member.name);
-    return statefulSet(
+    return buildStatefulSet(
       {
-        ...inputOf(context, member),
-        replicas: replicasOf(context, { set: before, pod: findPod(member.name, pods) }),
+        ...buildMemberInput(context, member),
+        replicas: computeReplicas(context, { set: before, pod: findMemberPod(member.name, pods) }),
       },
       before,
     );
   });
   built.filter((set) => fresh.has(set.metadata.name)).forEach((set) => applier.forget(set));
   const isAtRisk = wanted.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
-  const objects = [...surroundings(context, { wanted, left, isAtRisk, claims }), ...built];
+  const objects = [...buildSupportingObjects(context, { wanted, left, isAtRisk, claims }), ...built];
   const applied = await applyAll(context, objects);
   const { foreign } = applied;
-  await startLeft(
+  await startDepartingMembers(
     context,
     left.flatMap((member) => existing.get(member.name) ?? []),
   );
   const podless = wanted
-    .flatMap((member) => (findPod(member.name, pods) ? [] : (existing.get(member.name) ?? [])))
+    .flatMap((member) => (findMemberPod(member.name, pods) ? [] : (existing.get(member.name) ?? [])))
     .filter(({ spec }) => spec?.replicas !== 0);
-  const refusals = await readRefusals(context, podless);
+  const refusals = await readPodRejections(context, podless);
   const present = await Promise.all(
     wanted.map(async (member) => {
       const refused = refusals.get(member.name);
       const stored = { pods, existing: existing.get(member.name), refused };
-      const blockedBy = blockerOf(context, applied, member);
-      const leaving = await isLeaving(context, member, stored);
+      const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
+      const leaving = await isLeftoverFromScaleIn(context, member, stored);
       const volumeDeleted = deleted.has(member.name) && !leaving;
-      const found = observe(context, member, { ...stored, blockedBy, volumeDeleted });
+      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted });
       return { ...found, ...(leaving && { leaving }) };
     }),
   );
-  const found: Partial<Observed> = {
+  const found: Partial<ObservedClusterState> = {
     ...(foreign.length > 0 && { foreign }),
     instances: [
-      ...(await explainPulls(context, present)),
+      ...(await explainImagePullFailures(context, present)),
       ...left.map((member) => ({
-        ...base(member),
+        ...pickIdentity(member),
         wanted: false,
-        ...replicasIn(existing.get(member.name)),
-        pod: podOf(member.name, pods),
+        ...observeStatefulSet(existing.get(member.name)),
+        pod: observeMemberPod(member.name, pods),
       })),
     ],
   };
-  const error = applied.error ?? unread;
-  if (error !== undefined) throw new Unfinished(found, error);
+  const error = applied.error ?? listError;
+  if (error !== undefined) throw new PartialReconcileError(found, error);
   return found;
 }
 
@@ -119,11 +128,11 @@ export async function reconcileInstances(context: Context): Promise<Partial<Obse
  * Finds the members to add (`fresh`) and remove (`left`), using the plan that admission prints
  * (api/plan/plan.ts).
  */
-function comersAndGoers(
-  present: readonly SpecMember[],
-  wanted: readonly SpecMember[],
-): { readonly fresh: ReadonlySet<string>; readonly left: readonly MemberState[] } {
-  const steps = planOf({ found: { members: present }, wanted: { members: wanted } });
+function diffMembers(
+  present: readonly DeclaredMember[],
+  wanted: readonly DeclaredMember[],
+): { readonly fresh: ReadonlySet<string>; readonly left: readonly PlanMemberState[] } {
+  const steps = computeChangePlan({ found: { members: present }, wanted: { members: wanted } });
   const members = (what: "add" | "remove") => steps.flatMap((step) => (step.do === what ? step.members : []));
   return { fresh: new Set(members("add").map(({ name }) => name)), left: members("remove") };
 }
@@ -133,14 +142,16 @@ function comersAndGoers(
  * includes the name conflicts found by earlier reconcilers.
  */
 async function applyAll(
-  context: Context,
+  context: ReconcileContext,
   objects: readonly KubeObject[],
-): Promise<Obstacles & { readonly foreign: readonly ForeignObject[]; readonly error?: ApplyError }> {
-  const all = (found: readonly ForeignObject[]) => withForeign(context, found).foreign ?? [];
+): Promise<
+  ApplyProblems & { readonly foreign: readonly ForeignObject[]; readonly error?: ObjectApplyError }
+> {
+  const all = (found: readonly ForeignObject[]) => appendNameConflicts(context, found).foreign ?? [];
   try {
-    return { foreign: all(await context.applier.all(objects, options(context))) };
+    return { foreign: all(await context.applier.applyAll(objects, buildApplyOptions(context))) };
   } catch (error) {
-    if (!(error instanceof ApplyError)) throw error;
+    if (!(error instanceof ObjectApplyError)) throw error;
     return { foreign: all(error.foreign), failed: error.failures, error };
   }
 }
@@ -149,16 +160,16 @@ async function applyAll(
  * Skips a StatefulSet whose pod would depend on a conflicting object. Skips all of them if a prerequisite
  * reconciler failed, because object ownership and the MySQL options are then unknown.
  */
-function options(context: Context): ApplyOptions {
+function buildApplyOptions(context: ReconcileContext): ObjectApplyOptions {
   return {
     // Pods depend on the RBAC objects, but not on the disruption budget or on other StatefulSets.
     dependents: ({ kind }) =>
       ["PodDisruptionBudget", "StatefulSet"].includes(kind) ? "no pod" : "every pod",
     isLeftOut({ kind, metadata }, met) {
       if (kind !== "StatefulSet") return false;
-      const member = { name: metadata.name, group: metadata.labels?.[LABEL.pool] ?? VOTERS };
+      const member = { name: metadata.name, group: metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP };
       const foreign = [...(context.observed.foreign ?? []), ...met];
-      return blockerOf(context, { foreign }, member) !== undefined;
+      return findPodPrerequisiteBlocker(context, { foreign }, member) !== undefined;
     },
   };
 }
@@ -168,15 +179,15 @@ function options(context: Context): ApplyOptions {
  * start together, except those whose volumes are being populated (operations/filling.ts). An orphaned pod is
  * kept for the StatefulSet that will adopt it (storage/template.ts).
  */
-function replicasOf(
-  { cluster }: Context,
+function computeReplicas(
+  { cluster }: ReconcileContext,
   { set, pod }: { readonly set: StatefulSet | undefined; readonly pod: Pod | undefined },
 ): number {
   if (set?.metadata.annotations?.[ANNOTATION.fillFrom] !== undefined) return 0;
-  return isStopped(cluster) ? (set?.spec?.replicas ?? (pod ? 1 : 0)) : 1;
+  return isStopRequested(cluster) ? (set?.spec?.replicas ?? (pod ? 1 : 0)) : 1;
 }
 
-function replicasIn(set: StatefulSet | undefined): Pick<ObservedInstance, "replicas" | "fillsFrom"> {
+function observeStatefulSet(set: StatefulSet | undefined): Pick<ObservedInstance, "replicas" | "fillsFrom"> {
   const fillsFrom = set?.metadata.annotations?.[ANNOTATION.fillFrom];
   return set === undefined
     ? {}
@@ -184,34 +195,45 @@ function replicasIn(set: StatefulSet | undefined): Pick<ObservedInstance, "repli
 }
 
 /** Members that are being removed may still hold votes that an election needs. */
-async function startLeft({ cluster, kube }: Context, left: readonly StatefulSet[]): Promise<void> {
-  if (isStopped(cluster)) return;
+async function startDepartingMembers(
+  { cluster, kube }: ReconcileContext,
+  left: readonly StatefulSet[],
+): Promise<void> {
+  if (isStopRequested(cluster)) return;
   const down = left.filter((set) => set.spec?.replicas === 0);
-  await Promise.all(down.map((set) => kube.patch(refOf(set), { spec: { replicas: 1 } })));
+  await Promise.all(down.map((set) => kube.patch(toObjectRef(set), { spec: { replicas: 1 } })));
 }
 
-function inputOf({ cluster, settings, observed }: Context, member: SpecMember): InstanceInput {
+function buildMemberInput(
+  { cluster, settings, observed }: ReconcileContext,
+  member: DeclaredMember,
+): MemberPodInput {
   const { options = {}, poolOptions = {} } = observed;
-  const size = member.kind === "witness" ? "" : sizeOf(cluster.spec, member);
+  const size = member.kind === "witness" ? "" : getOptionSetName(cluster.spec, member);
   const own = size === "" ? options : (poolOptions[size] ?? {});
-  return { cluster: groupCluster(cluster, member.group, member.ordinal), member, options: own, settings };
+  return {
+    cluster: resolveClusterForGroup(cluster, member.group, member.ordinal),
+    member,
+    options: own,
+    settings,
+  };
 }
 
-interface Surrounded {
-  readonly wanted: readonly SpecMember[];
-  readonly left: readonly MemberState[];
+interface SupportingObjectsInput {
+  readonly wanted: readonly DeclaredMember[];
+  readonly left: readonly PlanMemberState[];
   /** A voter's volume was deleted and will disappear with its pod (deletedVolumes.ts). */
   readonly isAtRisk: boolean;
   /** Undefined if the claims could not be listed. */
   readonly claims: readonly KubeObject[] | void;
 }
 
-function surroundings(
-  context: Context,
-  { wanted, left, isAtRisk, claims }: Surrounded,
+function buildSupportingObjects(
+  context: ReconcileContext,
+  { wanted, left, isAtRisk, claims }: SupportingObjectsInput,
 ): readonly KubeObject[] {
   const { spec } = context.cluster;
-  const place = placeOf(context);
+  const place = getClusterLocation(context);
   const pools = (spec.readReplicas ?? []).map((pool) => pool.name);
   const voters = [...wanted, ...left].filter(({ kind }) => kind !== "learner").length;
   const instances = [...wanted, ...left].map((member) => member.name);
@@ -219,24 +241,30 @@ function surroundings(
     ...new Set([spec.pod, spec.witness?.pod, ...(spec.readReplicas ?? []).map(({ pod }) => pod)]),
   ].flatMap((pod) => pod?.serviceAccountName ?? []);
   // If no voter can be spared, a drain could destroy the last copy of the data.
-  const most = isInPods(spec) ? sparedPods(context.cluster, voters) : spec.pdb.maxUnavailable;
-  const maxUnavailable = isAtRisk && toleratedLosses(voters) === 0 ? 0 : most;
-  const extra = claims ? missingClaims(context.cluster, wanted, claims) : [];
+  const allowed = usesEphemeralStorage(spec)
+    ? computeEmptyDirMaxUnavailable(context.cluster, voters)
+    : spec.pdb.maxUnavailable;
+  const maxUnavailable = isAtRisk && countToleratedFailures(voters) === 0 ? 0 : allowed;
+  const extra = claims ? buildMissingExtraClaims(context.cluster, wanted, claims) : [];
   // A claim that was just deleted must be applied again.
   extra.forEach((claim) => context.applier.forget(claim));
   return [
     ...extra,
-    ...access(place, {
+    ...buildPodRbacObjects(place, {
       instances,
       pools,
       accounts: [...new Set(accounts)],
-      bothFamilies: wantsBothFamilies(spec),
+      bothFamilies: needsDualStackAddresses(spec),
     }),
-    disruptionBudget(place, { voters, maxUnavailable, pools }),
+    buildVoterDisruptionBudget(place, { voters, maxUnavailable, pools }),
   ];
 }
 
-function base({ name, kind, group }: MemberState): Pick<ObservedInstance, "name" | "kind" | "group"> {
+function pickIdentity({
+  name,
+  kind,
+  group,
+}: PlanMemberState): Pick<ObservedInstance, "name" | "kind" | "group"> {
   return { name, kind, group };
 }
 
@@ -245,57 +273,72 @@ function base({ name, kind, group }: MemberState): Pick<ObservedInstance, "name"
  * If it became a voter again in its last seconds, that vote would be lost with the volume, and a cluster of
  * one would lose quorum permanently.
  */
-async function isLeaving(
-  { initialised, kube, namespace }: Context,
-  { name }: SpecMember,
-  { pods, existing }: Stored,
+async function isLeftoverFromScaleIn(
+  { initialised, kube, namespace }: ReconcileContext,
+  { name }: DeclaredMember,
+  { pods, existing }: MemberObjects,
 ): Promise<boolean> {
-  const controller = controllerOf(name, pods);
+  const controller = getPodControllerUid(name, pods);
   // Leftover pods of a deleted cluster with the same name are irrelevant to an uninitialised cluster.
   if (!initialised || controller === undefined || controller === existing?.metadata.uid) return false;
-  const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: names.dataVolume(name) };
+  const ref = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace,
+    name: resourceNames.dataVolume(name),
+  };
   const claim = await kube.get<KubeObject>(ref);
   return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
 }
 
-interface Stored {
+interface MemberObjects {
   readonly pods: readonly Pod[];
   readonly existing?: StatefulSet;
   /** A `waitsFor` phrase. */
   readonly blockedBy?: string;
-  readonly refused?: Refusal;
+  readonly refused?: PersistentApiRejection;
   readonly volumeDeleted?: boolean;
 }
 
-function observe(
-  context: Context,
-  member: SpecMember,
-  { pods, existing, blockedBy, refused, volumeDeleted = false }: Stored,
+function observeInstance(
+  context: ReconcileContext,
+  member: DeclaredMember,
+  { pods, existing, blockedBy, refused, volumeDeleted = false }: MemberObjects,
 ): ObservedInstance {
-  const input = inputOf(context, member);
-  const revision = templateRevision(input);
+  const input = buildMemberInput(context, member);
+  const revision = computePodRevision(input);
   const options = member.kind === "witness" ? {} : { options: input.options };
-  const settled = blockedBy === undefined && isSettled(existing, revision);
+  const settled = blockedBy === undefined && isStatefulSetUpToDate(existing, revision);
   const restart = volumeDeleted
-    ? { why: `volume ${names.dataVolume(member.name)} was deleted and must be replaced`, force: false }
-    : requestedRestart(existing, findPod(member.name, pods));
+    ? {
+        why: `volume ${resourceNames.dataVolume(member.name)} was deleted and must be replaced`,
+        force: false,
+      }
+    : findKubectlRestartRequest(existing, findMemberPod(member.name, pods));
   const target = {
     revision,
-    image: imageOf("engine", input.cluster.spec, context.settings.images),
+    image: resolveComponentImage("engine", input.cluster.spec, context.settings.images),
     settled,
     ...(context.cluster.spec.readOnly && { refusesWrites: true as const }),
     ...(blockedBy !== undefined && { blockedBy }),
     ...(restart && { restart }),
     ...options,
   };
-  const found = { ...base(member), ...replicasIn(existing), pod: podOf(member.name, pods) };
+  const found = {
+    ...pickIdentity(member),
+    ...observeStatefulSet(existing),
+    pod: observeMemberPod(member.name, pods),
+  };
   return {
     ...found,
     wanted: true,
     target,
-    ...withSize({ ...found, target }, { input, existing, pod: findPod(member.name, pods) }),
+    ...observeInstanceResize(
+      { ...found, target },
+      { input, existing, pod: findMemberPod(member.name, pods) },
+    ),
     ...(refused && { refused }),
     ...(volumeDeleted && { volumeDeleted }),
-    ...(holdsData(context, found.pod) && { dataInPod: true as const }),
+    ...(holdsEmptyDirData(context, found.pod) && { dataInPod: true as const }),
   };
 }

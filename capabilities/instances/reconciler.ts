@@ -1,20 +1,30 @@
 /** The reconcilers that create members, remove them, and stop a cluster. */
-import type { Reason } from "../../api/kinds/conditions";
-import { names } from "../../api/kinds/names";
-import { KEEP } from "../../api/kinds/rights";
+import type { ConditionReason } from "../../api/kinds/conditions";
+import { resourceNames } from "../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
 import type { Reconciler } from "../run/reconciler";
-import { namesOf, stuck, type Facts, type Finding } from "../run/status/facts";
-import { ACCESS } from "./access";
+import {
+  joinInstanceNames,
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
+import { POD_RBAC_PERMISSIONS } from "./access";
 import { reconcileInstances } from "./reconcile";
-import { reconcileRetirement } from "./retire";
-import { reconcileStop } from "./stop";
-import { deletedEvents, volumesDeleted } from "./volumesDeleted";
+import { reconcileScaleIn } from "./retire";
+import { reconcileClusterStop } from "./stop";
+import { buildDeletedVolumeEvents, buildDeletedVolumeConditions } from "./volumesDeleted";
 
 /** Runs after the reconcilers that the pods depend on. */
 export const instancesReconciler: Reconciler = {
   name: "instances",
   rights: [
-    { apiVersion: "apps/v1", kinds: ["StatefulSet"], verbs: KEEP, why: "creates one for each instance" },
+    {
+      apiVersion: "apps/v1",
+      kinds: ["StatefulSet"],
+      verbs: MANAGED_RESOURCE_VERBS,
+      why: "creates one for each instance",
+    },
     {
       apiVersion: "v1",
       kinds: ["Pod"],
@@ -30,29 +40,33 @@ export const instancesReconciler: Reconciler = {
     {
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "preserves quorum during node drains. Delete is needed for the same reason as for ConfigMaps",
     },
-    ...ACCESS,
+    ...POD_RBAC_PERMISSIONS,
   ],
   podsDependOnIt: true,
   reconcile: reconcileInstances,
-  conditions: (facts) => [...volumesDeleted(facts), ...podTrouble(facts), ...podsRefused(facts)],
-  events: deletedEvents,
+  conditions: (facts) => [
+    ...buildDeletedVolumeConditions(facts),
+    ...buildPodProblemConditions(facts),
+    ...buildPodRejectionConditions(facts),
+  ],
+  events: buildDeletedVolumeEvents,
 };
 
 /** Runs after the members reconciler, because the leader's status decides which members can be removed. */
 export const scaleInReconciler: Reconciler = {
   name: "retirement",
   only: "running",
-  reconcile: reconcileRetirement,
+  reconcile: reconcileScaleIn,
   events: ({ observed }) =>
     (observed.retirement?.removed ?? []).map(({ name, volume }) => {
       const fate = volume === "retain" ? "is retained" : "is deleted";
       const data =
         volume === "none"
           ? "Its data is deleted with its pod"
-          : `Its volume ${names.dataVolume(name)} ${fate}`;
+          : `Its volume ${resourceNames.dataVolume(name)} ${fate}`;
       return {
         reason: "MemberRemoved",
         message: `Removed ${name} from the cluster. ${data}.`,
@@ -64,22 +78,26 @@ export const scaleInReconciler: Reconciler = {
 export const clusterStopReconciler: Reconciler = {
   name: "stop",
   only: "stopped",
-  reconcile: reconcileStop,
+  reconcile: reconcileClusterStop,
 };
 
 /** Reports a pod problem that needs manual intervention. */
-function podTrouble({ observed }: Facts): readonly Finding[] {
-  const told = ["Unschedulable", "ImagePull", "SecretIncomplete"];
-  const troubled = (observed.instances ?? []).find(({ pod }) => told.includes(pod?.trouble?.reason ?? ""));
+function buildPodProblemConditions({ observed }: ClusterStatusContext): readonly ConditionFinding[] {
+  const stallingReasons = ["Unschedulable", "ImagePull", "SecretIncomplete"];
+  const troubled = (observed.instances ?? []).find(({ pod }) =>
+    stallingReasons.includes(pod?.trouble?.reason ?? ""),
+  );
   const trouble = troubled?.pod?.trouble;
-  return troubled && trouble ? [stuck(trouble.reason as Reason, `${troubled.name}: ${trouble.message}`)] : [];
+  return troubled && trouble
+    ? [stalledCondition(trouble.reason as ConditionReason, `${troubled.name}: ${trouble.message}`)]
+    : [];
 }
 
-function podsRefused({ members }: Facts): readonly Finding[] {
+function buildPodRejectionConditions({ members }: ClusterStatusContext): readonly ConditionFinding[] {
   const without = members.all.filter(({ refused }) => refused !== undefined);
   const refused = without[0]?.refused;
   if (!refused) return [];
   const pods = without.length === 1 ? "pod" : "pods";
-  const message = `Kubernetes cannot create the ${pods} for ${namesOf(without)}: ${refused.message}`;
-  return [stuck(refused.reason, message)];
+  const message = `Kubernetes cannot create the ${pods} for ${joinInstanceNames(without)}: ${refused.message}`;
+  return [stalledCondition(refused.reason, message)];
 }

@@ -1,31 +1,34 @@
 /** Adjusts an observed instance for an in-place resize of CPU and memory. */
-import type { Resources } from "../../api/plan/resize";
-import type { Cluster } from "../cluster/cluster";
+import type { ContainerResources } from "../../api/plan/resize";
+import type { DefaultedCluster } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
-import { restartNeeded } from "../cluster/optionChanges";
-import { resources } from "../cluster/pods/resources";
-import { sizingOf } from "../cluster/sizing";
+import { listOptionsNeedingRestart } from "../cluster/optionChanges";
+import { buildMysqlResources } from "../cluster/pods/resources";
+import { evaluatePodResize } from "../cluster/sizing";
 import type { Pod, StatefulSet } from "../../kube/objects";
-import { templateRevision, type InstanceInput } from "./pod";
+import { computePodRevision, type MemberPodInput } from "./pod";
 
-type Sized = Pick<ObservedInstance, "pod" | "target" | "sizing">;
+type ResizeFields = Pick<ObservedInstance, "pod" | "target" | "sizing">;
 
-interface SizedPod {
-  readonly input: InstanceInput;
+interface ResizeSources {
+  readonly input: MemberPodInput;
   readonly existing: StatefulSet | undefined;
   readonly pod: Pod | undefined;
 }
 
 /** Returns only the fields to override. A witness is never resized in place. */
-export function withSize({ pod, target }: Sized, { input, existing, pod: found }: SizedPod): Sized {
+export function observeInstanceResize(
+  { pod, target }: ResizeFields,
+  { input, existing, pod: found }: ResizeSources,
+): ResizeFields {
   const { cluster, member } = input;
   if (!pod || !target || member.kind === "witness") return {};
-  const revisionWith = (own: Resources): string => {
-    const spec = { ...cluster.spec, resources: own } as Cluster["spec"];
-    return templateRevision({ ...input, cluster: { ...cluster, spec } });
+  const revisionWith = (own: ContainerResources): string => {
+    const spec = { ...cluster.spec, resources: own } as DefaultedCluster["spec"];
+    return computePodRevision({ ...input, cluster: { ...cluster, spec } });
   };
-  const wanted = resources(cluster);
-  const { revision, sizing, resizeFailed } = sizingOf({
+  const wanted = buildMysqlResources(cluster);
+  const { revision, sizing, resizeFailed } = evaluatePodResize({
     pod: found,
     existing,
     revision: target.revision,
@@ -37,11 +40,11 @@ export function withSize({ pod, target }: Sized, { input, existing, pod: found }
     pod: { ...pod, revision },
     ...(resizeFailed !== undefined && { target: { ...target, resizeFailed } }),
     // A pod that will be restarted anyway gets its new resources then.
-    ...(sizing && !isRestarted({ pod, target }) && { sizing }),
+    ...(sizing && !isRestartPending({ pod, target }) && { sizing }),
   };
 }
 
-function isRestarted({ pod, target }: Sized): boolean {
-  const options = restartNeeded(pod?.startedWith ?? {}, target?.options ?? {});
+function isRestartPending({ pod, target }: ResizeFields): boolean {
+  const options = listOptionsNeedingRestart(pod?.startedWith ?? {}, target?.options ?? {});
   return target?.restart !== undefined || options.length > 0;
 }

@@ -1,12 +1,12 @@
 /** Tests `spec.stopped` with full reconciles. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
-import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
+import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 interface Sized extends KubeObject {
@@ -45,7 +45,7 @@ function close(): void {
 }
 
 async function stopped(): Promise<void> {
-  w.change({ stopped: true });
+  w.applySpec({ stopped: true });
   await w.run();
   close();
   await w.run();
@@ -58,10 +58,10 @@ async function stopped(): Promise<void> {
 
 describe("stopping a cluster", () => {
   test("closes the primary, stops the replicas and then the former primary, and keeps the volumes", async () => {
-    await w.ready();
-    w.serve(["shop-1", "shop-0", "shop-2"]);
+    await w.createReadyCluster();
+    w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
     await w.run();
-    w.change({ stopped: true });
+    w.applySpec({ stopped: true });
     await w.run();
     const told = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.stopped);
     expect(told).toEqual([true, true, true]);
@@ -86,14 +86,14 @@ describe("stopping a cluster", () => {
     expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "Stopped" });
     expect(w.condition("Reconciling").status).toBe("False");
     expect(w.events("Stopped")).toHaveLength(1);
-    expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
+    expect(w.listDeleteCalls("PersistentVolumeClaim")).toEqual([]);
     expect(await w.run()).toBeUndefined();
     expect(w.events("Stopped")).toHaveLength(1);
   });
 
   test("stops the primary last even if it does not close in time", async () => {
-    await w.ready();
-    w.change({ stopped: true });
+    await w.createReadyCluster();
+    w.applySpec({ stopped: true });
     await w.run();
     w.nowMs += 31_000;
     await w.run();
@@ -104,7 +104,7 @@ describe("stopping a cluster", () => {
   });
 
   test("scales down a StatefulSet that was scaled up manually", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     await stopped();
     const set = w.kube.find<Sized>("StatefulSet retail/shop-2")!;
     w.kube.put({ ...set, spec: { ...set.spec, replicas: 1 } } as never);
@@ -113,7 +113,7 @@ describe("stopping a cluster", () => {
   });
 
   test("does not report stopped members as lost", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     await stopped();
     w.nowMs += 600_000;
     await w.run();
@@ -122,8 +122,8 @@ describe("stopping a cluster", () => {
   });
 
   test("starts no pods if the cluster is created as stopped", async () => {
-    await w.ready();
-    const fresh = new PlayedCluster();
+    await w.createReadyCluster();
+    const fresh = new ClusterTestHarness();
     fresh.kube.put({ ...w.cluster(), spec: { stopped: true }, status: {} } as never);
     await fresh.run();
     const replicas = (fresh.kube.all("StatefulSet") as Sized[]).map(({ spec }) => spec.replicas);
@@ -134,15 +134,15 @@ describe("stopping a cluster", () => {
 
 describe("starting a cluster", () => {
   test("starts all members together and becomes Ready without reporting quorum loss", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     await stopped();
-    w.change({ stopped: false });
+    w.applySpec({ stopped: false });
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
     expect(phase()).toBe("Updating");
     expect(waits()).toMatch(/^Starting the cluster\. shop-0: pod does not exist yet/);
-    w.kubernetes();
-    w.serve(VOTERS);
+    w.syncStatefulSets();
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     expect(phase()).toBe("Ready");
     expect(w.events("Started")).toEqual(["Started the cluster: shop-0 is accepting writes in term 1."]);
@@ -152,23 +152,23 @@ describe("starting a cluster", () => {
   });
 
   test("restarts the stopped members when a stop is cancelled", async () => {
-    await w.ready();
-    w.change({ stopped: true });
+    await w.createReadyCluster();
+    w.applySpec({ stopped: true });
     await w.run();
     close();
     await w.run();
-    w.change({ stopped: false });
+    w.applySpec({ stopped: false });
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
   });
 
   test("also starts members that were scaled in while stopped, because their votes may be needed", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     await stopped();
-    w.change({ stopped: true, instances: 1 });
+    w.applySpec({ stopped: true, instances: 1 });
     await w.run();
     expect(phase()).toBe("Stopped");
-    w.change({ instances: 1 });
+    w.applySpec({ instances: 1 });
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
   });

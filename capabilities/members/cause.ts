@@ -1,17 +1,17 @@
 /** Explains why members cannot serve, from the errors that their agents report. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 
 /** Groups members with the same error. Returns undefined if none reports one. */
-export function causeOf(members: readonly MemberStatus[]): string | undefined {
-  const whose = new Map<string, string[]>();
+export function describeMemberErrors(members: readonly MemberStatus[]): string | undefined {
+  const membersByCause = new Map<string, string[]>();
   for (const { name, cause } of members)
-    if (cause !== undefined) whose.set(cause, [...(whose.get(cause) ?? []), name]);
-  const [[, [first = ""] = []] = []] = whose;
+    if (cause !== undefined) membersByCause.set(cause, [...(membersByCause.get(cause) ?? []), name]);
+  const [[, [first = ""] = []] = []] = membersByCause;
   if (first === "") return undefined;
-  const each = [...whose].map(([why, who]) => `${who.join(", ")}: ${why}`).join("; ");
+  const each = [...membersByCause].map(([why, who]) => `${who.join(", ")}: ${why}`).join("; ");
   if (members.every((member) => member.cause === undefined || includesRemedy(member))) return each;
-  const log = `kubectl logs ${names.pod(first)}`;
+  const log = `kubectl logs ${resourceNames.pod(first)}`;
   return `${each}. If the error names a MySQL option, correct it in spec.config. Otherwise, run: ${log}`;
 }
 

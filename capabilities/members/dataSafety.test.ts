@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 /** A ready cluster, with shop-0 as its primary, after one agent has changed its report. */
-async function reporting(name: string, change: Partial<MemberStatus>): Promise<PlayedCluster> {
-  const played = new PlayedCluster();
-  await played.ready();
+async function reporting(name: string, change: Partial<MemberStatus>): Promise<ClusterTestHarness> {
+  const played = new ClusterTestHarness();
+  await played.createReadyCluster();
   played.agents.members.set(name, { ...played.agents.members.get(name)!, ...change });
   await played.run();
   return played;

@@ -1,10 +1,19 @@
 /** Derives OnlyVotersAcknowledge and AgentsPatched from the agents' reports. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { listUnfixedRisks } from "../../api/wire/safetyFixes";
-import { bad, good, namesOf, type Facts, type Finding } from "../run/status/facts";
+import {
+  falseCondition,
+  trueCondition,
+  joinInstanceNames,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
 
 /** A condition is left out while no agent can vouch for it. */
-export function dataSafetyConditions({ members, cluster }: Facts): readonly Finding[] {
+export function buildDataSafetyConditions({
+  members,
+  cluster,
+}: ClusterStatusContext): readonly ConditionFinding[] {
   const agents = members.all.flatMap(({ member, kind }) => (kind === "witness" ? [] : (member ?? [])));
   if (agents.length === 0) return [];
   return [...onlyVotersAcknowledge(agents, members.leader), agentsPatched(agents, cluster.spec.update.agent)];
@@ -14,7 +23,7 @@ export function dataSafetyConditions({ members, cluster }: Facts): readonly Find
 function onlyVotersAcknowledge(
   agents: readonly MemberStatus[],
   primary: MemberStatus | undefined,
-): Finding[] {
+): ConditionFinding[] {
   const clients = agents
     .flatMap(({ externalAcknowledgers = [] }) => externalAcknowledgers)
     .map(({ user, host, at }) => `account ${user} from ${host} at ${at}`);
@@ -23,23 +32,24 @@ function onlyVotersAcknowledge(
       `An external semi-synchronous replica was disconnected: ${clients.join("; ")}. ` +
       "A failover could lose commits that only it has acknowledged. " +
       "Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.";
-    return [bad("OnlyVotersAcknowledge", "ExternalAcknowledger", message)];
+    return [falseCondition("OnlyVotersAcknowledge", "ExternalAcknowledger", message)];
   }
   const isGuarded =
     primary?.safetyLevel !== undefined && primary.group === undefined && (primary.configuration?.k ?? 0) > 0;
   return isGuarded
-    ? [good("OnlyVotersAcknowledge", "No external semi-synchronous replica is connected.")]
+    ? [trueCondition("OnlyVotersAcknowledge", "No external semi-synchronous replica is connected.")]
     : [];
 }
 
-function agentsPatched(agents: readonly MemberStatus[], policy: "lazy" | "window" | "now"): Finding {
+function agentsPatched(agents: readonly MemberStatus[], policy: "lazy" | "window" | "now"): ConditionFinding {
   const outdated = agents.filter((agent) => listUnfixedRisks(agent).length > 0);
-  if (outdated.length === 0) return good("AgentsPatched", "All reachable agents have every data-safety fix.");
+  if (outdated.length === 0)
+    return trueCondition("AgentsPatched", "All reachable agents have every data-safety fix.");
   const risks = [...new Set(outdated.flatMap(listUnfixedRisks))].join("; ");
   const remedy =
     policy === "now"
       ? "spec.update.agent: now is set; status.rollout shows what their replacement is waiting for."
       : "Set spec.update.agent: now to replace the agents. The primary switches over, and MySQL is not restarted.";
-  const message = `Data-safety fixes are missing on ${namesOf(outdated)}: ${risks}. ${remedy}`;
-  return bad("AgentsPatched", "DataSafetyFixMissing", message);
+  const message = `Data-safety fixes are missing on ${joinInstanceNames(outdated)}: ${risks}. ${remedy}`;
+  return falseCondition("AgentsPatched", "DataSafetyFixMissing", message);
 }

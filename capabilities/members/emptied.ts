@@ -4,16 +4,16 @@
  * anywhere.
  */
 import { LABEL } from "../../api/kinds/labels";
-import { isInPods } from "../../api/kinds/podData";
-import type { Members } from "../cluster/members/members";
-import { isBlank } from "../cluster/members/votes";
-import { stuck, type Facts, type Finding } from "../run/status/facts";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import type { ClusterMembers } from "../cluster/members/members";
+import { hasEmptyRaftState } from "../cluster/members/votes";
+import { stalledCondition, type ClusterStatusContext, type ConditionFinding } from "../run/status/facts";
 
 /** Every voter responds and none has ever voted, although the cluster had a primary. */
-export function isEmptied({ initialised, members, observed }: Facts): boolean {
+export function areAllVolumesEmpty({ initialised, members, observed }: ClusterStatusContext): boolean {
   const voters = members.all.filter(({ kind }) => kind !== "learner");
   const isSettled = observed.exchange === undefined && observed.restoring === undefined;
-  const isEmpty = members.answers.every(isBlank);
+  const isEmpty = members.answers.every(hasEmptyRaftState);
   // No members are observed while a cluster is paused.
   const isKnown = voters.length > 0 && voters.every(({ member }) => member !== undefined);
   return initialised && isSettled && isEmpty && isKnown;
@@ -23,21 +23,23 @@ export function isEmptied({ initialised, members, observed }: Facts): boolean {
  * Quorum is lost and every missing voter responds with an empty volume, so neither waiting nor restarting
  * helps.
  */
-export function lacksVolumes({ quorum, missing, all }: Members): boolean {
+export function isQuorumLostToEmptyVolumes({ quorum, missing, all }: ClusterMembers): boolean {
   const isNew = (name: string): boolean => all.some((one) => one.name === name && one.member !== undefined);
   return quorum.alive < quorum.needed && missing.length > 0 && missing.every(isNew);
 }
 
-export function emptied(facts: Facts): readonly Finding[] {
-  if (!isEmptied(facts)) return [];
+export function buildDataLostConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
+  if (!areAllVolumesEmpty(facts)) return [];
   const { metadata, spec } = facts.cluster;
   const { name } = metadata;
-  if (isInPods(spec)) {
+  if (usesEphemeralStorage(spec)) {
     const again = `The cluster will not be reinitialised automatically: delete ${name} and recreate it`;
     const backup = "To start from a backup, remove spec.storage.emptyDir and set spec.bootstrap.restore";
-    return [stuck("DataLost", `All data was lost with the pods of ${name}. ${again}. ${backup}.`)];
+    return [stalledCondition("DataLost", `All data was lost with the pods of ${name}. ${again}. ${backup}.`)];
   }
   const volumes = `kubectl delete pvc -l ${LABEL.cluster}=${name}`;
   const remedy = `To restore a backup, delete ${name} and its volumes (${volumes}), then recreate it with spec.bootstrap.restore.`;
-  return [stuck("DataLost", `All data has been lost: every volume of ${name} is empty. ${remedy}`)];
+  return [
+    stalledCondition("DataLost", `All data has been lost: every volume of ${name} is empty. ${remedy}`),
+  ];
 }

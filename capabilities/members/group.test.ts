@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { instanceHost } from "../../api/kinds/names";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { buildInstanceHostname } from "../../api/kinds/names";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 test.each([
   { group: {}, writers: ["shop-0"], said: /term \d+\.$/, many: "" },
@@ -21,13 +21,15 @@ test.each([
 ])(
   "sends the writer mode and reports the writers for spec.group $group",
   async ({ group, writers, told, said, many }) => {
-    const played = new PlayedCluster();
-    await played.ready({ topology: "group", group });
+    const played = new ClusterTestHarness();
+    await played.createReadyCluster({ topology: "group", group });
     const leader = played.agents.members.get("shop-0")!;
     played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
     await played.run();
     expect(played.condition("Available").message).toMatch(said);
     expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
-    expect(played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.writers).toBe(told);
+    expect(
+      played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.writers,
+    ).toBe(told);
   },
 );

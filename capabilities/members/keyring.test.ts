@@ -1,33 +1,36 @@
 import { expect, test } from "vitest";
 import type { KeyringStatus, MemberStatus } from "../../api/wire/memberStatus";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { sample } from "../../testkit/controller/fakes";
-import type { Facts } from "../run/status/facts";
-import { causeOf } from "./cause";
-import { keyringFindings } from "./keyring";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import type { ClusterStatusContext } from "../run/status/facts";
+import { describeMemberErrors } from "./cause";
+import { buildKeyringConditions } from "./keyring";
 
 const ENCRYPTED: MySQLClusterSpec = { encryption: { keyring: { secretName: "vault" } } };
 
-function said(spec: MySQLClusterSpec, ...keyrings: readonly KeyringStatus[]): string[] {
+function formatConditions(spec: MySQLClusterSpec, ...keyrings: readonly KeyringStatus[]): string[] {
   const answers = keyrings.map((keyring, at) => ({ name: `shop-${at}`, keyring }) as unknown as MemberStatus);
-  const facts = { cluster: sample(spec), members: { answers } } as unknown as Facts;
-  return keyringFindings(facts).map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
+  const facts = {
+    cluster: buildSampleCluster(spec),
+    members: { answers },
+  } as unknown as ClusterStatusContext;
+  return buildKeyringConditions(facts).map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
 }
 
 test("reports nothing if all members use the same key or encryption is off", () => {
-  expect(said(ENCRYPTED, { closedBy: "a" }, { closedBy: "a" }, {})).toEqual([]);
-  expect(said({}, { closedBy: "a", problem: "x" }, { closedBy: "b" })).toEqual([]);
+  expect(formatConditions(ENCRYPTED, { closedBy: "a" }, { closedBy: "a" }, {})).toEqual([]);
+  expect(formatConditions({}, { closedBy: "a", problem: "x" }, { closedBy: "b" })).toEqual([]);
 });
 
 test("reports a missing key Secret while all members are still running", () => {
   const problem = "Secret vault is missing, or has no key";
-  expect(said(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
+  expect(formatConditions(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
     `Stalled SecretIncomplete: ${problem}. Restore the key, or shop-0, shop-1 will be unable to restart.`,
   ]);
 });
 
 test("asks to keep the previous key while members use different keys", () => {
-  expect(said(ENCRYPTED, { closedBy: "a" }, { closedBy: "b" })).toEqual([
+  expect(formatConditions(ENCRYPTED, { closedBy: "a" }, { closedBy: "b" })).toEqual([
     "Reconciling Updating: The encryption key is being rotated. Keep the previous key in the Secret as key.former until the rotation completes.",
   ]);
 });
@@ -37,12 +40,14 @@ test.each([
   { causeReason: "Other", cause: "Secret vault is missing", hasAdvice: true },
   { causeReason: "FutureReason", cause: "Secret vault is missing", hasAdvice: true },
 ])("chooses the remedy by reason $causeReason, regardless of the text", ({ hasAdvice, ...status }) => {
-  const message = causeOf([{ name: "shop-0", ...status } as unknown as MemberStatus]);
+  const message = describeMemberErrors([{ name: "shop-0", ...status } as unknown as MemberStatus]);
   expect(message?.includes("spec.config")).toBe(hasAdvice);
 });
 
 test("recognises the keyring error of a 0.3.0 agent by its text, and adds no advice about options", () => {
   const cause =
     "Secret vault is missing, or has no key. Put that key back, or beside the new one as key.former";
-  expect(causeOf([{ name: "shop-0", cause } as unknown as MemberStatus])).toBe(`shop-0: ${cause}`);
+  expect(describeMemberErrors([{ name: "shop-0", cause } as unknown as MemberStatus])).toBe(
+    `shop-0: ${cause}`,
+  );
 });

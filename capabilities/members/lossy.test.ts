@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { instanceHost } from "../../api/kinds/names";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { buildInstanceHostname } from "../../api/kinds/names";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 test.each([
   [
@@ -15,8 +15,8 @@ test.each([
 ] as const)(
   "reports the risk of data loss for topology %s when the primary reports lossy: %s",
   async (topology, lossy, reason, message) => {
-    const played = new PlayedCluster();
-    await played.ready({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
+    const played = new ClusterTestHarness();
+    await played.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
     const leader = played.agents.members.get("shop-0")!;
     played.agents.members.set("shop-0", { ...leader, lossy });
     await played.run();
@@ -24,7 +24,7 @@ test.each([
     expect(said.reason).toBe(reason);
     expect(said.message).toMatch(message);
     expect(played.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
-    const told = played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.lossy;
+    const told = played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.lossy;
     expect(told).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
   },
 );

@@ -2,22 +2,22 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { KubeObject } from "../../kube/objects";
-import { member, sample } from "../../testkit/controller/fakes";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { buildSampleMemberStatus, buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 describe("scale out", () => {
   test("creates the StatefulSets immediately, and reports Scaling until the new instances are voters", async () => {
-    await w.ready();
-    w.change({ instances: 5 });
+    await w.createReadyCluster();
+    w.applySpec({ instances: 5 });
     await w.run();
-    expect(w.sets()).toEqual([...VOTERS, "shop-3", "shop-4"]);
-    w.kubernetes();
+    expect(w.listStatefulSetNames()).toEqual([...SAMPLE_VOTER_NAMES, "shop-3", "shop-4"]);
+    w.syncStatefulSets();
     const membership = {
       kind: "add" as const,
       member: "shop-3.1",
@@ -26,12 +26,15 @@ describe("scale out", () => {
       waitsFor: "shop-3 to hold all that was committed",
     };
     // Agents up to 0.3.0 send a complete clause.
-    w.serve(VOTERS, { safetyLevel: undefined, waitsFor: "shop-3, shop-4 must follow first" });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, {
+      safetyLevel: undefined,
+      waitsFor: "shop-3, shop-4 must follow first",
+    });
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
       "Adding shop-3: shop-3, shop-4 must follow first. Adding shop-4: shop-3, shop-4 must follow first.",
     );
-    w.serve(VOTERS, { membership });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { membership });
     await w.run();
     expect(w.cluster().status).toMatchObject({ phase: "Updating", instances: 5 });
     expect(w.condition("Reconciling")).toEqual({
@@ -40,14 +43,18 @@ describe("scale out", () => {
       message:
         "Adding shop-3: waiting for shop-3 to hold all that was committed. Adding shop-4: waiting for the membership change of shop-3 to complete.",
     });
-    w.serve([...VOTERS, "shop-3", "shop-4"]);
+    w.simulateHealthyMembers([...SAMPLE_VOTER_NAMES, "shop-3", "shop-4"]);
     await w.run();
     expect(w.cluster().status).toMatchObject({ phase: "Ready", ready: "5/5" });
   });
 
   test("sends the desired members and their roles to the agents", async () => {
     const readReplicas = [{ name: "hourago", delay: "1h" }];
-    await w.ready({ instances: 2, witness: {}, readReplicas }, ["shop-0", "shop-1", "shop-witness"]);
+    await w.createReadyCluster({ instances: 2, witness: {}, readReplicas }, [
+      "shop-0",
+      "shop-1",
+      "shop-witness",
+    ]);
     expect([...w.agents.intents.values()][0]?.at(-1)?.members).toEqual([
       { name: "shop-0", role: "voter" },
       { name: "shop-1", role: "voter" },
@@ -60,26 +67,26 @@ describe("scale out", () => {
     const labels = { "porpoise.dev/cluster": "shop-eu" };
     const metadata = { name: "shop-eu-0", namespace: "retail", labels };
     w.kube.put({ apiVersion: "apps/v1", kind: "StatefulSet", metadata });
-    w.kube.put(sample({ readReplicas: [{ name: "eu" }] }));
+    w.kube.put(buildSampleCluster({ readReplicas: [{ name: "eu" }] }));
     await w.run();
     expect(w.condition("Stalled").message).toContain(
       "StatefulSet retail/shop-eu-0 belongs to cluster shop-eu",
     );
     expect(w.kube.find("StatefulSet retail/shop-eu-0")?.metadata).toMatchObject({ labels });
-    expect(w.sets()).toEqual(expect.arrayContaining(VOTERS));
+    expect(w.listStatefulSetNames()).toEqual(expect.arrayContaining(SAMPLE_VOTER_NAMES));
   });
 });
 
 describe("scale in", () => {
   test("removes an instance only after both the leader and the instance know that it is no longer a voter", async () => {
-    await w.ready();
-    w.change({ instances: 2 });
-    w.serve(VOTERS, { generation: 1 });
+    await w.createReadyCluster();
+    w.applySpec({ instances: 2 });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { generation: 1 });
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-0 to receive the new member list.",
     );
-    w.serve(VOTERS);
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-0 to remove shop-2 from the voters.",
@@ -87,37 +94,40 @@ describe("scale in", () => {
     expect(w.cluster().status?.members?.[2]?.phase).toBe(
       "being removed: waiting for shop-0 to remove shop-2 from the voters",
     );
-    w.serve(VOTERS, { waitsFor: "enough healthy voters" });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { waitsFor: "enough healthy voters" });
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-0 to remove shop-2 from the voters (waiting for enough healthy voters).",
     );
-    w.serve(["shop-0", "shop-1"]);
+    w.simulateHealthyMembers(["shop-0", "shop-1"]);
     w.agents.members.set(
       "shop-2",
-      member("shop-2", { ...w.agents.members.get("shop-0"), ...named("shop-2") }),
+      buildSampleMemberStatus("shop-2", {
+        ...w.agents.members.get("shop-0"),
+        ...withStaleConfiguration("shop-2"),
+      }),
     );
     await w.run();
-    expect(w.sets()).toEqual(VOTERS); // shop-2 still considers itself a voter.
+    expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES); // shop-2 still considers itself a voter.
     expect(w.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-2 to learn that it is no longer a voter.",
     );
     w.agents.members.delete("shop-2");
     await w.run();
-    expect(w.sets()).toEqual(["shop-0", "shop-1"]);
+    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
     expect(w.events("MemberRemoved")).toEqual([
       "Removed shop-2 from the cluster. Its volume data-shop-2-0 is retained.",
     ]);
-    expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
+    expect(w.listDeleteCalls("PersistentVolumeClaim")).toEqual([]);
     await w.run();
     expect(w.cluster().status).toMatchObject({ phase: "Ready", ready: "2/2", instances: 2 });
   });
 
-  function named(name: string): Partial<MemberStatus> {
+  function withStaleConfiguration(name: string): Partial<MemberStatus> {
     const configuration = {
       term: 1,
       version: 0,
-      voters: VOTERS.map((one) => `${one}.1`),
+      voters: SAMPLE_VOTER_NAMES.map((one) => `${one}.1`),
       witnesses: [],
       k: 1,
     };
@@ -125,51 +135,53 @@ describe("scale in", () => {
   }
 
   test("removes no voter while there is no primary", async () => {
-    await w.ready();
-    w.change({ instances: 1 });
+    await w.createReadyCluster();
+    w.applySpec({ instances: 1 });
     w.agents.members.clear();
     await w.run();
-    expect(w.sets()).toEqual(VOTERS);
+    expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
     expect(w.cluster().status?.members?.at(-1)?.phase).toBe(
       "being removed: waiting for a primary, which is needed to change the membership",
     );
   });
 
   test("deletes the volume with storage.scaleIn: delete, but not with deletion.volumes: delete alone", async () => {
-    await w.ready({ deletion: { volumes: "delete" } });
+    await w.createReadyCluster({ deletion: { volumes: "delete" } });
     const uid = "set-2";
     const set = w.kube.find("StatefulSet retail/shop-2")!;
     w.kube.put({ ...set, metadata: { ...set.metadata, uid } });
     const labels = { "porpoise.dev/cluster": "shop" };
     const owned = { name: "data-shop-2-0", namespace: "retail", labels, ownerReferences: [{ uid } as never] };
     w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: owned });
-    w.change({ instances: 2, deletion: { volumes: "delete" } });
+    w.applySpec({ instances: 2, deletion: { volumes: "delete" } });
     w.agents.members.delete("shop-2");
-    w.serve(["shop-0", "shop-1"]);
+    w.simulateHealthyMembers(["shop-0", "shop-1"]);
     await w.run();
-    expect(w.sets()).toContain("shop-2"); // Deleting the StatefulSet now would delete its volume.
+    expect(w.listStatefulSetNames()).toContain("shop-2"); // Deleting the StatefulSet now would delete its volume.
     w.kube.put({
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
       metadata: { ...owned, ownerReferences: [] },
     });
     await w.run();
-    expect(w.sets()).toEqual(["shop-0", "shop-1"]);
-    expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
-    w.change({ instances: 1, storage: { scaleIn: "delete" } });
+    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
+    expect(w.listDeleteCalls("PersistentVolumeClaim")).toEqual([]);
+    w.applySpec({ instances: 1, storage: { scaleIn: "delete" } });
     w.kube.put({
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
       metadata: { ...owned, name: "data-shop-1-0", ownerReferences: [] },
     });
     w.agents.members.delete("shop-1");
-    w.serve(["shop-0"]);
+    w.simulateHealthyMembers(["shop-0"]);
     await w.run();
-    expect(w.deleted("PersistentVolumeClaim")).toEqual(["delete PersistentVolumeClaim retail/data-shop-1-0"]);
+    expect(w.listDeleteCalls("PersistentVolumeClaim")).toEqual([
+      "delete PersistentVolumeClaim retail/data-shop-1-0",
+    ]);
   });
 
   test("does not add an instance back until its old pod and volume are gone", async () => {
-    await w.ready({ storage: { scaleIn: "delete" } });
+    await w.createReadyCluster({ storage: { scaleIn: "delete" } });
     const pod = w.kube.find("Pod retail/shop-2-0")!;
     const ownerReferences = [{ uid: "the set that was removed", controller: true } as never];
     w.kube.put({ ...pod, metadata: { ...pod.metadata, ownerReferences } });
@@ -185,25 +197,25 @@ describe("scale in", () => {
     expect(told()?.map(({ name }) => name)).toEqual(["shop-0", "shop-1"]);
     claim({}); // Only the StatefulSet was recreated, so the data remains.
     await w.run();
-    expect(told()?.map(({ name }) => name)).toEqual(VOTERS);
+    expect(told()?.map(({ name }) => name)).toEqual(SAMPLE_VOTER_NAMES);
     w.kube.objects.delete("PersistentVolumeClaim retail/data-shop-2-0");
     await w.run();
     expect(told()?.map(({ name }) => name)).toEqual(["shop-0", "shop-1"]);
     w.kube.objects.delete("Pod retail/shop-2-0");
     await w.run();
-    expect(told()?.map(({ name }) => name)).toEqual(VOTERS);
+    expect(told()?.map(({ name }) => name)).toEqual(SAMPLE_VOTER_NAMES);
   });
 
   test("removes a pool immediately, with its Service and EndpointSlice", async () => {
-    await w.ready({ readReplicas: [{ name: "reports" }] });
+    await w.createReadyCluster({ readReplicas: [{ name: "reports" }] });
     expect(w.kube.find("Service retail/shop-reports")).toBeDefined();
     const labels = { "porpoise.dev/cluster": "shop" };
     const slice = { name: "shop-reports", namespace: "retail", labels };
     w.kube.put({ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", metadata: slice });
-    w.change({});
-    w.serve(VOTERS);
+    w.applySpec({});
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
-    expect(w.sets()).toEqual(VOTERS);
+    expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
     expect(w.kube.find("Service retail/shop-reports")).toBeUndefined();
     expect(w.kube.find("EndpointSlice retail/shop-reports")).toBeUndefined();
   });
@@ -213,12 +225,12 @@ describe("recovery from quorum loss", () => {
   const NEW = "22222222-2222-4222-8222-222222222222";
 
   test("adopts the primary's new cluster ID and sends the former ID to the other members", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     const old = w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"] ?? "";
     w.agents.members.clear();
     const recovered = { role: "primary" as const, clusterId: NEW, formerClusterIds: [old], term: 9 };
-    w.agents.members.set("shop-1", member("shop-1", recovered));
-    w.agents.members.set("shop-2", member("shop-2", { clusterId: old, ready: false }));
+    w.agents.members.set("shop-1", buildSampleMemberStatus("shop-1", recovered));
+    w.agents.members.set("shop-2", buildSampleMemberStatus("shop-2", { clusterId: old, ready: false }));
     await w.run();
     expect(w.cluster().metadata.annotations).toMatchObject({
       "porpoise.dev/cluster-id": NEW,
@@ -240,10 +252,10 @@ describe("recovery from quorum loss", () => {
   });
 
   test("ignores a new cluster ID from a member that is not the primary", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     const before = w.cluster().metadata.annotations;
     const claims = { clusterId: NEW, formerClusterIds: [before?.["porpoise.dev/cluster-id"] ?? ""] };
-    w.agents.members.set("shop-2", member("shop-2", { ...claims, role: "replica" }));
+    w.agents.members.set("shop-2", buildSampleMemberStatus("shop-2", { ...claims, role: "replica" }));
     await w.run();
     expect(w.cluster().metadata.annotations).toEqual(before);
     expect(w.condition("Stalled").reason).toBe("ForeignVolumes");
@@ -254,7 +266,7 @@ test.each([
   [1, "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force"],
   [8, "delete all its volumes, then pod shop-2-0"],
 ])("advises deleting all volumes of a lost member (extra volumes: %i)", async (count, advice) => {
-  await w.ready();
+  await w.createReadyCluster();
   const extra = Array.from({ length: count }, (_, at) => ({
     name: `volume${at}`,
     size: "1Gi",
@@ -269,7 +281,7 @@ test.each([
 });
 
 test("reports how long a member has been unresponsive, and how to replace it", async () => {
-  await w.ready();
+  await w.createReadyCluster();
   w.agents.members.delete("shop-2");
   await w.run();
   const shop2 = () => w.cluster().status?.members?.find(({ name }) => name === "shop-2");
@@ -288,7 +300,7 @@ test("reports how long a member has been unresponsive, and how to replace it", a
     /^unresponsive for 10m\. Bring it back online, and do not delete its volume/,
   );
   expect(JSON.stringify(w.cluster().status)).not.toContain("kubectl delete pvc");
-  w.serve(VOTERS);
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(shop2()?.silentSince).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sample } from "../../testkit/controller/fakes";
-import { startupFindings } from "./startup";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { buildStartupConditions } from "./startup";
 
 const ENCRYPTED = { encryption: { keyring: { secretName: "vault" } } };
 const COMPLETE = { keyring: { tablespaces: { plain: 0, examples: [] } } };
@@ -14,7 +14,10 @@ function findings(statuses, spec = ENCRYPTED, conditions = []) {
   });
   const answers = all.flatMap(({ member }) => member ?? []);
   const members = { all: [...all, { name: "shop-witness", kind: "witness" }], answers };
-  return startupFindings({ cluster: { ...sample(spec), status: { conditions } }, members });
+  return buildStartupConditions({
+    cluster: { ...buildSampleCluster(spec), status: { conditions } },
+    members,
+  });
 }
 
 test.each([

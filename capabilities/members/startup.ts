@@ -1,42 +1,45 @@
 /** Derives conditions from what the members report about their startup and their tablespaces. */
-import { GOOD } from "../../api/kinds/conditions";
+import { HEALTHY_REASON } from "../../api/kinds/conditions";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {
-  bad,
-  conditionIn,
-  good,
-  namesOf,
-  stuck,
-  whileRunning,
-  type Facts,
-  type Finding,
+  falseCondition,
+  findClusterCondition,
+  trueCondition,
+  joinInstanceNames,
+  stalledCondition,
+  evaluateConditionUnlessStopped,
+  type ClusterStatusContext,
+  type ConditionFinding,
 } from "../run/status/facts";
 
-export function startupFindings(facts: Facts): readonly Finding[] {
+export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
     startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
   );
   return [
-    ...(failures.length > 0 ? [stuck("StartupFailed", failures.join(" "))] : []),
-    ...(facts.cluster.spec.encryption ? [whileRunning("Encrypted", facts, () => encrypted(facts))] : []),
+    ...(failures.length > 0 ? [stalledCondition("StartupFailed", failures.join(" "))] : []),
+    ...(facts.cluster.spec.encryption
+      ? [evaluateConditionUnlessStopped("Encrypted", facts, () => buildEncryptedCondition(facts))]
+      : []),
   ];
 }
 
-function encrypted({ members, cluster }: Facts): Finding {
+function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
   const findings = members.answers.flatMap(describePlainTablespaces);
   if (findings.length > 0) {
     const remedy = "Run ALTER TABLE or ALTER TABLESPACE with ENCRYPTION='Y' on the primary.";
-    return bad("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);
+    return falseCondition("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);
   }
   const withData = members.all.filter(({ kind }) => kind !== "witness");
   const silent = withData.filter(({ member }) => member?.keyring?.tablespaces === undefined);
   if (withData.length > 0 && silent.length === 0)
-    return good("Encrypted", "Every table is in an encrypted tablespace on every instance.");
+    return trueCondition("Encrypted", "Every table is in an encrypted tablespace on every instance.");
   // The instance that reported plain text may be the one that does not answer.
-  const before = conditionIn(cluster.status, "Encrypted");
-  if (before?.status === "False") return bad("Encrypted", "PlainTablespaces", before.message ?? "");
-  const message = `The tablespaces of ${namesOf(silent) || "the instances"} have not been checked yet. Agents older than 0.4.0 do not check them: set spec.update.agent: now to replace those.`;
-  return { type: "Encrypted", status: "Unknown", reason: GOOD, message };
+  const before = findClusterCondition(cluster.status, "Encrypted");
+  if (before?.status === "False")
+    return falseCondition("Encrypted", "PlainTablespaces", before.message ?? "");
+  const message = `The tablespaces of ${joinInstanceNames(silent) || "the instances"} have not been checked yet. Agents older than 0.4.0 do not check them: set spec.update.agent: now to replace those.`;
+  return { type: "Encrypted", status: "Unknown", reason: HEALTHY_REASON, message };
 }
 
 function describePlainTablespaces({ name, keyring }: MemberStatus): string[] {

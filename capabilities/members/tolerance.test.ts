@@ -1,11 +1,15 @@
 /** Tests FaultTolerant and the phase, including clusters with a witness or read replicas. */
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { membersOf } from "../../api/kinds/members";
+import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { member, sample, settings } from "../../testkit/controller/fakes";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
 import type { ObservedInstance } from "../cluster/instance";
-import { statusOf } from "../../testkit/controller/status";
+import { computeTestClusterStatus } from "../../testkit/controller/status";
 
 interface Row {
   readonly name: string;
@@ -137,10 +141,19 @@ test("reports quorum loss when two of three volumes are emptied, although their 
   const instances = ["shop-0", "shop-1", "shop-2"].map((name, i): ObservedInstance => {
     const fresh = { memberId: `${name}.2`, ready: false };
     const own = i === 0 ? { configuration, ready: false } : fresh;
-    return { name, kind: "voter", group: "", wanted: true, member: member(name, own) };
+    return { name, kind: "voter", group: "", wanted: true, member: buildSampleMemberStatus(name, own) };
   });
-  const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings, now: new Date(0) };
-  const status = statusOf(sample(), { ...input, observed: { instances, options: {} } });
+  const input = {
+    clusterId: "c",
+    formerClusterIds: [],
+    initialised: true,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(0),
+  };
+  const status = computeTestClusterStatus(buildSampleCluster(), {
+    ...input,
+    observed: { instances, options: {} },
+  });
   expect(status).toMatchObject({ phase: "NoQuorum", quorum: { voters: 3, needed: 2, alive: 1 } });
   const available = status.conditions?.find(({ type }) => type === "Available");
   expect(available?.message).toBe(
@@ -155,13 +168,19 @@ test("reports DataLost and advises restoring a backup when all volumes are empti
     kind: "voter",
     group: "",
     wanted: true,
-    member: member(name, fresh),
+    member: buildSampleMemberStatus(name, fresh),
   }));
   const stopped = { type: "Available", status: "False", reason: "Stopped", message: "" } as const;
   const before = { conditions: [{ ...stopped, lastTransitionTime: "2026-11-21T12:00:00Z" }] };
-  const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings, now: new Date(0) };
-  const cluster = { ...sample(), status: before };
-  const status = statusOf(cluster, { ...input, observed: { instances, options: {} } });
+  const input = {
+    clusterId: "c",
+    formerClusterIds: [],
+    initialised: true,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(0),
+  };
+  const cluster = { ...buildSampleCluster(), status: before };
+  const status = computeTestClusterStatus(cluster, { ...input, observed: { instances, options: {} } });
   const found = new Map(status.conditions?.map((one) => [one.type, `${one.status}/${one.reason}`]));
   expect(Object.fromEntries(found)).toMatchObject({
     Ready: "False/DataLost",
@@ -178,10 +197,19 @@ test("reports a primary with blocked writes as available, and names the blocker"
     since: "2026-12-21T14:02:07.000Z",
     by: "the commit of connection 42 (app from 10.0.0.7)",
   };
-  const primary = member("shop-0", { role: "primary", writesBlocked });
+  const primary = buildSampleMemberStatus("shop-0", { role: "primary", writesBlocked });
   const instances = [{ name: "shop-0", kind: "voter", group: "", wanted: true, member: primary } as const];
-  const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings, now: new Date(0) };
-  const status = statusOf(sample({ instances: 1 }), { ...input, observed: { instances, options: {} } });
+  const input = {
+    clusterId: "c",
+    formerClusterIds: [],
+    initialised: true,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(0),
+  };
+  const status = computeTestClusterStatus(buildSampleCluster({ instances: 1 }), {
+    ...input,
+    observed: { instances, options: {} },
+  });
   expect(status.conditions?.find(({ type }) => type === "Available")).toMatchObject({
     status: "True",
     message: `shop-0 is accepting writes in term 1. Since ${writesBlocked.since}, writes have been waiting for ${writesBlocked.by}.`,
@@ -191,8 +219,8 @@ test("reports a primary with blocked writes as available, and names the blocker"
 test.each(rows)(
   "FaultTolerant is $tolerant with $name",
   ({ spec, silent = [], nodes = [], zones = [], voters, tolerant, phase, quorum }) => {
-    const cluster = sample(spec);
-    const members = membersOf(cluster);
+    const cluster = buildSampleCluster(spec);
+    const members = listDeclaredMembers(cluster);
     const voting = voters ?? members.filter(({ kind }) => kind !== "learner").map((one) => one.name);
     const alive = voting.filter((name) => !silent.includes(name)).length;
     const leads: Partial<MemberStatus> = {
@@ -206,13 +234,13 @@ test.each(rows)(
       const place = { ...(node && { node }), ...(zone && { zone }) };
       const pod = { ...place, uid: name, ip: "10.0.0.1", phase: "Running", terminating: false };
       if (silent.includes(name)) return { ...base, pod };
-      return { ...base, pod, member: member(name, name === "shop-0" ? leads : {}) };
+      return { ...base, pod, member: buildSampleMemberStatus(name, name === "shop-0" ? leads : {}) };
     });
-    const status = statusOf(cluster, {
+    const status = computeTestClusterStatus(cluster, {
       clusterId: "c",
       formerClusterIds: [],
       initialised: true,
-      settings,
+      settings: SAMPLE_CONTROLLER_SETTINGS,
       now: new Date("2026-11-21T12:00:00Z"),
       observed: { instances, options: {} },
     });

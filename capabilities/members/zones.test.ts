@@ -1,16 +1,16 @@
 /** Tests the intent and the conditions for `spec.failover.zones`. */
 import { expect, test } from "vitest";
-import type { SecondZone } from "../../api/wire/memberStatus";
-import { instanceHost } from "../../api/kinds/names";
+import type { ZoneDurabilityStatus } from "../../api/wire/memberStatus";
+import { buildInstanceHostname } from "../../api/kinds/names";
 import type { Pod } from "../../kube/objects";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 const ZONE = "topology.kubernetes.io/zone";
 
 /** Places shop-0 (the primary) and shop-1 in zone a, and shop-2 in zone b. */
-async function inZones(): Promise<PlayedCluster> {
-  const played = new PlayedCluster();
-  await played.ready({ failover: { zones: "required" } });
+async function inZones(): Promise<ClusterTestHarness> {
+  const played = new ClusterTestHarness();
+  await played.createReadyCluster({ failover: { zones: "required" } });
   for (const [n, zone] of ["a", "a", "b"].entries()) {
     const pod = played.kube.find<Pod>(`Pod retail/shop-${n}-0`)!;
     const labels = { ...pod.metadata.labels, [ZONE]: zone };
@@ -20,20 +20,20 @@ async function inZones(): Promise<PlayedCluster> {
   return played;
 }
 
-const told = (played: PlayedCluster) =>
-  played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.zones;
+const getSentZones = (played: ClusterTestHarness) =>
+  played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.zones;
 
 test("keeps the last known zone of an instance without a pod", async () => {
   const played = await inZones();
   const zones = { rule: "required", of: { "shop-0": "a", "shop-1": "a", "shop-2": "b" } };
-  expect(told(played)).toEqual(zones);
+  expect(getSentZones(played)).toEqual(zones);
   played.kube.objects.delete("Pod retail/shop-2-0");
   played.agents.members.delete("shop-2");
   for (let i = 0; i < 3; i += 1) await played.run();
-  expect(told(played)).toEqual(zones);
+  expect(getSentZones(played)).toEqual(zones);
 });
 
-test.each<[SecondZone["is"], string[], available: string, message: RegExp | undefined]>([
+test.each<[ZoneDurabilityStatus["is"], string[], available: string, message: RegExp | undefined]>([
   ["kept", ["shop-2"], "True", undefined],
   [
     "waits",

@@ -1,8 +1,10 @@
 /** Derives the conditions for `spec.failover.zones` from the primary's report. */
-import type { SecondZone } from "../../api/wire/memberStatus";
-import { bad, type Facts, type Finding } from "../run/status/facts";
+import type { ZoneDurabilityStatus } from "../../api/wire/memberStatus";
+import { falseCondition, type ClusterStatusContext, type ConditionFinding } from "../run/status/facts";
 
-const REMEDY: Readonly<Record<SecondZone["is"], (members: string, own: string) => string>> = {
+const MESSAGE_BY_STATE: Readonly<
+  Record<ZoneDurabilityStatus["is"], (members: string, own: string) => string>
+> = {
   kept: () => "",
   begins: (members) =>
     members === ""
@@ -17,27 +19,31 @@ const REMEDY: Readonly<Record<SecondZone["is"], (members: string, own: string) =
 };
 
 /** A state from a later release cannot be explained, and is ignored. */
-const isKnown = (is: string): is is SecondZone["is"] => Object.hasOwn(REMEDY, is);
+const isKnown = (is: string): is is ZoneDurabilityStatus["is"] => Object.hasOwn(MESSAGE_BY_STATE, is);
 
 /** An agent that reports no state has not received the setting yet. */
-function missing({ cluster, members, observed: { instances = [] } }: Facts): string | undefined {
+function describeZoneProblem({
+  cluster,
+  members,
+  observed: { instances = [] },
+}: ClusterStatusContext): string | undefined {
   const { leader } = members;
   if (cluster.spec.failover.zones === undefined || !leader) return undefined;
   const { is, members: who } = leader.secondZone ?? { is: "begins", members: [leader.name] };
   if (is === "kept" || !isKnown(is)) return undefined;
   const zone = instances.find(({ name }) => name === leader.name)?.pod?.zone;
-  return REMEDY[is](who.join(", "), zone === undefined ? "the primary's zone" : `zone ${zone}`);
+  return MESSAGE_BY_STATE[is](who.join(", "), zone === undefined ? "the primary's zone" : `zone ${zone}`);
 }
 
 /** Returns a finding if writes are blocked until another zone is available. */
-export function waitingForZone(facts: Facts): Finding | undefined {
+export function buildZoneWaitCondition(facts: ClusterStatusContext): ConditionFinding | undefined {
   if (facts.members.leader?.secondZone?.is !== "waits") return undefined;
-  const text = missing(facts);
-  return text === undefined ? undefined : bad("Available", "OneZone", text);
+  const text = describeZoneProblem(facts);
+  return text === undefined ? undefined : falseCondition("Available", "OneZone", text);
 }
 
 /** Returns a finding if the loss of one zone could lose commits. */
-export function inOneZone(facts: Facts): Finding | undefined {
-  const text = missing(facts);
-  return text === undefined ? undefined : bad("FaultTolerant", "OneZone", text);
+export function buildSingleZoneCondition(facts: ClusterStatusContext): ConditionFinding | undefined {
+  const text = describeZoneProblem(facts);
+  return text === undefined ? undefined : falseCondition("FaultTolerant", "OneZone", text);
 }

@@ -4,51 +4,62 @@
  * monitoring changes never restart them.
  */
 import type { V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
-import { chosenCollectors } from "../../api/kinds/collectors";
-import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
-import { membersOf } from "../../api/kinds/members";
-import { instanceHost, names } from "../../api/kinds/names";
-import { ADMIN_PORT, HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
+import { selectExporterCollectors } from "../../api/kinds/collectors";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import { listDeclaredMembers } from "../../api/kinds/members";
+import { buildInstanceHostname, resourceNames } from "../../api/kinds/names";
+import { MYSQL_ADMIN_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import {
-  DOLLAR_VARIABLE,
+  DOLLAR_SIGN_ENV_VAR,
   EXPORTER_PORT,
-  LOGIN_FILE,
+  EXPORTER_LOGIN_FILE,
   METRICS_PATHS,
   METRICS_PORT,
   type MetricsConfig,
 } from "../../api/wire/metrics";
-import { ownerOf, type Built } from "../../kube/objects";
-import type { Cluster } from "../cluster/cluster";
-import { buildPod, leavesLostNode, optionsBeside, type ForeignRecipe } from "../cluster/pods/pod";
-import { chosenOr } from "../cluster/pods/resources";
-import { SECRET_MODE } from "../cluster/pods/security";
-import { annotationFile, readOnly, secretVolume, writable, type PodVolumes } from "../cluster/pods/volumes";
-import type { Settings } from "../cluster/settings";
-import { secretOf } from "./account";
-import { exporterArguments, type Monitoring } from "./exporter";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
+import type { DefaultedCluster } from "../cluster/cluster";
+import {
+  buildPodTemplate,
+  buildLostNodeTolerations,
+  inheritMemberPodOptions,
+  type ThirdPartyContainerDefinition,
+} from "../cluster/pods/pod";
+import { resolveContainerResources } from "../cluster/pods/resources";
+import { SECRET_FILE_MODE } from "../cluster/pods/security";
+import {
+  buildAnnotationVolumeItem,
+  mountReadOnly,
+  buildSecretVolume,
+  mountWritable,
+  type PodVolumes,
+} from "../cluster/pods/volumes";
+import type { ControllerSettings } from "../cluster/settings";
+import { getMonitoringSecretName } from "./account";
+import { buildExporterArguments, type MonitoringSpec } from "./exporter";
 
-export type Deployment = Built<V1Deployment>;
+export type Deployment = TypedKubeObject<V1Deployment>;
 
-export const COMPONENT = "exporter";
-export const PORT_NAME = "metrics";
+export const EXPORTER_COMPONENT = "exporter";
+export const METRICS_PORT_NAME = "metrics";
 const GRACE_SECONDS = 5;
 
 /** Enough for Node.js and one response from each member. */
-const PROGRAM: V1ResourceRequirements = {
+const METRICS_SERVER_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "10m", memory: "64Mi" },
   limits: { cpu: "500m", memory: "256Mi" },
 };
-const EXPORTER: V1ResourceRequirements = {
+const EXPORTER_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "10m", memory: "32Mi" },
   limits: { cpu: "500m", memory: "256Mi" },
 };
 
 /** With the Kubernetes default, a lost node would leave the cluster unmonitored for five minutes. */
-const LOST_NODE = leavesLostNode(10);
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(10);
 
-export interface ExporterInput {
-  readonly cluster: Cluster;
-  readonly wanted: Monitoring;
+export interface ExporterDeploymentInput {
+  readonly cluster: DefaultedCluster;
+  readonly wanted: MonitoringSpec;
   /** True if the MySQL port serves an external certificate. The exporter then uses the admin port. */
   readonly isCertified: boolean;
   /** True if Prometheus must discover the pod through annotations instead of a PodMonitor. */
@@ -60,35 +71,39 @@ export interface ExporterInput {
   readonly isReady: boolean;
 }
 
-export const hasExporter = ({ exporter }: Monitoring): boolean => exporter?.enabled !== false;
+export const isExporterEnabled = ({ exporter }: MonitoringSpec): boolean => exporter?.enabled !== false;
 
-export function configOf({ cluster, wanted, isCertified }: Omit<ExporterInput, "isReady" | "isAnnotated">) {
-  const { name: c, namespace = "" } = cluster.metadata;
+export function buildMetricsServerConfig({
+  cluster,
+  wanted,
+  isCertified,
+}: Omit<ExporterDeploymentInput, "isReady" | "isAnnotated">) {
+  const { name: clusterName, namespace = "" } = cluster.metadata;
   const { exporter = {}, queriesFrom = [] } = wanted;
-  const port = isCertified ? ADMIN_PORT : MYSQL_PORT;
+  const port = isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT;
   const authority = `${METRICS_PATHS.tls}/ca.crt`;
   const config: MetricsConfig = {
     namespace,
-    cluster: c,
+    cluster: clusterName,
     listen: { port: METRICS_PORT },
-    members: membersOf(cluster).map(({ name, kind }) => ({
+    members: listDeclaredMembers(cluster).map(({ name, kind }) => ({
       instance: name,
-      host: instanceHost(c, name, namespace),
-      healthPort: HEALTH_PORT,
+      host: buildInstanceHostname(clusterName, name, namespace),
+      healthPort: AGENT_HEALTH_PORT,
       ...(kind !== "witness" && { port }),
     })),
-    ...(hasExporter(wanted) && {
+    ...(isExporterEnabled(wanted) && {
       exporter: {
         url: `http://127.0.0.1:${EXPORTER_PORT}`,
         account: METRICS_PATHS.account,
         authority,
-        login: LOGIN_FILE,
-        collectors: chosenCollectors(exporter.collectors, exporter.args),
+        login: EXPORTER_LOGIN_FILE,
+        collectors: selectExporterCollectors(exporter.collectors, exporter.args),
       },
     }),
     ...(queriesFrom.length > 0 && {
       queries: {
-        folders: queriesFrom.map((_, at) => `${METRICS_PATHS.queries}/${at}`),
+        folders: queriesFrom.map((_, index) => `${METRICS_PATHS.queries}/${index}`),
         account: METRICS_PATHS.queriesAccount,
         authority,
       },
@@ -97,28 +112,36 @@ export function configOf({ cluster, wanted, isCertified }: Omit<ExporterInput, "
   return config;
 }
 
-export function deploymentOf(input: ExporterInput, settings: Settings): Deployment {
+export function buildExporterDeployment(
+  input: ExporterDeploymentInput,
+  settings: ControllerSettings,
+): Deployment {
   const { cluster, wanted } = input;
-  const { name: c, namespace } = cluster.metadata;
-  const labels = clusterLabels(c, COMPONENT);
-  const { tolerations = [], ...options } = optionsBeside(cluster);
+  const { name: clusterName, namespace } = cluster.metadata;
+  const labels = buildClusterLabels(clusterName, EXPORTER_COMPONENT);
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: names.exporter(c), namespace, labels, ownerReferences: [ownerOf(cluster)] },
+    metadata: {
+      name: resourceNames.exporter(clusterName),
+      namespace,
+      labels,
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
     spec: {
       replicas: input.isReady ? 1 : 0,
       revisionHistoryLimit: 0,
       // The old pod stays until the new one is ready, so an image that cannot be pulled does not interrupt
       // metrics.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
-      template: buildPod({
+      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: EXPORTER_COMPONENT } },
+      template: buildPodTemplate({
         settings,
-        metadata: { labels, annotations: annotationsOf(input) },
+        metadata: { labels, annotations: buildPodAnnotations(input) },
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE] },
+          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
           account: { automountServiceAccountToken: false },
           graceSeconds: GRACE_SECONDS,
           container: {
@@ -131,23 +154,23 @@ export function deploymentOf(input: ExporterInput, settings: Settings): Deployme
               files: ["node", "metrics.js"],
             },
             env: [],
-            resources: PROGRAM,
-            ports: [{ name: PORT_NAME, containerPort: METRICS_PORT, protocol: "TCP" }],
+            resources: METRICS_SERVER_RESOURCES,
+            ports: [{ name: METRICS_PORT_NAME, containerPort: METRICS_PORT, protocol: "TCP" }],
             probes: {
               readinessProbe: { httpGet: { path: "/healthz", port: METRICS_PORT }, periodSeconds: 5 },
             },
-            volumes: volumesOf(input),
+            volumes: buildVolumes(input),
           },
-          ...(hasExporter(wanted) && { beside: [exporterOf(input, settings)] }),
+          ...(isExporterEnabled(wanted) && { beside: [buildExporterContainer(input, settings)] }),
         },
       }),
     },
   };
 }
 
-function annotationsOf(input: ExporterInput): Record<string, string> {
+function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, string> {
   return {
-    [ANNOTATION.job]: JSON.stringify(configOf(input)),
+    [ANNOTATION.job]: JSON.stringify(buildMetricsServerConfig(input)),
     "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
     ...(input.isAnnotated && {
       "prometheus.io/scrape": "true",
@@ -157,55 +180,71 @@ function annotationsOf(input: ExporterInput): Record<string, string> {
   };
 }
 
-const CONFIG_ITEM = annotationFile("config.json", ANNOTATION.job);
+const CONFIG_ITEM = buildAnnotationVolumeItem("config.json", ANNOTATION.job);
 
-function volumesOf({ cluster, wanted }: ExporterInput): readonly PodVolumes[] {
-  const { name: c } = cluster.metadata;
+function buildVolumes({ cluster, wanted }: ExporterDeploymentInput): readonly PodVolumes[] {
+  const { name: clusterName } = cluster.metadata;
   const login = ["username", "password"];
   const { queriesFrom = [] } = wanted;
   return [
-    readOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, METRICS_PATHS.config),
-    readOnly(secretVolume("agent-tls", names.agentSecret(c), ["ca.crt"]), METRICS_PATHS.tls),
-    ...(hasExporter(wanted)
+    mountReadOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, METRICS_PATHS.config),
+    mountReadOnly(
+      buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName), ["ca.crt"]),
+      METRICS_PATHS.tls,
+    ),
+    ...(isExporterEnabled(wanted)
       ? [
-          readOnly(secretVolume("account", secretOf(names.exporter(c)), login), METRICS_PATHS.account),
-          writable({ name: "login", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } }, METRICS_PATHS.login),
+          mountReadOnly(
+            buildSecretVolume("account", getMonitoringSecretName(resourceNames.exporter(clusterName)), login),
+            METRICS_PATHS.account,
+          ),
+          mountWritable(
+            { name: "login", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } },
+            METRICS_PATHS.login,
+          ),
         ]
       : []),
     ...(queriesFrom.length > 0
       ? [
-          readOnly(
-            secretVolume("queries-account", secretOf(names.queries(c)), login),
+          mountReadOnly(
+            buildSecretVolume(
+              "queries-account",
+              getMonitoringSecretName(resourceNames.queries(clusterName)),
+              login,
+            ),
             METRICS_PATHS.queriesAccount,
           ),
         ]
       : []),
-    ...queriesFrom.map((source, at) => queriesVolume(source, at)),
+    ...queriesFrom.map((source, index) => buildQueriesVolume(source, index)),
   ];
 }
 
 /** The volume is optional, so that a missing query source does not block all other metrics. */
-function queriesVolume(
-  { configMap, secret, key }: NonNullable<Monitoring["queriesFrom"]>[number],
-  at: number,
+function buildQueriesVolume(
+  { configMap, secret, key }: NonNullable<MonitoringSpec["queriesFrom"]>[number],
+  index: number,
 ): PodVolumes {
   const items = key === undefined ? {} : { items: [{ key, path: key }] };
-  const rest = { defaultMode: SECRET_MODE, optional: true, ...items };
+  const rest = { defaultMode: SECRET_FILE_MODE, optional: true, ...items };
   const source =
     configMap === undefined
       ? { secret: { secretName: secret, ...rest } }
       : { configMap: { name: configMap, ...rest } };
-  return readOnly({ name: `queries-${at}`, ...source }, `${METRICS_PATHS.queries}/${at}`);
+  return mountReadOnly({ name: `queries-${index}`, ...source }, `${METRICS_PATHS.queries}/${index}`);
 }
 
-function exporterOf({ wanted }: ExporterInput, { images }: Settings): ForeignRecipe {
+function buildExporterContainer(
+  { wanted }: ExporterDeploymentInput,
+  { images }: ControllerSettings,
+): ThirdPartyContainerDefinition {
   const { exporter = {} } = wanted;
   return {
     name: "exporter",
     image: exporter.image ?? images.exporter,
-    args: exporterArguments(exporter),
-    env: [{ name: DOLLAR_VARIABLE, value: "$" }],
-    resources: chosenOr(EXPORTER, exporter.resources),
+    args: buildExporterArguments(exporter),
+    env: [{ name: DOLLAR_SIGN_ENV_VAR, value: "$" }],
+    resources: resolveContainerResources(EXPORTER_RESOURCES, exporter.resources),
     volumes: [
       { volumes: [], mounts: [{ name: "login", mountPath: METRICS_PATHS.login, readOnly: true }] },
       { volumes: [], mounts: [{ name: "agent-tls", mountPath: METRICS_PATHS.tls, readOnly: true }] },

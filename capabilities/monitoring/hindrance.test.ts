@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Pod } from "../../kube/objects";
-import { hindranceOf } from "./hindrance";
+import { findExporterBlocker } from "./hindrance";
 
 const now = new Date("2026-11-21T12:00:00Z");
 const pod = (status: object): Pod => ({
@@ -99,6 +99,6 @@ test.each<[string, object, object, string | undefined]>([
     'Kubernetes to create the exporter pod: pods "x" is forbidden: exceeded quota: q',
   ],
   ["ignores a quota that has been raised", {}, refused("False"), undefined],
-])("findExporterBlocker %s", (_, ofPod, ofDeployment, said) =>
-  expect(hindranceOf({ status: ofDeployment }, [pod(ofPod)], now)).toBe(said),
+])("findExporterBlocker %s", (_, podStatus, deploymentStatus, expected) =>
+  expect(findExporterBlocker({ status: deploymentStatus }, [pod(podStatus)], now)).toBe(expected),
 );

@@ -4,16 +4,16 @@
  */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
 import type { Pod } from "../../kube/objects";
-import { podTrouble } from "../cluster/podTrouble";
+import { findPodProblem } from "../cluster/podTrouble";
 import type { Deployment } from "./deployment";
 
 /** Fewer restarts may have a transient cause, such as a newly created login. */
-const ENDS = 3;
+const MIN_CRASH_LOOP_RESTARTS = 3;
 /** A crash-looping container runs briefly between exits. One that has run for this long has recovered. */
-const LASTING_MS = 60_000;
+const STABLE_UPTIME_MS = 60_000;
 
 /** Returns a phrase to follow "Waiting for", or undefined if the pod is running or starting normally. */
-export function hindranceOf(
+export function findExporterBlocker(
   { status }: Pick<Deployment, "status">,
   pods: readonly Pod[],
   now: Date,
@@ -22,38 +22,38 @@ export function hindranceOf(
     ({ type, status: is }) => type === "ReplicaFailure" && is === "True",
   );
   if (refused)
-    return `Kubernetes to create the exporter pod: ${sentence(refused.message ?? "the request was rejected")}`;
-  return pods.flatMap((pod) => ofPod(pod, now) ?? [])[0];
+    return `Kubernetes to create the exporter pod: ${normaliseMessage(refused.message ?? "the request was rejected")}`;
+  return pods.flatMap((pod) => findPodBlocker(pod, now) ?? [])[0];
 }
 
-function ofPod(pod: Pod, now: Date): string | undefined {
+function findPodBlocker(pod: Pod, now: Date): string | undefined {
   const { name } = pod.metadata;
   const { initContainerStatuses: first = [], containerStatuses: all = [] } = pod.status ?? {};
-  const ending = [...first, ...all].find((one) => endsAgain(one, now));
-  if (ending) {
-    const { exitCode = "?", reason = "Error" } = ending.lastState?.terminated ?? {};
-    const log = `kubectl logs ${name} -c ${ending.name} --previous`;
-    return `exporter pod ${name} to start: container ${ending.name} keeps crashing (${reason}, exit code ${exitCode}). Check its log: ${log}`;
+  const crashing = [...first, ...all].find((one) => isCrashLooping(one, now));
+  if (crashing) {
+    const { exitCode = "?", reason = "Error" } = crashing.lastState?.terminated ?? {};
+    const log = `kubectl logs ${name} -c ${crashing.name} --previous`;
+    return `exporter pod ${name} to start: container ${crashing.name} keeps crashing (${reason}, exit code ${exitCode}). Check its log: ${log}`;
   }
-  const { reason, message = "", container } = podTrouble(pod) ?? {};
+  const { reason, message = "", container } = findPodProblem(pod) ?? {};
   if (reason === undefined) return undefined;
-  const said = `exporter pod ${name} to start: ${sentence(message)}`;
-  return reason === "ImagePull" ? `${said}. ${imageRemedy(container)}` : said;
+  const blocker = `exporter pod ${name} to start: ${normaliseMessage(message)}`;
+  return reason === "ImagePull" ? `${blocker}. ${describeImageRemedy(container)}` : blocker;
 }
 
-function endsAgain({ restartCount, state, lastState }: V1ContainerStatus, now: Date): boolean {
+function isCrashLooping({ restartCount, state, lastState }: V1ContainerStatus, now: Date): boolean {
   if (state?.waiting?.reason === "CrashLoopBackOff") return true;
-  if (restartCount < ENDS || !lastState?.terminated || !state?.running) return false;
-  return now.getTime() - new Date(state.running.startedAt ?? 0).getTime() < LASTING_MS;
+  if (restartCount < MIN_CRASH_LOOP_RESTARTS || !lastState?.terminated || !state?.running) return false;
+  return now.getTime() - new Date(state.running.startedAt ?? 0).getTime() < STABLE_UPTIME_MS;
 }
 
-const imageRemedy = (container: string | undefined): string =>
+const describeImageRemedy = (container: string | undefined): string =>
   container === "exporter"
     ? "Check spec.monitoring.exporter.image and spec.imagePullSecrets"
     : "Check spec.imagePullSecrets";
 
 /** The kubelet alternates between two wordings of an image pull error. Both must produce the same status. */
-const sentence = (text: string): string =>
+const normaliseMessage = (text: string): string =>
   text
     .replace(/^Back-off pulling image "[^"]*": (ErrImagePull: )?/, "")
     .replace(/\s+/g, " ")

@@ -1,35 +1,39 @@
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { clusterLabels } from "../../api/kinds/labels";
+import { buildClusterLabels } from "../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { expectGolden, sample, settings } from "../../testkit/controller/fakes";
+import {
+  expectToMatchGoldenFile,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
 import { KubeError } from "../../kube/port";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { accountsOf } from "./account";
-import { deploymentOf, type Deployment } from "./deployment";
-import { podMonitor } from "./prometheus";
-import type { Monitoring } from "./exporter";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import { buildMonitoringAccounts } from "./account";
+import { buildExporterDeployment, type Deployment } from "./deployment";
+import { buildPodMonitor } from "./prometheus";
+import type { MonitoringSpec } from "./exporter";
 
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const DEPLOYMENT = "Deployment retail/shop-exporter";
 const ACCOUNT = "MySQLUser retail/shop-exporter";
 
-const built = (wanted: Monitoring, spec: MySQLClusterSpec = {}, isCertified = false) => {
-  const cluster = sample(spec);
+const buildObjects = (wanted: MonitoringSpec, spec: MySQLClusterSpec = {}, isCertified = false) => {
+  const cluster = buildSampleCluster(spec);
   const input = { cluster, wanted, isCertified, isAnnotated: true, isReady: true };
   return [
-    ...accountsOf({ cluster, wanted, isCertified }),
-    deploymentOf(input, settings),
-    podMonitor(cluster, wanted.podMonitor ?? {}),
+    ...buildMonitoringAccounts({ cluster, wanted, isCertified }),
+    buildExporterDeployment(input, SAMPLE_CONTROLLER_SETTINGS),
+    buildPodMonitor(cluster, wanted.podMonitor ?? {}),
   ];
 };
 
 test("default monitoring creates an account without data access and a pod with two containers", () => {
-  expectGolden(built({}), golden("plain.yaml"));
+  expectToMatchGoldenFile(buildObjects({}), golden("plain.yaml"));
 });
 
 test("applies every exporter option and gives custom queries a separate account", () => {
-  const exporter: Monitoring["exporter"] = {
+  const exporter: MonitoringSpec["exporter"] = {
     collectors: ["info_schema.tables"],
     args: ["--collect.info_schema.tables.databases=app", "--no-collect.binlog_size"],
     image: "corp/exporter:1",
@@ -37,15 +41,15 @@ test("applies every exporter option and gives custom queries a separate account"
   };
   const queriesFrom = [{ configMap: "shop-queries", key: "orders.yaml" }, { secret: "more" }];
   const spec: MySQLClusterSpec = { instances: 2, witness: {}, readReplicas: [{ name: "reports" }] };
-  expectGolden(built({ exporter, queriesFrom }, spec, true), golden("whole.yaml"));
+  expectToMatchGoldenFile(buildObjects({ exporter, queriesFrom }, spec, true), golden("whole.yaml"));
 });
 
-let w: PlayedCluster;
-beforeEach(() => void (w = new PlayedCluster()));
+let w: ClusterTestHarness;
+beforeEach(() => void (w = new ClusterTestHarness()));
 
 const replicas = () => w.kube.find<Deployment>(DEPLOYMENT)?.spec?.replicas;
-const pods = () => w.sets().map((name) => w.kube.find(`StatefulSet retail/${name}`));
-const mine = (): string[] =>
+const pods = () => w.listStatefulSetNames().map((name) => w.kube.find(`StatefulSet retail/${name}`));
+const listMonitoringObjects = (): string[] =>
   [...w.kube.objects.values()]
     .filter(
       ({ kind, metadata: { name } }) =>
@@ -60,27 +64,27 @@ const secret = (name: string) =>
   w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
 
 test("enabling and disabling monitoring leaves the MySQL pods unchanged", async () => {
-  await w.ready();
+  await w.createReadyCluster();
   const before = JSON.stringify(pods());
-  w.change({ monitoring: {} });
+  w.applySpec({ monitoring: {} });
   await w.run();
   expect(w.kube.find(ACCOUNT)).toBeDefined();
   expect(replicas()).toBe(0); // The exporter's account has no password yet.
   secret("shop-exporter-mysql");
   await w.run();
   expect(replicas()).toBe(1);
-  expect(mine()).toEqual([
+  expect(listMonitoringObjects()).toEqual([
     ...["ConfigMap shop-dashboard", "Deployment shop-exporter", "MySQLUser shop-exporter"],
     ...["PodMonitor shop", "PrometheusRule shop"],
   ]);
-  w.change({ monitoring: { enabled: false } });
+  w.applySpec({ monitoring: { enabled: false } });
   await w.run();
-  expect(mine()).toEqual([]);
+  expect(listMonitoringObjects()).toEqual([]);
   expect(JSON.stringify(pods())).toBe(before);
 });
 
 test("with the exporter disabled, serves agent metrics and creates no account", async () => {
-  await w.ready({ monitoring: { exporter: { enabled: false } } });
+  await w.createReadyCluster({ monitoring: { exporter: { enabled: false } } });
   expect(w.kube.find(ACCOUNT)).toBeUndefined();
   expect(replicas()).toBe(1);
   expect(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template.spec?.containers).toHaveLength(1);
@@ -88,7 +92,7 @@ test("with the exporter disabled, serves agent metrics and creates no account", 
 
 test("makes no MySQLUser requests for an idle cluster, and recreates a deleted one after ten minutes", async () => {
   secret("shop-exporter-mysql");
-  await w.ready({ monitoring: {} });
+  await w.createReadyCluster({ monitoring: {} });
   w.kube.objects.delete(ACCOUNT);
   w.kube.calls.length = 0;
   await w.run();
@@ -100,18 +104,18 @@ test("makes no MySQLUser requests for an idle cluster, and recreates a deleted o
 
 test("a stopped cluster has no exporter pod", async () => {
   secret("shop-exporter-mysql");
-  await w.ready({ monitoring: {} });
+  await w.createReadyCluster({ monitoring: {} });
   expect(replicas()).toBe(1);
-  w.change({ monitoring: {}, stopped: true });
+  w.applySpec({ monitoring: {}, stopped: true });
   await w.run();
   expect(replicas()).toBe(0);
 });
 
 test("reports an exporter image pull error in status.pending while the cluster stays Ready", async () => {
   secret("shop-exporter-mysql");
-  await w.ready({ monitoring: {} });
+  await w.createReadyCluster({ monitoring: {} });
   expect(w.cluster().status?.pending).toBeUndefined();
-  const labels = clusterLabels("shop", "exporter");
+  const labels = buildClusterLabels("shop", "exporter");
   const waiting = { reason: "ErrImagePull", message: "no such image" };
   w.kube.put({
     apiVersion: "v1",
@@ -142,7 +146,7 @@ test("uses scrape annotations until the Prometheus Operator is installed", async
       throw new KubeError(404, `apply ${object.kind}`, "the server could not find the requested resource");
     return apply(object);
   };
-  await w.ready({ monitoring: {} });
+  await w.createReadyCluster({ monitoring: {} });
   expect(annotation()).toBe("true");
   isInstalled = true;
   await w.run();
@@ -155,9 +159,9 @@ test("uses scrape annotations until the Prometheus Operator is installed", async
 
 test("the PodMonitor, dashboard and alerts can be disabled without the exporter", async () => {
   const off = { enabled: false };
-  await w.ready({ monitoring: {} });
-  w.change({ monitoring: { podMonitor: off, dashboard: off, alerts: off } });
+  await w.createReadyCluster({ monitoring: {} });
+  w.applySpec({ monitoring: { podMonitor: off, dashboard: off, alerts: off } });
   await w.run();
-  expect(mine()).toEqual(["Deployment shop-exporter", "MySQLUser shop-exporter"]);
+  expect(listMonitoringObjects()).toEqual(["Deployment shop-exporter", "MySQLUser shop-exporter"]);
   expect(annotation()).toBeUndefined();
 });

@@ -1,36 +1,43 @@
 /** Builds a cluster's PodMonitor and PrometheusRule for the Prometheus Operator. */
-import { clusterLabels, LABEL } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { ownerOf, type KubeObject } from "../../kube/objects";
-import type { Cluster } from "../cluster/cluster";
-import { COMPONENT, PORT_NAME } from "./deployment";
-import type { Monitoring } from "./exporter";
-import { clusterGroups } from "./rules/groups";
+import { buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import { buildClusterOwnerReference, type KubeObject } from "../../kube/objects";
+import type { DefaultedCluster } from "../cluster/cluster";
+import { EXPORTER_COMPONENT, METRICS_PORT_NAME } from "./deployment";
+import type { MonitoringSpec } from "./exporter";
+import { buildClusterRuleGroups } from "./rules/groups";
 
-export const OPERATOR = "monitoring.coreos.com/v1";
+export const PROMETHEUS_API_VERSION = "monitoring.coreos.com/v1";
 
-export type Labels = Readonly<Record<string, string>>;
+export type ObjectLabels = Readonly<Record<string, string>>;
 
-export const metadataOf = (cluster: Cluster, name: string, labels: Labels = {}): KubeObject["metadata"] => ({
+export const buildMonitoringMetadata = (
+  cluster: DefaultedCluster,
+  name: string,
+  labels: ObjectLabels = {},
+): KubeObject["metadata"] => ({
   name,
   namespace: cluster.metadata.namespace,
   // Porpoise's labels take precedence, because they determine ownership.
-  labels: { ...labels, ...clusterLabels(cluster.metadata.name, "monitoring") },
-  ownerReferences: [ownerOf(cluster)],
+  labels: { ...labels, ...buildClusterLabels(cluster.metadata.name, "monitoring") },
+  ownerReferences: [buildClusterOwnerReference(cluster)],
 });
 
 /** The exporter labels each metric with its member, so its labels take precedence over the target's. */
-export function podMonitor(cluster: Cluster, wanted: NonNullable<Monitoring["podMonitor"]>): KubeObject {
-  const { name: c } = cluster.metadata;
+export function buildPodMonitor(
+  cluster: DefaultedCluster,
+  wanted: NonNullable<MonitoringSpec["podMonitor"]>,
+): KubeObject {
+  const { name: clusterName } = cluster.metadata;
   return {
-    apiVersion: OPERATOR,
+    apiVersion: PROMETHEUS_API_VERSION,
     kind: "PodMonitor",
-    metadata: metadataOf(cluster, names.monitor(c), wanted.labels),
+    metadata: buildMonitoringMetadata(cluster, resourceNames.monitor(clusterName), wanted.labels),
     spec: {
-      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
+      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: EXPORTER_COMPONENT } },
       podMetricsEndpoints: [
         {
-          port: PORT_NAME,
+          port: METRICS_PORT_NAME,
           path: "/metrics",
           honorLabels: true,
           ...(wanted.interval !== undefined && { interval: wanted.interval }),
@@ -42,12 +49,15 @@ export function podMonitor(cluster: Cluster, wanted: NonNullable<Monitoring["pod
   } as KubeObject;
 }
 
-export function prometheusRule(cluster: Cluster, wanted: NonNullable<Monitoring["alerts"]>): KubeObject {
+export function buildPrometheusRule(
+  cluster: DefaultedCluster,
+  wanted: NonNullable<MonitoringSpec["alerts"]>,
+): KubeObject {
   const { name, namespace } = cluster.metadata;
   return {
-    apiVersion: OPERATOR,
+    apiVersion: PROMETHEUS_API_VERSION,
     kind: "PrometheusRule",
-    metadata: metadataOf(cluster, names.monitor(name), wanted.labels),
-    spec: { groups: clusterGroups({ namespace, cluster: name }) },
+    metadata: buildMonitoringMetadata(cluster, resourceNames.monitor(name), wanted.labels),
+    spec: { groups: buildClusterRuleGroups({ namespace, cluster: name }) },
   } as KubeObject;
 }

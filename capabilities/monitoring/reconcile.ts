@@ -1,35 +1,46 @@
 /** Reconciles the exporter Deployment, its accounts, the Prometheus objects and the dashboards. */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { LABEL } from "../../api/kinds/labels";
-import { API_VERSION, names } from "../../api/kinds/names";
+import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import type { ForeignObject } from "../../kube/foreign";
-import type { KubeObject, Pod, Ref, Secret } from "../../kube/objects";
-import { isOthers } from "../cluster/authorities";
-import { isStopped } from "../cluster/cluster";
-import type { Context } from "../run/context";
-import { withForeign, type Observed } from "../run/observed";
-import { readOwn, removeOwn } from "../run/ownObject";
-import { accountsOf, secretOf } from "./account";
-import { dashboardMap } from "./dashboard";
-import { COMPONENT, deploymentOf, type Deployment } from "./deployment";
-import type { Monitoring } from "./exporter";
-import { hindranceOf } from "./hindrance";
-import { OPERATOR, podMonitor, prometheusRule } from "./prometheus";
-import type { Unwatched } from "./unwatched";
+import type { KubeObject, Pod, KubeObjectRef, Secret } from "../../kube/objects";
+import { hasExternalCertificate } from "../cluster/authorities";
+import { isStopRequested } from "../cluster/cluster";
+import type { ReconcileContext } from "../run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../run/observed";
+import { readOwnedObject, deleteOwnedObject } from "../run/ownObject";
+import { buildMonitoringAccounts, getMonitoringSecretName } from "./account";
+import { buildDashboardConfigMap } from "./dashboard";
+import { EXPORTER_COMPONENT, buildExporterDeployment, type Deployment } from "./deployment";
+import type { MonitoringSpec } from "./exporter";
+import { findExporterBlocker } from "./hindrance";
+import { PROMETHEUS_API_VERSION, buildPodMonitor, buildPrometheusRule } from "./prometheus";
+import type { UnwatchedObjectApplier } from "./unwatched";
 
-const ownDeployment = (c: string) => ({ apiVersion: "apps/v1", kind: "Deployment", name: names.exporter(c) });
-
-const dashboardRef = (c: string) => ({ apiVersion: "v1", kind: "ConfigMap", name: names.dashboard(c) });
-
-const operatorRef = ({ name, namespace }: Context, kind: "PodMonitor" | "PrometheusRule"): Ref => ({
-  apiVersion: OPERATOR,
-  kind,
-  namespace,
-  name: names.monitor(name),
+const deploymentRef = (clusterName: string) => ({
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  name: resourceNames.exporter(clusterName),
 });
 
-const accountRefs = ({ name, namespace }: Context): readonly Ref[] =>
-  [names.exporter(name), names.queries(name)].map((account) => ({
+const dashboardRef = (clusterName: string) => ({
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  name: resourceNames.dashboard(clusterName),
+});
+
+const prometheusObjectRef = (
+  { name, namespace }: ReconcileContext,
+  kind: "PodMonitor" | "PrometheusRule",
+): KubeObjectRef => ({
+  apiVersion: PROMETHEUS_API_VERSION,
+  kind,
+  namespace,
+  name: resourceNames.monitor(name),
+});
+
+const accountRefs = ({ name, namespace }: ReconcileContext): readonly KubeObjectRef[] =>
+  [resourceNames.exporter(name), resourceNames.queries(name)].map((account) => ({
     apiVersion: API_VERSION,
     kind: MYSQLUSER_KIND,
     namespace,
@@ -37,93 +48,107 @@ const accountRefs = ({ name, namespace }: Context): readonly Ref[] =>
   }));
 
 export async function reconcileMonitoring(
-  context: Context,
-  unwatched: Unwatched,
-): Promise<Partial<Observed>> {
+  context: ReconcileContext,
+  unwatched: UnwatchedObjectApplier,
+): Promise<Partial<ObservedClusterState>> {
   const { monitoring: wanted } = context.cluster.spec;
-  const stored = await readOwn<Deployment>(context, ownDeployment(context.name));
-  if (wanted !== undefined && wanted.enabled !== false) return keep(context, { wanted, stored, unwatched });
+  const stored = await readOwnedObject<Deployment>(context, deploymentRef(context.name));
+  if (wanted !== undefined && wanted.enabled !== false)
+    return applyMonitoring(context, { wanted, stored, unwatched });
   if (!stored) return {};
   const refs = [
     ...accountRefs(context),
-    operatorRef(context, "PodMonitor"),
-    operatorRef(context, "PrometheusRule"),
+    prometheusObjectRef(context, "PodMonitor"),
+    prometheusObjectRef(context, "PrometheusRule"),
   ];
   // The Deployment is deleted last, because its presence is what triggers this cleanup.
   await removeAll(context, refs, unwatched);
-  await removeOwn(context, dashboardRef(context.name));
-  await removeOwn(context, ownDeployment(context.name));
+  await deleteOwnedObject(context, dashboardRef(context.name));
+  await deleteOwnedObject(context, deploymentRef(context.name));
   unwatched.forget(refs);
   return {};
 }
 
-const removeAll = (context: Context, refs: readonly Ref[], unwatched: Unwatched): Promise<unknown> =>
-  Promise.all(refs.map((ref) => unwatched.remove(context, ref)));
+const removeAll = (
+  context: ReconcileContext,
+  refs: readonly KubeObjectRef[],
+  unwatched: UnwatchedObjectApplier,
+): Promise<unknown> => Promise.all(refs.map((ref) => unwatched.remove(context, ref)));
 
-interface Wish {
-  readonly wanted: Monitoring;
+interface MonitoringState {
+  readonly wanted: MonitoringSpec;
   readonly stored: Deployment | undefined;
-  readonly unwatched: Unwatched;
+  readonly unwatched: UnwatchedObjectApplier;
 }
 
-async function keep(context: Context, { wanted, stored, unwatched }: Wish): Promise<Partial<Observed>> {
+async function applyMonitoring(
+  context: ReconcileContext,
+  { wanted, stored, unwatched }: MonitoringState,
+): Promise<Partial<ObservedClusterState>> {
   const { applier, cluster, name, secrets, settings } = context;
-  const isCertified = isOthers(secrets.get(names.tlsSecret(name)));
-  const accounts = accountsOf({ cluster, wanted, isCertified });
-  const { foreign } = await keepAccounts(context, accounts, unwatched);
-  const told = await tellPrometheus(context, wanted, unwatched);
-  const lacking = await secretsLacking(context, accounts, stored);
-  const isReady = !isStopped(cluster) && lacking.length === 0;
-  const input = { cluster, wanted, isCertified, isAnnotated: told.isAnnotated, isReady };
+  const isCertified = hasExternalCertificate(secrets.get(resourceNames.tlsSecret(name)));
+  const accounts = buildMonitoringAccounts({ cluster, wanted, isCertified });
+  const { foreign } = await applyAccounts(context, accounts, unwatched);
+  const prometheus = await applyPrometheusObjects(context, wanted, unwatched);
+  const missingSecrets = await findMissingSecrets(context, accounts, stored);
+  const isReady = !isStopRequested(cluster) && missingSecrets.length === 0;
+  const input = { cluster, wanted, isCertified, isAnnotated: prometheus.isAnnotated, isReady };
   const hasDashboard = wanted.dashboard?.enabled !== false;
-  if (!hasDashboard) await removeOwn(context, dashboardRef(name));
-  const dashboards = hasDashboard ? [dashboardMap(cluster, wanted.dashboard ?? {})] : [];
-  const others = await applier.all([deploymentOf(input, settings), ...dashboards]);
+  if (!hasDashboard) await deleteOwnedObject(context, dashboardRef(name));
+  const dashboards = hasDashboard ? [buildDashboardConfigMap(cluster, wanted.dashboard ?? {})] : [];
+  const others = await applier.applyAll([buildExporterDeployment(input, settings), ...dashboards]);
   return {
-    monitoring: isStopped(cluster) ? {} : await waitsFor(context, { stored, lacking }),
-    ...withForeign(context, [...foreign, ...told.foreign, ...others]),
+    monitoring: isStopRequested(cluster)
+      ? {}
+      : await observeExporter(context, { stored, lacking: missingSecrets }),
+    ...appendNameConflicts(context, [...foreign, ...prometheus.foreign, ...others]),
   };
 }
 
-interface Awaited {
+interface ExporterState {
   readonly stored: Deployment | undefined;
   readonly lacking: readonly string[];
 }
 
-async function waitsFor(
-  { kube, name, namespace, now }: Context,
-  { stored, lacking }: Awaited,
-): Promise<Observed["monitoring"]> {
-  if (lacking.length > 0) return { waitsFor: `Secret ${lacking.join(" and Secret ")} to be created` };
+async function observeExporter(
+  { kube, name, namespace, now }: ReconcileContext,
+  { stored, lacking: missingSecrets }: ExporterState,
+): Promise<ObservedClusterState["monitoring"]> {
+  if (missingSecrets.length > 0)
+    return { waitsFor: `Secret ${missingSecrets.join(" and Secret ")} to be created` };
   if (stored === undefined) return {};
-  const labels = { [LABEL.cluster]: name, [LABEL.component]: COMPONENT };
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: EXPORTER_COMPONENT };
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
   const present = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const hindrance = hindranceOf(stored, present, now);
-  return hindrance === undefined ? {} : { waitsFor: hindrance, isStuck: true };
+  const blocker = findExporterBlocker(stored, present, now);
+  return blocker === undefined ? {} : { waitsFor: blocker, isStuck: true };
 }
 
-interface Told {
+interface PrometheusApplyResult {
   readonly foreign: readonly ForeignObject[];
   /** True if the Prometheus Operator is not installed, so the pod needs scrape annotations. */
   readonly isAnnotated: boolean;
 }
 
 /** A stopped cluster gets no alerting rules. */
-async function tellPrometheus(context: Context, wanted: Monitoring, unwatched: Unwatched): Promise<Told> {
+async function applyPrometheusObjects(
+  context: ReconcileContext,
+  wanted: MonitoringSpec,
+  unwatched: UnwatchedObjectApplier,
+): Promise<PrometheusApplyResult> {
   const { cluster } = context;
-  const { podMonitor: asked = {}, alerts = {} } = wanted;
+  const { podMonitor: podMonitorSpec = {}, alerts = {} } = wanted;
   const objects = [
-    ...(asked.enabled === false ? [] : [podMonitor(cluster, asked)]),
-    ...(alerts.enabled === false || isStopped(cluster) ? [] : [prometheusRule(cluster, alerts)]),
+    ...(podMonitorSpec.enabled === false ? [] : [buildPodMonitor(cluster, podMonitorSpec)]),
+    ...(alerts.enabled === false || isStopRequested(cluster) ? [] : [buildPrometheusRule(cluster, alerts)]),
   ];
   const surplus = (["PodMonitor", "PrometheusRule"] as const).filter(
     (kind) => !objects.some((object) => object.kind === kind),
   );
-  const kept = await Promise.all(objects.map((object) => unwatched.keep(context, object)));
+  const kept = await Promise.all(objects.map((object) => unwatched.apply(context, object)));
   await removeAll(
     context,
-    surplus.map((kind) => operatorRef(context, kind)),
+    surplus.map((kind) => prometheusObjectRef(context, kind)),
     unwatched,
   );
   const isAnnotated = objects.some(({ kind }, at) => kind === "PodMonitor" && kept[at]?.isAbsent === true);
@@ -131,14 +156,14 @@ async function tellPrometheus(context: Context, wanted: Monitoring, unwatched: U
 }
 
 /** Applies the desired accounts and deletes the other monitoring accounts. */
-async function keepAccounts(
-  context: Context,
+async function applyAccounts(
+  context: ReconcileContext,
   accounts: readonly KubeObject[],
-  unwatched: Unwatched,
+  unwatched: UnwatchedObjectApplier,
 ): Promise<{ readonly foreign: readonly ForeignObject[] }> {
   const wanted = accounts.map(({ metadata }) => metadata.name);
   const surplus = accountRefs(context).filter(({ name }) => !wanted.includes(name));
-  const kept = await Promise.all(accounts.map((account) => unwatched.keep(context, account)));
+  const kept = await Promise.all(accounts.map((account) => unwatched.apply(context, account)));
   await removeAll(context, surplus, unwatched);
   return { foreign: kept.flatMap(({ foreign }) => foreign) };
 }
@@ -147,13 +172,13 @@ async function keepAccounts(
  * A pod created before its Secrets would wait minutes for the kubelet to retry. Secrets that the pod already
  * mounts are not checked again, because their MySQLUsers maintain them.
  */
-async function secretsLacking(
-  { kube, namespace }: Context,
+async function findMissingSecrets(
+  { kube, namespace }: ReconcileContext,
   accounts: readonly KubeObject[],
   stored: Deployment | undefined,
 ): Promise<readonly string[]> {
-  const mounted = stored?.spec?.replicas === 1 ? secretsIn(stored) : [];
-  const wanted = accounts.map(({ metadata }) => secretOf(metadata.name));
+  const mounted = stored?.spec?.replicas === 1 ? listMountedSecrets(stored) : [];
+  const wanted = accounts.map(({ metadata }) => getMonitoringSecretName(metadata.name));
   const unknown = wanted.filter((secret) => !mounted.includes(secret));
   const found = await Promise.all(
     unknown.map((name) => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name })),
@@ -161,5 +186,5 @@ async function secretsLacking(
   return unknown.filter((_, at) => found[at] === undefined);
 }
 
-const secretsIn = ({ spec }: Deployment): readonly string[] =>
+const listMountedSecrets = ({ spec }: Deployment): readonly string[] =>
   (spec?.template.spec?.volumes ?? []).flatMap(({ secret }) => secret?.secretName ?? []);

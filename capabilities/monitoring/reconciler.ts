@@ -4,21 +4,21 @@
  */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
-import { KEEP } from "../../api/kinds/rights";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
 import type { Reconciler } from "../run/reconciler";
-import { DEGRADED_MS } from "../run/pace";
-import { OPERATOR } from "./prometheus";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import { PROMETHEUS_API_VERSION } from "./prometheus";
 import { reconcileMonitoring } from "./reconcile";
-import { Unwatched } from "./unwatched";
+import { UnwatchedObjectApplier } from "./unwatched";
 
 /** The cache of unwatched objects lasts for the lifetime of the controller. */
-export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconciler => ({
+export const createMonitoringReconciler = (unwatched = new UnwatchedObjectApplier()): Reconciler => ({
   name: "monitoring",
   rights: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "runs the metrics exporter of each cluster with `spec.monitoring`",
     },
     {
@@ -28,7 +28,7 @@ export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconci
       why: "creates the MySQL accounts that collect metrics for `spec.monitoring`",
     },
     {
-      apiVersion: OPERATOR,
+      apiVersion: PROMETHEUS_API_VERSION,
       kinds: ["PodMonitor", "PrometheusRule"],
       verbs: ["get", "create", "patch", "delete"],
       why: "configures scraping and alerts for clusters with `spec.monitoring`; has no effect without the Prometheus Operator",
@@ -36,12 +36,12 @@ export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconci
     {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "stores the Grafana dashboards of clusters with `spec.monitoring`",
     },
   ],
   reconcile: (context) => reconcileMonitoring(context, unwatched),
   // No watch reports the creation of the account's Secret, so the reconciler polls for it.
   comeAgainMs: (_after, { monitoring: found }) =>
-    found?.waitsFor === undefined || found.isStuck ? undefined : DEGRADED_MS,
+    found?.waitsFor === undefined || found.isStuck ? undefined : REQUEUE_DEGRADED_MS,
 });

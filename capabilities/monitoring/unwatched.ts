@@ -3,43 +3,44 @@
  * kinds of the Prometheus Operator, which may not be installed. To avoid requests for idle clusters, an
  * object is applied only when its desired state changes or a timer expires.
  */
-import { ApplyError } from "../../kube/apply";
-import { isAbsentKind } from "../../kube/errors";
-import { deleteOwn, type ForeignObject } from "../../kube/foreign";
-import { describeRef, refOf, type KubeObject, type Ref } from "../../kube/objects";
-import type { Context } from "../run/context";
+import { ObjectApplyError } from "../../kube/apply";
+import { isUnknownKindError } from "../../kube/errors";
+import { deleteIfOwnedByCluster, type ForeignObject } from "../../kube/foreign";
+import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "../../kube/objects";
+import type { ReconcileContext } from "../run/context";
 
 /** Manual changes are reverted, and newly installed kinds are detected, after at most this long. */
-const LOOK_MS = 600_000;
+const REAPPLY_INTERVAL_MS = 600_000;
 
-export interface Kept {
+export interface UnwatchedApplyResult {
   readonly foreign: readonly ForeignObject[];
   /** True if the API server does not serve the kind. */
   readonly isAbsent: boolean;
 }
 
-interface Seen extends Kept {
+interface CachedResult extends UnwatchedApplyResult {
   readonly text: string;
   readonly untilMs: number;
 }
 
-type Around = Pick<Context, "applier" | "kube" | "name" | "now">;
+type ApplyContext = Pick<ReconcileContext, "applier" | "kube" | "name" | "now">;
 
-export class Unwatched {
-  private readonly seen = new Map<string, Seen>();
+export class UnwatchedObjectApplier {
+  private readonly results = new Map<string, CachedResult>();
 
   /**
    * Applies the object if it is due.
    * @throws any API error except for an unknown kind
    */
-  async keep({ applier, now }: Around, object: KubeObject): Promise<Kept> {
+  async apply({ applier, now }: ApplyContext, object: KubeObject): Promise<UnwatchedApplyResult> {
     const text = JSON.stringify(object);
-    return this.once(refOf(object), text, now, async () => {
+    return this.runIfDue(toObjectRef(object), text, now, async () => {
       try {
-        return { foreign: await applier.all([object]), isAbsent: false };
+        return { foreign: await applier.applyAll([object]), isAbsent: false };
       } catch (error) {
         const isAbsent =
-          error instanceof ApplyError && error.failures.every(({ reason }) => isAbsentKind(reason));
+          error instanceof ObjectApplyError &&
+          error.failures.every(({ reason }) => isUnknownKindError(reason));
         if (!isAbsent) throw error;
         return { foreign: [], isAbsent };
       }
@@ -47,28 +48,33 @@ export class Unwatched {
   }
 
   /** Deletes the object if it belongs to the cluster and was not deleted recently. */
-  async remove({ applier, kube, name, now }: Around, ref: Ref): Promise<void> {
-    await this.once(ref, "", now, async () => {
-      await deleteOwn(kube, ref, name).catch((error: unknown) => {
-        if (!isAbsentKind(error)) throw error;
+  async remove({ applier, kube, name, now }: ApplyContext, ref: KubeObjectRef): Promise<void> {
+    await this.runIfDue(ref, "", now, async () => {
+      await deleteIfOwnedByCluster(kube, ref, name).catch((error: unknown) => {
+        if (!isUnknownKindError(error)) throw error;
       });
       applier.forget({ ...ref, metadata: { name: ref.name, namespace: ref.namespace ?? "" } });
       return { foreign: [], isAbsent: false };
     });
   }
 
-  private async once(ref: Ref, text: string, now: Date, act: () => Promise<Kept>): Promise<Kept> {
-    const key = describeRef(ref);
-    const known = this.seen.get(key);
+  private async runIfDue(
+    ref: KubeObjectRef,
+    text: string,
+    now: Date,
+    act: () => Promise<UnwatchedApplyResult>,
+  ): Promise<UnwatchedApplyResult> {
+    const key = describeObjectRef(ref);
+    const known = this.results.get(key);
     if (known?.text === text && now.getTime() < known.untilMs) return known;
-    this.seen.delete(key);
+    this.results.delete(key);
     const found = await act();
-    this.seen.set(key, { ...found, text, untilMs: now.getTime() + LOOK_MS });
+    this.results.set(key, { ...found, text, untilMs: now.getTime() + REAPPLY_INTERVAL_MS });
     return found;
   }
 
   /** Drops the cached results of a cluster whose monitoring was disabled. */
-  forget(refs: readonly Ref[]): void {
-    for (const ref of refs) this.seen.delete(describeRef(ref));
+  forget(refs: readonly KubeObjectRef[]): void {
+    for (const ref of refs) this.results.delete(describeObjectRef(ref));
   }
 }

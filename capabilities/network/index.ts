@@ -1,6 +1,6 @@
 import type { CapabilityDefinition } from "../capability";
 import { createProxyReconciler } from "../proxy/reconciler";
-import { DeadEndpoints } from "../services/deadEndpoints";
+import { StaleEndpointRemover } from "../services/deadEndpoints";
 import { endpointsReconciler, servicesReconciler } from "../services/reconciler";
 import { watchOwned } from "../watching";
 import { networkPolicyReconciler } from "./reconciler";
@@ -9,7 +9,7 @@ export const networkCapability: CapabilityDefinition = {
   name: "network",
   description: "Manages Services, endpoints, proxies and network policies",
   setUp({ cache, kube, log }) {
-    const deadEndpoints = new DeadEndpoints({ cache, kube, log });
+    const deadEndpoints = new StaleEndpointRemover({ cache, kube, log });
     return {
       watches: [
         watchOwned("v1", "Service"),
@@ -25,7 +25,7 @@ export const networkCapability: CapabilityDefinition = {
         createProxyReconciler(),
       ],
       // Removing a lost pod's address cannot wait for a reconcile that is blocked on an unresponsive agent.
-      background: [{ checkCluster: (key) => void deadEndpoints.look(key) }],
+      background: [{ checkCluster: (key) => void deadEndpoints.checkCluster(key) }],
     };
   },
 };

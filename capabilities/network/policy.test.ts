@@ -1,19 +1,24 @@
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { expectGolden, sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { PODS } from "../../scripts/install/manifest";
-import { networkPolicy } from "./policy";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import { OPERATOR_POD_LABELS } from "../../scripts/install/manifest";
+import { buildInstanceNetworkPolicy } from "./policy";
 
-const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
+const place = {
+  cluster: buildSampleCluster(),
+  name: "shop",
+  namespace: "retail",
+  clusterDomain: "cluster.local",
+};
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const POLICY = "NetworkPolicy retail/shop";
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 
-beforeEach(() => void (w = new PlayedCluster()));
+beforeEach(() => void (w = new ClusterTestHarness()));
 
 test("the default policy opens MySQL and metrics to all, and the agent port only to members and the controller", () => {
-  expectGolden([networkPolicy(place, {})], golden("policy.yaml"));
+  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, {})], golden("policy.yaml"));
 });
 
 test("a policy that restricts clients and monitoring still allows members and backup Jobs", () => {
@@ -24,17 +29,17 @@ test("a policy that restricts clients and monitoring still allows members and ba
   const monitoring = [
     { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } },
   ];
-  expectGolden([networkPolicy(place, { clients, monitoring })], golden("named.yaml"));
+  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, { clients, monitoring })], golden("named.yaml"));
 });
 
 test("the policy selects the controller by the labels of its installed pods", () => {
-  const [, agents] = networkPolicy(place, {}).spec?.ingress ?? [];
+  const [, agents] = buildInstanceNetworkPolicy(place, {}).spec?.ingress ?? [];
   const labels = agents?.from?.map(({ podSelector }) => podSelector?.matchLabels);
-  expect(PODS.watcher).toMatchObject(labels?.[1] ?? { none: true });
+  expect(OPERATOR_POD_LABELS.watcher).toMatchObject(labels?.[1] ?? { none: true });
 });
 
 test("creates the NetworkPolicy when enabled and deletes it when disabled", async () => {
-  await w.ready();
+  await w.createReadyCluster();
   expect(w.kube.find(POLICY)).toBeUndefined();
   for (const [networkPolicy, isThere] of [
     [{}, true],
@@ -42,7 +47,7 @@ test("creates the NetworkPolicy when enabled and deletes it when disabled", asyn
     [{}, true],
     [undefined, false],
   ] as const) {
-    w.change({ ...(networkPolicy && { networkPolicy }) });
+    w.applySpec({ ...(networkPolicy && { networkPolicy }) });
     await w.run();
     expect(w.kube.find(POLICY) !== undefined).toBe(isThere);
   }

@@ -8,30 +8,30 @@ import type {
   V1NetworkPolicyIngressRule,
   V1NetworkPolicyPeer,
 } from "@kubernetes/client-node";
-import { ADMIN_PORT, AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
-import { clusterLabels, LABEL, MANAGER } from "../../api/kinds/labels";
+import { MYSQL_ADMIN_PORT, AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
+import { buildClusterLabels, LABEL, MANAGER_NAME } from "../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { CONTROLLER, names } from "../../api/kinds/names";
+import { CONTROLLER_PODS, resourceNames } from "../../api/kinds/names";
 import { PROXY_PORTS } from "../../api/wire/proxy";
-import { ownerOf, type Built } from "../../kube/objects";
-import type { ClusterPlace } from "../run/context";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
+import type { ClusterLocation } from "../run/context";
 
-const controller: V1NetworkPolicyPeer = {
-  namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": CONTROLLER.namespace } },
-  podSelector: { matchLabels: { app: CONTROLLER.app } },
+const controllerPeer: V1NetworkPolicyPeer = {
+  namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": CONTROLLER_PODS.namespace } },
+  podSelector: { matchLabels: { app: CONTROLLER_PODS.app } },
 };
 
 type PolicySpec = NonNullable<MySQLClusterSpec["networkPolicy"]>;
 /** Passes the user's peers through unchanged. The API server validates them. */
-const peers = (from: PolicySpec["clients"]): readonly V1NetworkPolicyPeer[] | undefined =>
+const toPolicyPeers = (from: PolicySpec["clients"]): readonly V1NetworkPolicyPeer[] | undefined =>
   from as readonly V1NetworkPolicyPeer[] | undefined;
 
 /** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
-export function proxyPolicy(
-  { cluster, name, namespace }: ClusterPlace,
+export function buildProxyNetworkPolicy(
+  { cluster, name, namespace }: ClusterLocation,
   wanted: PolicySpec,
-): Built<V1NetworkPolicy> {
-  const [clients, monitoring] = [peers(wanted.clients), peers(wanted.monitoring)];
+): TypedKubeObject<V1NetworkPolicy> {
+  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
   const open = (ports: readonly number[], from?: readonly V1NetworkPolicyPeer[]) => ({
     ports: ports.map((port) => ({ protocol: "TCP", port })),
     ...(from && { from: [...from] }),
@@ -41,10 +41,10 @@ export function proxyPolicy(
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
     metadata: {
-      name: names.proxy(name),
+      name: resourceNames.proxy(name),
       namespace,
-      labels: clusterLabels(name, "network"),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, "network"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
@@ -55,27 +55,27 @@ export function proxyPolicy(
 }
 
 /** Selects the link and restore pods of replica clusters in the given namespaces. */
-function sitesOf(values: readonly string[]): V1NetworkPolicyPeer[] {
+function buildReplicaClusterPeers(values: readonly string[]): V1NetworkPolicyPeer[] {
   if (values.length === 0) return [];
   const named = {
     matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "In", values: [...values] }],
   };
   const podSelector = {
-    matchLabels: { [LABEL.managedBy]: MANAGER },
+    matchLabels: { [LABEL.managedBy]: MANAGER_NAME },
     matchExpressions: [{ key: LABEL.component, operator: "In", values: ["link", "restore"] }],
   };
   return [{ namespaceSelector: values.includes("*") ? {} : named, podSelector }];
 }
 
-export function networkPolicy(
-  { cluster, name, namespace }: ClusterPlace,
+export function buildInstanceNetworkPolicy(
+  { cluster, name, namespace }: ClusterLocation,
   wanted: PolicySpec,
-  admitted: readonly string[] = [],
-): Built<V1NetworkPolicy> {
-  const [clients, monitoring] = [peers(wanted.clients), peers(wanted.monitoring)];
+  allowedNamespaces: readonly string[] = [],
+): TypedKubeObject<V1NetworkPolicy> {
+  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
   const members: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.cluster]: name } } };
   // Backup Jobs and the other pods that Porpoise runs in this namespace.
-  const helpers: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER } } };
+  const helpers: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME } } };
   const open = (port: number, from?: readonly V1NetworkPolicyPeer[]): V1NetworkPolicyIngressRule => ({
     ports: [{ protocol: "TCP", port }],
     ...(from && { from: [...from] }),
@@ -84,20 +84,20 @@ export function networkPolicy(
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
     metadata: {
-      name: names.networkPolicy(name),
+      name: resourceNames.networkPolicy(name),
       namespace,
-      labels: clusterLabels(name, "network"),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, "network"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "instance" } },
       policyTypes: ["Ingress"],
       ingress: [
         open(MYSQL_PORT, clients && [members, helpers, ...clients]),
-        open(AGENT_PORT, [members, controller]),
-        open(HEALTH_PORT, monitoring && [members, controller, ...monitoring]),
+        open(AGENT_PORT, [members, controllerPeer]),
+        open(AGENT_HEALTH_PORT, monitoring && [members, controllerPeer, ...monitoring]),
         // Members connect to each other on this port when the MySQL port serves an external certificate.
-        open(ADMIN_PORT, [members, helpers, ...sitesOf(admitted)]),
+        open(MYSQL_ADMIN_PORT, [members, helpers, ...buildReplicaClusterPeers(allowedNamespaces)]),
       ],
     },
   };

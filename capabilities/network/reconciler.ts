@@ -1,15 +1,15 @@
 /**
  * The reconciler for `spec.networkPolicy`, which is opt-in (docs/adr/0013-network-policies-are-asked-for.md).
  */
-import { admittedBy } from "../../api/kinds/allowedNamespaces";
-import { names } from "../../api/kinds/names";
-import { KEEP } from "../../api/kinds/rights";
+import { listAllowedNamespaces } from "../../api/kinds/allowedNamespaces";
+import { resourceNames } from "../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
 import type { Reconciler } from "../run/reconciler";
-import { placeOf, type Context } from "../run/context";
-import { withForeign, type Observed } from "../run/observed";
-import { removeOwn } from "../run/ownObject";
-import { areThere } from "../run/proxies";
-import { networkPolicy, proxyPolicy } from "./policy";
+import { getClusterLocation, type ReconcileContext } from "../run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../run/observed";
+import { deleteOwnedObject } from "../run/ownObject";
+import { areProxiesEnabledOrPresent } from "../run/proxies";
+import { buildInstanceNetworkPolicy, buildProxyNetworkPolicy } from "./policy";
 
 export const networkPolicyReconciler: Reconciler = {
   name: "network",
@@ -17,23 +17,26 @@ export const networkPolicyReconciler: Reconciler = {
     {
       apiVersion: "networking.k8s.io/v1",
       kinds: ["NetworkPolicy"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "restricts connections to the pods of clusters with `spec.networkPolicy`",
     },
   ],
   reconcile,
 };
 
-async function reconcile(context: Context): Promise<Partial<Observed>> {
+async function reconcile(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { networkPolicy: wanted } = context.cluster.spec;
-  const place = placeOf(context);
+  const place = getClusterLocation(context);
   const isWanted = wanted !== undefined && wanted.enabled !== false;
-  const proxies = isWanted && (await areThere(context)) ? [proxyPolicy(place, wanted)] : [];
-  if (proxies.length === 0) await remove(context, names.proxy(context.name));
-  if (!isWanted) await remove(context, names.networkPolicy(context.name));
-  const policies = isWanted ? [networkPolicy(place, wanted, admittedBy(context.cluster)), ...proxies] : [];
-  return policies.length === 0 ? {} : withForeign(context, await context.applier.all(policies));
+  const proxies =
+    isWanted && (await areProxiesEnabledOrPresent(context)) ? [buildProxyNetworkPolicy(place, wanted)] : [];
+  if (proxies.length === 0) await deletePolicy(context, resourceNames.proxy(context.name));
+  if (!isWanted) await deletePolicy(context, resourceNames.networkPolicy(context.name));
+  const policies = isWanted
+    ? [buildInstanceNetworkPolicy(place, wanted, listAllowedNamespaces(context.cluster)), ...proxies]
+    : [];
+  return policies.length === 0 ? {} : appendNameConflicts(context, await context.applier.applyAll(policies));
 }
 
-const remove = (context: Context, name: string): Promise<void> =>
-  removeOwn(context, { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", name });
+const deletePolicy = (context: ReconcileContext, name: string): Promise<void> =>
+  deleteOwnedObject(context, { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", name });

@@ -1,26 +1,32 @@
 /** Tests a migration from an external server, from creation to promotion, through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { instanceHost } from "../../api/kinds/names";
-import { OUTSIDE_ID, type OutsideState } from "../../api/wire/outside";
-import type { SiteRequest, SiteStatus } from "../../api/wire/site";
+import { buildInstanceHostname } from "../../api/kinds/names";
+import { EXTERNAL_SERVER_ID, type ExternalServerState } from "../../api/wire/outside";
+import type { WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
 const replicaOf = {
   endpoints: [{ host: "second" }, { host: "first", port: 3307, weight: 90 }],
   secretName: "old",
 };
-const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: OUTSIDE_ID, isCurrent: true, lagMs: 4 };
-const OPEN: OutsideState = {
+const FOLLOWS: SiteReplicationStatus = {
+  phase: "follows",
+  epoch: 0,
+  writer: EXTERNAL_SERVER_ID,
+  isCurrent: true,
+  lagMs: 4,
+};
+const OPEN: ExternalServerState = {
   gtids: "",
   isWritable: true,
   isSealed: false,
   open: "first:3307 to take no more writes",
 };
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 function putSecret(): void {
   const data = { username: btoa("mover"), password: btoa("never shown") };
@@ -32,15 +38,15 @@ function putSecret(): void {
   } as KubeObject);
 }
 
-beforeEach(() => void (w = new PlayedOperations()));
+beforeEach(() => void (w = new OperationTestHarness()));
 
 test("creates no instance until a Job has copied the data, and mounts the Secret in the Job and the link", async () => {
-  w.kube.put(sample({ replicaOf }));
+  w.kube.put(buildSampleCluster({ replicaOf }));
   await w.run();
   expect(JSON.stringify(w.cluster().status)).toContain("Waiting for Secret old, which does not exist.");
   putSecret();
   await w.run();
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   const [job] = w.kube.all("Job");
   for (const object of [job, w.kube.find("Deployment retail/shop-link")]) {
     const { template } = (object as unknown as { spec: { template: KubeObject } }).spec;
@@ -64,30 +70,34 @@ test("creates no instance until a Job has copied the data, and mounts the Secret
     metadata: { ...claim.metadata, annotations: { [ANNOTATION.restored]: "outside" } },
   });
   await w.run();
-  w.kubernetes();
-  w.serve(["shop-0"], { ready: false, role: "replica" });
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(["shop-0"], { ready: false, role: "replica" });
   await w.run();
-  expect(w.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.[0]).toMatchObject({
+  expect(w.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.[0]).toMatchObject({
     restored: true,
-    site: { begins: true, clusterId: OUTSIDE_ID },
+    site: { begins: true, clusterId: EXTERNAL_SERVER_ID },
   });
 });
 
 describe("promote", () => {
-  let [asked, outside, status]: [SiteRequest[], OutsideState, SiteStatus] = [[], OPEN, FOLLOWS];
-  const site = (now: SiteStatus): void => {
+  let [requests, outside, status]: [WriterRoleRequest[], ExternalServerState, SiteReplicationStatus] = [
+    [],
+    OPEN,
+    FOLLOWS,
+  ];
+  const reportSiteStatus = (now: SiteReplicationStatus): void => {
     status = now;
     w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site: now });
   };
 
   beforeEach(async () => {
-    await w.ready();
+    await w.createReadyCluster();
     putSecret();
-    w.change({ ...w.cluster().spec, replicaOf });
-    [asked, outside] = [[], OPEN];
-    site(FOLLOWS);
+    w.applySpec({ ...w.cluster().spec, replicaOf });
+    [requests, outside] = [[], OPEN];
+    reportSiteStatus(FOLLOWS);
     w.agents.onSite = (_, request) => {
-      asked.push(request);
+      requests.push(request);
       return { status, gtids: "", missing: 0, outside };
     };
     await w.run();
@@ -95,10 +105,10 @@ describe("promote", () => {
 
   test("reports what it is waiting for, and succeeds when the cluster accepts writes", async () => {
     expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Following", source: "first:3307" });
-    w.ask("act", { type: "promote" });
+    w.createOperation("act", { type: "promote" });
     await w.run();
-    expect(w.waits("act")).toBe("Waiting for first:3307 to take no more writes.");
-    site({ phase: "writes", epoch: 1 });
+    expect(w.getProgressMessage("act")).toBe("Waiting for first:3307 to take no more writes.");
+    reportSiteStatus({ phase: "writes", epoch: 1 });
     await w.run();
     expect(w.status("act").phase).toBe("Succeeded");
     await w.run();
@@ -110,7 +120,7 @@ describe("promote", () => {
     ["Cancelled", () => w.cancel("act")],
     ["Failed", () => (w.nowMs += 2 * 3_600_000)],
   ])("becomes %s only after the primary confirms that it has not opened for writes", async (phase, end) => {
-    w.ask("act", { type: "promote", timeout: "1h" });
+    w.createOperation("act", { type: "promote", timeout: "1h" });
     await w.run();
     end();
     status = { phase: "writes", epoch: 1 };
@@ -118,7 +128,7 @@ describe("promote", () => {
     expect(w.status("act").phase).toBe("Running");
     status = FOLLOWS;
     await w.run();
-    expect(asked.at(-1)).toEqual({ do: "cutOver", forMs: 0 });
+    expect(requests.at(-1)).toEqual({ do: "cutOver", forMs: 0 });
     expect(w.status("act")).toMatchObject({
       phase,
       result: expect.stringContaining("make it writable again"),
@@ -127,19 +137,19 @@ describe("promote", () => {
 
   test("checkOnly reports blockers and changes nothing", async () => {
     outside = { ...OPEN, obstacles: [], notes: ["A note."] };
-    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    w.createOperation("act", { type: "promote", promote: { checkOnly: true } });
     await w.run();
     expect(w.status("act").result).toMatch(/^shop can be promoted\. .+ A note\.$/);
     outside = { ...OPEN, obstacles: ["binlog_format is MIXED."] };
-    w.ask("again", { type: "promote", promote: { checkOnly: true } });
+    w.createOperation("again", { type: "promote", promote: { checkOnly: true } });
     await w.run();
     expect(w.status("again")).toMatchObject({ phase: "Failed", result: "binlog_format is MIXED." });
-    expect(asked.map((request) => request.do)).toEqual(["ask", "await", "ask", "await"]);
+    expect(requests.map((request) => request.do)).toEqual(["ask", "await", "ask", "await"]);
   });
 
   const MISSING = "aaaaaaaa-0000-4000-8000-000000000001:7-9";
   const problem = "transaction 7 failed with error 1101";
-  const BROKEN: SiteStatus = {
+  const BROKEN: SiteReplicationStatus = {
     ...FOLLOWS,
     isCurrent: false,
     problem,
@@ -149,27 +159,27 @@ describe("promote", () => {
 
   test("the check fails when GTIDs are missing, even if the agent reports that it is current", async () => {
     outside = { ...OPEN, gtids: MISSING };
-    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    w.createOperation("act", { type: "promote", promote: { checkOnly: true } });
     await w.run();
     expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringContaining(MISSING) });
   });
 
   test("the check fails when no endpoint has reported its GTID set", async () => {
     outside = { ...OPEN, isWritable: false, open: "first:3307 to answer" };
-    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    w.createOperation("act", { type: "promote", promote: { checkOnly: true } });
     await w.run();
     expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringContaining("is unknown") });
   });
 
   test("an applier error sets the condition Stalled until it is resolved", async () => {
-    site(BROKEN);
+    reportSiteStatus(BROKEN);
     await w.run();
     expect(w.condition("Stalled")).toEqual({
       status: "True",
       reason: "Broken",
       message: expect.stringContaining(problem),
     });
-    site(FOLLOWS);
+    reportSiteStatus(FOLLOWS);
     await w.run();
     expect(w.condition("Stalled").status).toBe("False");
   });
@@ -177,12 +187,12 @@ describe("promote", () => {
   test.each([false, true])(
     "a forced promotion names what is missing (acceptDataLoss: %s)",
     async (acceptDataLoss) => {
-      site(BROKEN);
+      reportSiteStatus(BROKEN);
       outside = { ...OPEN, isWritable: false };
-      w.ask("act", { type: "promote", promote: { mode: "forced", acceptDataLoss } });
+      w.createOperation("act", { type: "promote", promote: { mode: "forced", acceptDataLoss } });
       await w.run();
       await w.run();
-      site({ phase: "writes", epoch: 1 });
+      reportSiteStatus({ phase: "writes", epoch: 1 });
       await w.run();
       expect(w.status("act")).toMatchObject({
         phase: acceptDataLoss ? "Succeeded" : "Failed",
@@ -195,16 +205,16 @@ describe("promote", () => {
 
   test("a forced promotion requires acceptDataLoss and a source that is not writable", async () => {
     const force = async (name: string, acceptDataLoss: boolean): Promise<string | undefined> => {
-      w.ask(name, { type: "promote", promote: { mode: "forced", acceptDataLoss } });
+      w.createOperation(name, { type: "promote", promote: { mode: "forced", acceptDataLoss } });
       await w.run();
       return w.status(name).result;
     };
     expect(await force("open", true)).toMatch(/is reachable and accepts writes/);
     outside = { ...OPEN, isWritable: false };
     expect(await force("asks", false)).toMatch(/Possible data loss/);
-    expect(asked.map((request) => request.do)).not.toContain("take");
+    expect(requests.map((request) => request.do)).not.toContain("take");
     await force("takes", true);
     await w.run();
-    expect(asked.at(-1)).toEqual({ do: "take", epoch: 1 });
+    expect(requests.at(-1)).toEqual({ do: "take", epoch: 1 });
   });
 });

@@ -3,193 +3,211 @@
  * primary detects this, applies the remaining transactions and opens for writes (agent/site/outside.ts). A
  * forced promotion does not wait, provided that the external server is not seen to be writable.
  */
-import { errorText } from "../../api/kinds/errorText";
-import { outsideName } from "../../api/kinds/outside";
-import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import { WANTED_MS, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
-import { formatCount } from "../../lib/formatCount";
-import { clusterRef, ownLeader } from "../run/otherCluster";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { formatExternalSourceName } from "../../api/kinds/outside";
+import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  recorded,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  PROMOTION_REQUEST_TTL_MS,
+  type WriterRoleResponse,
+  type WriterRoleRequest,
+} from "../../api/wire/site";
+import { formatCount } from "../../lib/formatCount";
+import { buildClusterRef, createOwnPrimaryClient } from "../run/otherCluster";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import { lossOf } from "./lostSite";
-import type { RecordStatus, StepNow } from "./record";
+import { describePossibleDataLoss } from "./lostSite";
+import type { OperationStatus, OperationStepState } from "./record";
 
-const CUT = "cut over";
+const CUTOVER_STEP = "cut over";
 /** How long a check waits for the transactions that the source had when the check began. */
 const CATCH_UP_MS = 5_000;
 /** The longest GTID set that is printed in full. */
-const GTIDS_SHOWN_MAX = 200;
+const MAX_GTID_TEXT_LENGTH = 200;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
-const step = (phase: StepNow["phase"], loss?: string): readonly StepNow[] => [
-  { name: CUT, phase, message: loss },
+const buildStep = (phase: OperationStepState["phase"], loss?: string): readonly OperationStepState[] => [
+  { name: CUTOVER_STEP, phase, message: loss },
 ];
 /**
  * The possible data loss of a forced promotion, which cannot be determined once the cluster accepts writes.
  */
-const recordedLoss = (situation: Situation): string | undefined => recorded(situation, CUT)?.message;
-const sourceOf = (situation: Situation): string => beforeOf(situation, "outside") ?? "";
-const takesWrites = ({ members }: Situation): boolean => members.leader?.site?.phase === "writes";
+const getRecordedLoss = (situation: OperationSituation): string | undefined =>
+  findRecordedStep(situation, CUTOVER_STEP)?.message;
+const getSourceName = (situation: OperationSituation): string =>
+  getPreOperationValue(situation, "outside") ?? "";
+const acceptsWrites = ({ members }: OperationSituation): boolean => members.leader?.site?.phase === "writes";
 
-export const isCutOver = ({ before }: RecordStatus): boolean => before?.["outside"] !== undefined;
+export const isMigrationCutover = ({ before }: OperationStatus): boolean => before?.["outside"] !== undefined;
 
-export const cutOver: Procedure<object, Effect> = {
+export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   begin({ cluster, members }) {
     if (members.leader?.site === undefined)
       return { waitsFor: "the initial copy to finish and a primary to be elected" };
-    return { steps: step("Pending"), before: { outside: outsideName(cluster.spec.replicaOf) } };
+    return {
+      steps: buildStep("Pending"),
+      before: { outside: formatExternalSourceName(cluster.spec.replicaOf) },
+    };
   },
   next(situation) {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
-    if (checkOnly === true) return { steps: step("Running"), effect: "check" };
-    if (takesWrites(situation)) return done(situation);
-    return { steps: step("Running", recordedLoss(situation)), effect: mode === "forced" ? "force" : "wait" };
+    if (checkOnly === true) return { steps: buildStep("Running"), effect: "check" };
+    if (acceptsWrites(situation)) return finishCutover(situation);
+    return {
+      steps: buildStep("Running", getRecordedLoss(situation)),
+      effect: mode === "forced" ? "force" : "wait",
+    };
   },
-  isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel: (situation) =>
-    takesWrites(situation) ? cutOver.next(situation) : { steps: step("Running"), effect: "stop" },
+    acceptsWrites(situation)
+      ? migrationCutoverProcedure.next(situation)
+      : { steps: buildStep("Running"), effect: "stop" },
   // The operation ends only after the primary is told to stop, because it may be opening for writes right
   // now.
   giveUp: () => ({ end: undefined, effect: "stop" }),
   async act(context, situation, effect) {
     if (effect === "finish")
-      return void (await context.kube.patch(clusterRef(context), { spec: { replicaOf: null } }));
+      return void (await context.kube.patch(buildClusterRef(context), { spec: { replicaOf: null } }));
     const { leader } = situation.members;
-    const own = leader && ownLeader(context, leader.name);
-    const unanswered = (why: string): Decision<Effect> =>
+    const primary = leader && createOwnPrimaryClient(context, leader.name);
+    const unanswered = (why: string): OperationDecision<Effect> =>
       effect === "stop"
-        ? { steps: step("Failed"), end: unsure(situation, why) }
-        : waits(why, recordedLoss(situation));
-    if (!own) return unanswered("this cluster to have a primary");
-    return carryOut(effect, { situation, order: (request) => own.order(request) }).catch((error: unknown) =>
-      unanswered(`the primary to accept the request: ${errorText(error)}`),
+        ? { steps: buildStep("Failed"), end: buildUnconfirmedOutcome(situation, why) }
+        : waitFor(why, getRecordedLoss(situation));
+    if (!primary) return unanswered("this cluster to have a primary");
+    return executeEffect(effect, { situation, order: (request) => primary.order(request) }).catch(
+      (error: unknown) => unanswered(`the primary to accept the request: ${getErrorMessage(error)}`),
     );
   },
 };
 
-const waits = (waitsFor: string, loss?: string): Decision<Effect> => ({
-  steps: step("Running", loss),
+const waitFor = (waitsFor: string, loss?: string): OperationDecision<Effect> => ({
+  steps: buildStep("Running", loss),
   waitsFor,
 });
 
-function done(situation: Situation): Decision<Effect> {
+function finishCutover(situation: OperationSituation): OperationDecision<Effect> {
   const { name } = situation.cluster.metadata;
-  const loss = recordedLoss(situation);
+  const loss = getRecordedLoss(situation);
   const lost = loss === undefined ? "" : ` Possible data loss: ${loss}`;
-  const end = succeeded(
-    `Promoted ${name}: it now accepts writes and no longer replicates from ${sourceOf(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).${lost}`,
+  const end = buildSucceededOutcome(
+    `Promoted ${name}: it now accepts writes and no longer replicates from ${getSourceName(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).${lost}`,
   );
-  return { steps: step("Succeeded", loss), effect: "finish", end };
+  return { steps: buildStep("Succeeded", loss), effect: "finish", end };
 }
 
-interface Acting {
-  readonly situation: Situation;
-  order(request: SiteRequest): Promise<SiteAnswer>;
+interface CutoverContext {
+  readonly situation: OperationSituation;
+  order(request: WriterRoleRequest): Promise<WriterRoleResponse>;
 }
 
-async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Promise<Decision<Effect>> {
-  const { situation, order } = acting;
-  if (effect === "check") return check(acting);
-  if (effect === "force") return force(acting);
+async function executeEffect(
+  effect: Exclude<Effect, "finish">,
+  cutover: CutoverContext,
+): Promise<OperationDecision<Effect>> {
+  const { situation, order } = cutover;
+  if (effect === "check") return checkReadiness(cutover);
+  if (effect === "force") return forceCutover(cutover);
   const { status, outside, missing } = await order({
     do: "cutOver",
-    forMs: effect === "wait" ? WANTED_MS : 0,
+    forMs: effect === "wait" ? PROMOTION_REQUEST_TTL_MS : 0,
   });
-  if (status.phase !== "follows") return waits("the primary to open for writes");
-  if (effect === "stop") return { steps: step("Skipped"), end: givenUp(situation) };
-  if (status.problem !== undefined) return waits(`replication to resume: ${status.problem}`);
-  if (outside?.open !== undefined) return waits(outside.open);
-  return waits(
+  if (status.phase !== "follows") return waitFor("the primary to open for writes");
+  if (effect === "stop") return { steps: buildStep("Skipped"), end: buildAbortedOutcome(situation) };
+  if (status.problem !== undefined) return waitFor(`replication to resume: ${status.problem}`);
+  if (outside?.open !== undefined) return waitFor(outside.open);
+  return waitFor(
     missing > 0
       ? `at least ${formatCount(missing, "remaining transaction")} to be applied`
-      : `${sourceOf(situation)} to stop committing transactions`,
+      : `${getSourceName(situation)} to stop committing transactions`,
   );
 }
 
-function givenUp(situation: Situation): Decision["end"] {
+function buildAbortedOutcome(situation: OperationSituation): OperationDecision["end"] {
   const { cancel, timeout } = situation.operation.spec;
-  const rest = `This cluster is still a replica. If you made ${sourceOf(situation)} read-only, make it writable again.`;
+  const outcome = `This cluster is still a replica. If you made ${getSourceName(situation)} read-only, make it writable again.`;
   return cancel === true
-    ? cancelled(`Cancelled. ${rest}`)
-    : failed(`Timed out after ${timeout}. ${rest}`, "TimedOut");
+    ? buildCancelledOutcome(`Cancelled. ${outcome}`)
+    : buildFailedOutcome(`Timed out after ${timeout}. ${outcome}`, "TimedOut");
 }
 
 /**
  * Ends the operation without the primary's confirmation, because a queued operation may be needed to restore
  * a primary.
  */
-const unsure = (situation: Situation, why: string): Decision["end"] =>
-  failed(
-    `The promotion was aborted while waiting for ${why}. Wait at least ${WANTED_MS / 1_000} s, and make ${sourceOf(situation)} writable again only if status.replicaOf.state is Following.`,
+const buildUnconfirmedOutcome = (situation: OperationSituation, why: string): OperationDecision["end"] =>
+  buildFailedOutcome(
+    `The promotion was aborted while waiting for ${why}. Wait at least ${PROMOTION_REQUEST_TTL_MS / 1_000} s, and make ${getSourceName(situation)} writable again only if status.replicaOf.state is Following.`,
   );
 
 /** Compares GTID sets, because one reading of the channel's state can look healthy when it is not. */
-async function check({ situation, order }: Acting): Promise<Decision<Effect>> {
+async function checkReadiness({ situation, order }: CutoverContext): Promise<OperationDecision<Effect>> {
   const { outside, status: before } = await order({ do: "ask", check: true });
   const { obstacles = [], notes = [], open, gtids = "" } = outside ?? {};
   const { status, gtids: executed } = await order({ do: "await", gtids, forMs: CATCH_UP_MS });
   const problem = status.problem ?? before.problem;
-  const all = [
+  const problems = [
     ...(problem === undefined ? [] : [`Replication is not running: ${problem}.`]),
     ...describeUnread(outside),
     ...describeMissing(gtids, executed),
     ...obstacles,
   ];
-  if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
-  const behind = `It has applied every transaction that ${sourceOf(situation)} had when the check began. To compare all rows with that server, run a verify operation.`;
+  if (problems.length > 0)
+    return { steps: buildStep("Skipped"), end: buildFailedOutcome(problems.join(" "), "Refused") };
+  const caughtUp = `It has applied every transaction that ${getSourceName(situation)} had when the check began. To compare all rows with that server, run a verify operation.`;
   const next = open === undefined ? [] : [`A promotion would wait for ${open}.`];
-  const result = [`${situation.cluster.metadata.name} can be promoted.`, behind, ...next, ...notes];
-  return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
+  const result = [`${situation.cluster.metadata.name} can be promoted.`, caughtUp, ...next, ...notes];
+  return { steps: buildStep("Skipped"), end: buildSucceededOutcome(result.join(" ")) };
 }
 
 /** When no endpoint answers, the source's GTID set is empty, and every cluster would seem to have reached it. */
-const describeUnread = (outside: SiteAnswer["outside"]): string[] =>
+const describeUnread = (outside: WriterRoleResponse["outside"]): string[] =>
   outside?.gtids === "" && !outside.isWritable && outside.open !== undefined
     ? [`The source's GTID set is unknown. A promotion would wait for ${outside.open}.`]
     : [];
 
 function describeMissing(source: string, executed: string): string[] {
-  const missing = subtractGtid(parseGtidSet(source), parseGtidSet(executed));
+  const missing = subtractGtidSet(parseGtidSet(source), parseGtidSet(executed));
   if (missing.size === 0) return [];
   const text = formatGtidSet(missing);
-  const shown = text.length > GTIDS_SHOWN_MAX ? `${text.slice(0, GTIDS_SHOWN_MAX)}…` : text;
+  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
   return [
-    `After ${CATCH_UP_MS / 1_000} s, this cluster is still missing at least ${formatCount(countGtid(missing), "transaction")} from the source (${shown}). Keep the source writable, and check again when the cluster has caught up.`,
+    `After ${CATCH_UP_MS / 1_000} s, this cluster is still missing at least ${formatCount(countGtids(missing), "transaction")} from the source (${shown}). Keep the source writable, and check again when the cluster has caught up.`,
   ];
 }
 
-async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
+async function forceCutover({ situation, order }: CutoverContext): Promise<OperationDecision<Effect>> {
   const { members, operation, cluster, now } = situation;
-  const source = sourceOf(situation);
-  const refused = (why: string): Decision<Effect> => ({
-    steps: step("Skipped"),
-    end: failed(why, "Refused"),
+  const source = getSourceName(situation);
+  const refused = (why: string): OperationDecision<Effect> => ({
+    steps: buildStep("Skipped"),
+    end: buildFailedOutcome(why, "Refused"),
   });
   const { status, outside, gtids } = await order({ do: "ask", check: false });
   if (status.phase !== "follows" || !members.leader)
-    return waits("the primary to open for writes", recordedLoss(situation));
+    return waitFor("the primary to open for writes", getRecordedLoss(situation));
   if (outside?.isWritable === true)
     return refused(
       `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
     );
   const site = { ...status, missingGtids: [status.missingGtids, outside?.gtids].join(",") };
-  const loss = lossOf({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
+  const loss = describePossibleDataLoss({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
   if (operation.spec.promote?.acceptDataLoss !== true) {
-    const how = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
-    return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${how}`);
+    const remedy = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
+    return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);
   }
-  if (recordedLoss(situation) === undefined) return waits("the possible data loss to be recorded", loss);
+  if (getRecordedLoss(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
   const taken = await order({ do: "take", epoch: status.epoch + 1 });
-  return waits(
+  return waitFor(
     taken.missing === 0
       ? "the primary to open for writes"
       : `the primary to apply ${formatCount(taken.missing, "received transaction")}`,

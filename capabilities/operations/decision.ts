@@ -1,16 +1,16 @@
 /** Defines the interface that each operation type implements, with its inputs and outputs. */
-import type { Cluster } from "../cluster/cluster";
-import type { Context } from "../run/context";
-import type { End, Operation, RecordStatus, StepNow } from "./record";
+import type { DefaultedCluster } from "../cluster/cluster";
+import type { ReconcileContext } from "../run/context";
+import type { OperationOutcome, DefaultedOperation, OperationStatus, OperationStepState } from "./record";
 import type { ObservedInstance } from "../cluster/instance";
-import type { Members } from "../cluster/members/members";
+import type { ClusterMembers } from "../cluster/members/members";
 
 /** The observed state that is available to every operation type. */
-export interface Situation {
-  readonly operation: Operation;
-  readonly cluster: Cluster;
+export interface OperationSituation {
+  readonly operation: DefaultedOperation;
+  readonly cluster: DefaultedCluster;
   readonly instances: readonly ObservedInstance[];
-  readonly members: Members;
+  readonly members: ClusterMembers;
   /** A membership change that has to finish first. */
   readonly busy?: string;
   /** The last disruptive action, if its effect has not been observed yet. */
@@ -18,8 +18,8 @@ export interface Situation {
   readonly now: Date;
 }
 
-export interface Decision<Effect = unknown> {
-  readonly steps: readonly StepNow[];
+export interface OperationDecision<Effect = unknown> {
+  readonly steps: readonly OperationStepState[];
   /** What the operation is waiting for. Absent while it is making progress. */
   readonly waitsFor?: string;
   /** Additions to `status.before`, which are stored before the effect is executed. */
@@ -27,7 +27,7 @@ export interface Decision<Effect = unknown> {
   /** The side effect to execute. Each operation type defines its own effects. */
   readonly effect?: Effect;
   /** Ends the operation after the effect has been executed. */
-  readonly end?: End;
+  readonly end?: OperationOutcome;
   /** The instances that the rolling restart has to restart. */
   readonly restart?: readonly string[];
   /** Agents from older releases have to be updated now. */
@@ -45,63 +45,77 @@ export interface Decision<Effect = unknown> {
  * `Facts` is the additional state that the type reads, and `Effect` describes its side effects. All methods
  * except `read` and `act` are pure.
  */
-export interface Procedure<Facts extends object = object, Effect = unknown> {
+export interface OperationProcedure<Facts extends object = object, Effect = unknown> {
   /** The operation also runs on a stopped cluster. Other operations fail when their cluster is stopped. */
   readonly alsoWhileStopped?: true;
   /** Reads the type-specific state. Called in every reconciliation. */
-  read?(context: Context, situation: Situation): Promise<Facts>;
+  read?(context: ReconcileContext, situation: OperationSituation): Promise<Facts>;
   /** Returns the steps and the initial state to record, or what the operation needs before it can start. */
-  begin(situation: Situation & Facts): Beginning;
+  begin(situation: OperationSituation & Facts): OperationStartDecision;
   /** Decides the next step. Called in every reconciliation. */
-  next(situation: Situation & Facts): Decision<Effect>;
+  next(situation: OperationSituation & Facts): OperationDecision<Effect>;
   /** Replaces `next` once the operation is cancelled. Finishes any partly completed step before it ends. */
-  cancel(situation: Situation & Facts): Decision<Effect>;
+  cancel(situation: OperationSituation & Facts): OperationDecision<Effect>;
   /**
    * Whether the stored status shows no partly completed step. Used to end an operation while its cluster is
    * not being reconciled.
    */
-  isWhole(record: RecordStatus): boolean;
+  canEndImmediately(record: OperationStatus): boolean;
   /** Cleans up after a timeout. `end` is the default outcome. */
-  giveUp?(situation: Situation & Facts, end: End): Partial<Decision<Effect>>;
+  giveUp?(situation: OperationSituation & Facts, end: OperationOutcome): Partial<OperationDecision<Effect>>;
   /**
    * Executes an effect. Effects must be idempotent, because a restarted controller cannot know whether they
    * ran. Returns a decision that replaces the previous one, or undefined to keep it.
    */
-  act?(context: Context, situation: Situation & Facts, effect: Effect): Promise<Decision<Effect> | undefined>;
+  act?(
+    context: ReconcileContext,
+    situation: OperationSituation & Facts,
+    effect: Effect,
+  ): Promise<OperationDecision<Effect> | undefined>;
 }
 
-export type Procedures = Readonly<Partial<Record<string, Procedure>>>;
+export type ProceduresByOperationType = Readonly<Partial<Record<string, OperationProcedure>>>;
 
-export type Beginning =
+export type OperationStartDecision =
   | { readonly waitsFor: string }
-  | { readonly steps: readonly StepNow[]; readonly before: Readonly<Record<string, string>> };
+  | { readonly steps: readonly OperationStepState[]; readonly before: Readonly<Record<string, string>> };
 
-export const failed = (result: string, why: End["why"] = "Error"): End => ({ phase: "Failed", why, result });
-export const succeeded = (result: string): End => ({ phase: "Succeeded", result });
-export const cancelled = (result: string): End => ({ phase: "Cancelled", why: "Cancelled", result });
+export const buildFailedOutcome = (
+  result: string,
+  why: OperationOutcome["why"] = "Error",
+): OperationOutcome => ({ phase: "Failed", why, result });
+export const buildSucceededOutcome = (result: string): OperationOutcome => ({ phase: "Succeeded", result });
+export const buildCancelledOutcome = (result: string): OperationOutcome => ({
+  phase: "Cancelled",
+  why: "Cancelled",
+  result,
+});
 
-export const CANCELLED_BEFORE_START = cancelled("Cancelled before the operation started.");
+export const CANCELLED_BEFORE_START = buildCancelledOutcome("Cancelled before the operation started.");
 
-export function buildTimeoutOutcome({ spec, status }: Operation, waitsFor: string | undefined): End {
+export function buildTimeoutOutcome(
+  { spec, status }: DefaultedOperation,
+  waitsFor: string | undefined,
+): OperationOutcome {
   const cause = waitsFor === undefined ? "" : ` while waiting for ${waitsFor}`;
   const note = status?.phase === "Running" ? "" : " The operation never started.";
-  return failed(`Timed out after ${spec.timeout}${cause}.${note}`, "TimedOut");
+  return buildFailedOutcome(`Timed out after ${spec.timeout}${cause}.${note}`, "TimedOut");
 }
 
 /** Returns a value from `status.before`, which records the state before the operation. */
-export function beforeOf({ operation }: Situation, key: string): string | undefined {
+export function getPreOperationValue({ operation }: OperationSituation, key: string): string | undefined {
   return operation.status?.before?.[key];
 }
 
-export function recorded({ operation }: Situation, name: string) {
+export function findRecordedStep({ operation }: OperationSituation, name: string) {
   return operation.status?.steps?.find((step) => step.name === name);
 }
 
 /** Returns a `waitsFor` phrase for an instance that is not ready, or undefined if it is ready. */
-export function lacks(
+export function describeReadinessWait(
   instance: ObservedInstance,
-  { members }: Pick<Situation, "members">,
+  { members }: Pick<OperationSituation, "members">,
 ): string | undefined {
-  const why = members.lacks(instance);
+  const why = members.findHealthProblem(instance);
   return why && `${instance.name} to become ready (${why})`;
 }

@@ -2,22 +2,29 @@
  * Failover while the cluster has quorum. The members elect a primary automatically. If `failover.auto` is
  * false, the operation sets it to true for the duration of the election.
  */
-import { refOf } from "../../kube/objects";
-import { inTerm } from "../cluster/members/leadership";
-import type { Context } from "../run/context";
-import { beforeOf, cancelled, succeeded, type Decision, type Procedure, type Situation } from "./decision";
+import { toObjectRef } from "../../kube/objects";
+import { formatTermPhrase } from "../cluster/members/leadership";
+import type { ReconcileContext } from "../run/context";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
 
-export const ELECT = "elect a primary";
-const AUTO = "failover.auto";
+export const ELECT_PRIMARY_STEP = "elect a primary";
+const AUTO_FAILOVER_KEY = "failover.auto";
 
-interface SetAuto {
+interface SetAutoFailover {
   readonly auto: boolean;
 }
 
-export const electAgain: Procedure<object, SetAuto> = {
+export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
   begin: ({ cluster }) => ({
-    steps: [{ name: ELECT, phase: "Pending" }],
-    before: { [AUTO]: String(cluster.spec.failover.auto) },
+    steps: [{ name: ELECT_PRIMARY_STEP, phase: "Pending" }],
+    before: { [AUTO_FAILOVER_KEY]: String(cluster.spec.failover.auto) },
   }),
   next(situation) {
     const { cluster, members, operation } = situation;
@@ -29,35 +36,45 @@ export const electAgain: Procedure<object, SetAuto> = {
         cluster.spec.topology === "async"
           ? "commits that it had not received are lost, because replication is asynchronous"
           : "no acknowledged commits were lost";
-      const result = `${writer.name} is the primary ${inTerm(writer)}; ${loss}.`;
-      const end = succeeded(writer.name === to ? result : `${result} ${hint}`);
-      return { steps: [{ name: ELECT, phase: "Succeeded" }], end, ...asBefore(situation) };
+      const result = `${writer.name} is the primary ${formatTermPhrase(writer)}; ${loss}.`;
+      const end = buildSucceededOutcome(writer.name === to ? result : `${result} ${hint}`);
+      return {
+        steps: [{ name: ELECT_PRIMARY_STEP, phase: "Succeeded" }],
+        end,
+        ...restoreAutoFailover(situation),
+      };
     }
-    const steps = [{ name: ELECT, phase: "Running" }] as const;
+    const steps = [{ name: ELECT_PRIMARY_STEP, phase: "Running" }] as const;
     if (!cluster.spec.failover.auto) return { steps, effect: { auto: true } };
     return { steps, waitsFor: "the members to elect a primary" };
   },
-  isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    const decision = electAgain.next(situation);
+    const decision = electionProcedure.next(situation);
     if (decision.end) return decision;
     return {
       steps: decision.steps,
-      end: cancelled("Cancelled. The cluster still has no primary."),
-      ...asBefore(situation),
+      end: buildCancelledOutcome("Cancelled. The cluster still has no primary."),
+      ...restoreAutoFailover(situation),
     };
   },
-  giveUp: asBefore,
-  act: setAuto,
+  giveUp: restoreAutoFailover,
+  act: setAutoFailover,
 };
 
-function asBefore(situation: Situation): Pick<Decision<SetAuto>, "effect"> {
-  const auto = beforeOf(situation, AUTO) !== "false";
+function restoreAutoFailover(
+  situation: OperationSituation,
+): Pick<OperationDecision<SetAutoFailover>, "effect"> {
+  const auto = getPreOperationValue(situation, AUTO_FAILOVER_KEY) !== "false";
   return situation.cluster.spec.failover.auto === auto ? {} : { effect: { auto } };
 }
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
-async function setAuto({ kube, cluster }: Context, _: Situation, { auto }: SetAuto): Promise<undefined> {
+async function setAutoFailover(
+  { kube, cluster }: ReconcileContext,
+  _: OperationSituation,
+  { auto }: SetAutoFailover,
+): Promise<undefined> {
   const { resourceVersion } = cluster.metadata;
-  await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec: { failover: { auto } } });
+  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { failover: { auto } } });
 }

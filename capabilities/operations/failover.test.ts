@@ -1,28 +1,28 @@
 /** Tests the failover operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
 const LOSS = "Commits that only shop-0, shop-2 hold.";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready({ failover: { auto: false } });
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ failover: { auto: false } });
 });
 
-const ask = (more: object = {}, act: object = {}): void =>
-  w.ask("help", { type: "failover", failover: { to: "shop-1", ...more }, ...act });
+const requestFailover = (more: object = {}, act: object = {}): void =>
+  w.createOperation("help", { type: "failover", failover: { to: "shop-1", ...more }, ...act });
 
 /** Leaves only these members responding, with no primary. */
-function remain(...names: readonly string[]): void {
+function keepOnlyMembers(...names: readonly string[]): void {
   for (const [name, member] of w.agents.members)
     if (names.includes(name)) w.agents.members.set(name, { ...member, role: "replica", quorum: undefined });
     else w.agents.members.delete(name);
 }
 
 function loseMajority(): void {
-  remain("shop-1");
+  keepOnlyMembers("shop-1");
   w.agents.recoverable = { mayBeLost: LOSS };
   w.agents.onRecover = (name) => {
     const member = w.agents.members.get(name)!;
@@ -35,33 +35,33 @@ function loseMajority(): void {
 }
 
 /** Needs several reconciliations, because the controller first adopts the new cluster ID. */
-async function untilOver(): Promise<void> {
+async function runUntilFinished(): Promise<void> {
   for (let run = 0; run < 5 && w.status("help").phase === "Running"; run += 1) await w.run();
 }
 
-const done = (): string[] => w.agents.asked.filter((one) => one.startsWith("recover"));
+const listRecoveryRequests = (): string[] => w.agents.asked.filter((one) => one.startsWith("recover"));
 
 test("quorum recovery without acceptDataLoss reports the possible loss and changes nothing", async () => {
   loseMajority();
-  ask();
+  requestFailover();
   await w.run();
   await w.run();
   expect(w.status("help")).toMatchObject({
     phase: "Failed",
     result: `Quorum can be recovered from shop-1. Possible data loss: ${LOSS} Bring a missing member back, or retry with acceptDataLoss: true.`,
   });
-  expect(done()).toEqual([]);
+  expect(listRecoveryRequests()).toEqual([]);
 });
 
 test("quorum recovery records the possible loss before it forms a single-member cluster", async () => {
   loseMajority();
-  ask({ acceptDataLoss: true });
+  requestFailover({ acceptDataLoss: true });
   await w.run();
   expect(w.status("help").steps?.[0]).toMatchObject({ phase: "Succeeded", message: LOSS });
-  expect(done()).toEqual([]);
+  expect(listRecoveryRequests()).toEqual([]);
   await w.run();
-  expect(done()).toEqual(["recover shop-1 t0ken"]);
-  await untilOver();
+  expect(listRecoveryRequests()).toEqual(["recover shop-1 t0ken"]);
+  await runUntilFinished();
   expect(w.status("help")).toMatchObject({
     phase: "Succeeded",
     result: `Recovered from quorum loss: shop-1 is the primary, with the new cluster ID another. The other instances will clone its data. Possible data loss: ${LOSS}`,
@@ -71,22 +71,22 @@ test("quorum recovery records the possible loss before it forms a single-member 
 
 test("quorum recovery records the possible loss again if it has changed", async () => {
   loseMajority();
-  ask({ acceptDataLoss: true });
+  requestFailover({ acceptDataLoss: true });
   await w.run();
   w.agents.recoverable = { mayBeLost: "Even more." };
   await w.run();
-  expect(done()).toEqual([]);
+  expect(listRecoveryRequests()).toEqual([]);
   expect(w.status("help").steps?.[0]?.message).toBe("Even more.");
   await w.run();
-  expect(done()).toHaveLength(1);
+  expect(listRecoveryRequests()).toHaveLength(1);
 });
 
 test("a rejected quorum recovery is retried for three minutes and then fails", async () => {
   loseMajority();
   w.agents.recoverable = { refused: "shop-0 holds transactions that shop-1 lacks: recover there" };
-  ask({ acceptDataLoss: true });
+  requestFailover({ acceptDataLoss: true });
   await w.run();
-  expect(w.waits("help")).toMatch(
+  expect(w.getProgressMessage("help")).toMatch(
     /^Waiting for shop-1 to accept the quorum recovery: shop-0 holds transactions/,
   );
   w.nowMs += 200_000;
@@ -98,7 +98,7 @@ test("a rejected quorum recovery is retried for three minutes and then fails", a
 
 test("quorum recovery is not repeated when the controller restarts right after it", async () => {
   loseMajority();
-  ask({ acceptDataLoss: true });
+  requestFailover({ acceptDataLoss: true });
   await w.run();
   const { onRecover } = w.agents;
   w.agents.onRecover = (name) => {
@@ -106,21 +106,21 @@ test("quorum recovery is not repeated when the controller restarts right after i
     throw new Error("no answer in time");
   };
   await w.run();
-  w.startAnew();
+  w.restartController();
   await w.sweep();
-  await untilOver();
-  expect(done()).toHaveLength(1);
+  await runUntilFinished();
+  expect(listRecoveryRequests()).toHaveLength(1);
   expect(w.status("help").phase).toBe("Succeeded");
 });
 
 test("with quorum, failover enables failover.auto for the election and then restores it", async () => {
-  remain("shop-1", "shop-2");
-  ask();
+  keepOnlyMembers("shop-1", "shop-2");
+  requestFailover();
   await w.run();
   expect(w.cluster().spec.failover?.auto).toBe(true);
   await w.run();
-  expect(w.waits("help")).toBe("Waiting for the members to elect a primary.");
-  w.lead("shop-2", 2);
+  expect(w.getProgressMessage("help")).toBe("Waiting for the members to elect a primary.");
+  w.electPrimary("shop-2", 2);
   await w.run();
   expect(w.status("help").result).toBe(
     "shop-2 is the primary in term 2; no acknowledged commits were lost. To make shop-1 the primary, run: kubectl porpoise switchover shop --to=shop-1",

@@ -3,24 +3,27 @@
  * loss, one surviving member forms a new cluster (quorumRecovery.ts). The choice is made once, when the
  * operation starts.
  */
-import type { Procedure, Situation } from "./decision";
-import { ELECT, electAgain } from "./electAgain";
-import { goOnAlone } from "./goOnAlone";
+import type { OperationProcedure, OperationSituation } from "./decision";
+import { ELECT_PRIMARY_STEP, electionProcedure } from "./electAgain";
+import { quorumRecoveryProcedure } from "./goOnAlone";
 
-const isElection = ({ steps = [] }: NonNullable<Situation["operation"]["status"]>): boolean =>
-  steps.some(({ name }) => name === ELECT);
+const isElection = ({ steps = [] }: NonNullable<OperationSituation["operation"]["status"]>): boolean =>
+  steps.some(({ name }) => name === ELECT_PRIMARY_STEP);
 
-const of = ({ operation, members: { quorum } }: Situation): Procedure => {
+const selectProcedure = ({ operation, members: { quorum } }: OperationSituation): OperationProcedure => {
   const { status } = operation;
-  const isBegun = status?.phase === "Running";
-  return (isBegun ? isElection(status) : quorum.alive >= quorum.needed) ? electAgain : goOnAlone;
+  const hasStarted = status?.phase === "Running";
+  return (hasStarted ? isElection(status) : quorum.alive >= quorum.needed)
+    ? electionProcedure
+    : quorumRecoveryProcedure;
 };
 
-export const failover: Procedure = {
-  begin: (situation) => of(situation).begin(situation),
-  next: (situation) => of(situation).next(situation),
-  isWhole: (record) => (isElection(record) ? electAgain : goOnAlone).isWhole(record),
-  cancel: (situation) => of(situation).cancel(situation),
-  giveUp: (situation, end) => of(situation).giveUp?.(situation, end) ?? {},
-  act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),
+export const failoverProcedure: OperationProcedure = {
+  begin: (situation) => selectProcedure(situation).begin(situation),
+  next: (situation) => selectProcedure(situation).next(situation),
+  canEndImmediately: (record) =>
+    (isElection(record) ? electionProcedure : quorumRecoveryProcedure).canEndImmediately(record),
+  cancel: (situation) => selectProcedure(situation).cancel(situation),
+  giveUp: (situation, end) => selectProcedure(situation).giveUp?.(situation, end) ?? {},
+  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
 };

@@ -1,73 +1,80 @@
 /** Tests the fence and unfence operations through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { instanceHost } from "../../api/kinds/names";
-import { fencesOf } from "../../api/kinds/fences";
+import { buildInstanceHostname } from "../../api/kinds/names";
+import { readFencedInstances } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 /** By default, simulates agents that support fencing. */
-function serve(names: readonly string[] = VOTERS, others: Partial<MemberStatus> = { fences: true }): void {
-  w.serve(names);
+function serve(
+  names: readonly string[] = SAMPLE_VOTER_NAMES,
+  others: Partial<MemberStatus> = { fences: true },
+): void {
+  w.simulateHealthyMembers(names);
   for (const [name, member] of w.agents.members) w.agents.members.set(name, { ...member, ...others });
 }
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
   serve();
 });
 
-const ask = (name: string, type: "fence" | "unfence", instances: string[], more: object = {}): void =>
-  w.ask(name, { type, [type]: { instances }, ...more });
-const fenced = (): string[] => Object.keys(fencesOf(w.cluster()));
-const told = (instance: string) =>
-  w.agents.intents.get(instanceHost("shop", instance, "retail"))?.at(-1)?.fenced;
+const requestOperation = (
+  name: string,
+  type: "fence" | "unfence",
+  instances: string[],
+  more: object = {},
+): void => w.createOperation(name, { type, [type]: { instances }, ...more });
+const fenced = (): string[] => Object.keys(readFencedInstances(w.cluster()));
+const readSentFences = (instance: string) =>
+  w.agents.intents.get(buildInstanceHostname("shop", instance, "retail"))?.at(-1)?.fenced;
 
 /** Simulates the agent stopping mysqld. */
-function goOff(name: string): void {
-  const [fence] = told(name) ?? [];
+function confirmFence(name: string): void {
+  const [fence] = readSentFences(name) ?? [];
   const off = { ready: false, mysqld: "down", role: "unknown", phase: "is fenced", fenced: fence } as const;
   w.agents.members.set(name, { ...w.agents.members.get(name)!, ...off });
 }
 
 test("fence stops mysqld and records the requester, and unfence starts it again", async () => {
-  ask("off", "fence", ["shop-2"]);
+  requestOperation("off", "fence", ["shop-2"]);
   await w.run();
-  expect(fencesOf(w.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
+  expect(readFencedInstances(w.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
   await w.run();
-  expect(told("shop-2")).toMatchObject([{ name: "shop-2", by: "MySQLOperation off" }]);
-  expect(w.waits("off")).toBe("Waiting for shop-2 to stop its mysqld.");
-  goOff("shop-2");
+  expect(readSentFences("shop-2")).toMatchObject([{ name: "shop-2", by: "MySQLOperation off" }]);
+  expect(w.getProgressMessage("off")).toBe("Waiting for shop-2 to stop its mysqld.");
+  confirmFence("shop-2");
   await w.run();
   expect(w.status("off").result).toBe(
     "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
   );
   expect(w.condition("Replicating").message).toBe("Not all members are ready. shop-2: is fenced.");
 
-  ask("on", "unfence", ["shop-2"]);
+  requestOperation("on", "unfence", ["shop-2"]);
   await w.run();
   expect(fenced()).toEqual([]);
   await w.run();
-  expect(told("shop-2")).toBeUndefined();
-  expect(w.waits("on")).toBe("Waiting for shop-2 to become ready (is fenced).");
+  expect(readSentFences("shop-2")).toBeUndefined();
+  expect(w.getProgressMessage("on")).toBe("Waiting for shop-2 to become ready (is fenced).");
   serve();
   await w.run();
   expect(w.status("on").result).toBe("shop-2 is ready again.");
 });
 
 test("no pod is restarted while an instance is being fenced", async () => {
-  w.change({ config: { innodb_page_cleaners: 2 } });
-  ask("off", "fence", ["shop-2"]);
+  w.applySpec({ config: { innodb_page_cleaners: 2 } });
+  requestOperation("off", "fence", ["shop-2"]);
   serve();
   await w.run();
   expect(fenced()).toEqual(["shop-2"]);
   await w.run();
   await w.run();
-  expect(w.deleted("Pod")).toEqual([]);
+  expect(w.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test.each([
@@ -79,8 +86,8 @@ test.each([
   },
   { name: "an instance with an older agent", instance: "shop-1", others: {}, result: /older release/ },
 ])("does not fence $name, even with force", async ({ instance, others, result }) => {
-  serve(VOTERS, { fences: undefined, ...others });
-  ask("off", "fence", [instance], { force: true });
+  serve(SAMPLE_VOTER_NAMES, { fences: undefined, ...others });
+  requestOperation("off", "fence", [instance], { force: true });
   await w.run();
   await w.run();
   expect(w.status("off")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
@@ -88,30 +95,32 @@ test.each([
 });
 
 test("does not fence an instance that is needed for quorum, unless forced", async () => {
-  ask("off", "fence", ["shop-1", "shop-2"]);
+  requestOperation("off", "fence", ["shop-1", "shop-2"]);
   await w.run();
   await w.run();
-  goOff("shop-1");
+  confirmFence("shop-1");
   const leader = w.agents.members.get("shop-0")!;
   w.agents.members.set("shop-0", { ...leader, quorum: { voters: 3, needed: 2, alive: 2 } });
   await w.run();
   await w.run();
-  expect(w.waits("off")).toBe("Waiting for enough healthy voters to keep quorum without shop-2.");
+  expect(w.getProgressMessage("off")).toBe(
+    "Waiting for enough healthy voters to keep quorum without shop-2.",
+  );
   expect(fenced()).toEqual(["shop-1"]);
   w.cancel("off");
   await w.run();
   expect(w.status("off").result).toBe(
     "Cancelled after fencing 1 of 2 instances. Fenced instances stay fenced.",
   );
-  ask("force", "fence", ["shop-2"], { force: true });
+  requestOperation("force", "fence", ["shop-2"], { force: true });
   await w.run();
   expect(fenced()).toEqual(["shop-1", "shop-2"]);
 });
 
 test("withdraws the fence if the instance becomes the primary first", async () => {
-  ask("off", "fence", ["shop-2"]);
+  requestOperation("off", "fence", ["shop-2"]);
   await w.run();
-  w.lead("shop-2", 2);
+  w.electPrimary("shop-2", 2);
   await w.run();
   expect(w.status("off").result).toBe(
     "shop-2 cannot be fenced because it is the primary. Switch over first.",
@@ -120,7 +129,7 @@ test("withdraws the fence if the instance becomes the primary first", async () =
 });
 
 test("withdraws the fence if the operation times out before mysqld stops", async () => {
-  ask("off", "fence", ["shop-2"], { timeout: "5m" });
+  requestOperation("off", "fence", ["shop-2"], { timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
   await w.run();

@@ -3,101 +3,110 @@
  * listed in a cluster annotation (api/kinds/fences.ts), which reaches the agents in the intent. Instances are
  * fenced one at a time, and only while the others keep quorum. The primary is never fenced.
  */
-import { fencesOf, formatFences, type Fences } from "../../api/kinds/fences";
+import { readFencedInstances, formatFenceAnnotation, type FencesByInstance } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { refOf } from "../../kube/objects";
-import { rfc3339 } from "../../kube/time";
+import { toObjectRef } from "../../kube/objects";
+import { formatRfc3339 } from "../../kube/time";
 import { formatCount } from "../../lib/formatCount";
 import type { ObservedInstance } from "../cluster/instance";
-import type { Context } from "../run/context";
+import type { ReconcileContext } from "../run/context";
 import {
-  cancelled,
-  failed,
-  lacks,
-  recorded,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  describeReadinessWait,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import type { End, StepNow } from "./record";
+import type { OperationOutcome, OperationStepState } from "./record";
 
 interface WriteFences {
   readonly do: "write";
-  readonly fences: Fences;
+  readonly fences: FencesByInstance;
 }
 
-const stepOf = (name: string): string => `fence ${name}`;
-const backOf = (name: string): string => `start ${name}`;
+const nameFenceStep = (name: string): string => `fence ${name}`;
+const nameUnfenceStep = (name: string): string => `start ${name}`;
 
-export const fence: Procedure<object, WriteFences> = {
-  begin: (situation) => ({ steps: pending(targets(situation).map(stepOf)), before: {} }),
-  next: nextFence,
-  isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase !== "Running"),
+export const fenceProcedure: OperationProcedure<object, WriteFences> = {
+  begin: (situation) => ({ steps: buildPendingSteps(listTargets(situation).map(nameFenceStep)), before: {} }),
+  next: decideFence,
+  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase !== "Running"),
   cancel(situation) {
-    const decision = nextFence(situation);
+    const decision = decideFence(situation);
     if (decision.end) return decision;
     const done = decision.steps.filter(({ phase }) => phase === "Succeeded").length;
-    const end = cancelled(
+    const end = buildCancelledOutcome(
       `Cancelled after fencing ${done} of ${formatCount(decision.steps.length, "instance")}. Fenced instances stay fenced.`,
     );
-    return { steps: decision.steps, end, ...takenBack(situation) };
+    return { steps: decision.steps, end, ...revertUnconfirmedFences(situation) };
   },
-  giveUp: takenBack,
+  giveUp: revertUnconfirmedFences,
   act: writeFences,
 };
 
-export const unfence: Procedure<object, WriteFences> = {
-  begin: (situation) => ({ steps: pending(targets(situation).map(backOf)), before: {} }),
-  next: nextUnfence,
-  isWhole: () => true, // An unfenced instance starts automatically.
+export const unfenceProcedure: OperationProcedure<object, WriteFences> = {
+  begin: (situation) => ({
+    steps: buildPendingSteps(listTargets(situation).map(nameUnfenceStep)),
+    before: {},
+  }),
+  next: decideUnfence,
+  canEndImmediately: () => true, // An unfenced instance starts automatically.
   cancel(situation) {
-    const decision = nextUnfence(situation);
+    const decision = decideUnfence(situation);
     if (decision.end) return decision;
-    const fences = Object.keys(fencesOf(situation.cluster)).join(", ");
-    return { steps: decision.steps, end: cancelled(`Cancelled. Fenced instances: ${fences || "none"}.`) };
+    const fences = Object.keys(readFencedInstances(situation.cluster)).join(", ");
+    return {
+      steps: decision.steps,
+      end: buildCancelledOutcome(`Cancelled. Fenced instances: ${fences || "none"}.`),
+    };
   },
   act: writeFences,
 };
 
-const pending = (names: readonly string[]): readonly StepNow[] =>
+const buildPendingSteps = (names: readonly string[]): readonly OperationStepState[] =>
   names.map((name) => ({ name, phase: "Pending" }));
 
-const targets = ({ operation }: Situation): readonly string[] =>
+const listTargets = ({ operation }: OperationSituation): readonly string[] =>
   (operation.spec.fence ?? operation.spec.unfence)?.instances ?? [];
 
-const find = ({ members }: Situation, name: string): ObservedInstance | undefined =>
+const findInstance = ({ members }: OperationSituation, name: string): ObservedInstance | undefined =>
   members.all.find((one) => one.name === name);
 
 /** An instance counts as done once it has been seen fenced, whatever its current state. */
-const isDone = (situation: Situation, name: string): boolean =>
-  recorded(situation, stepOf(name))?.phase === "Succeeded" ||
-  (fencesOf(situation.cluster)[name] !== undefined && find(situation, name)?.member?.fenced !== undefined);
+const hasBeenFenced = (situation: OperationSituation, name: string): boolean =>
+  findRecordedStep(situation, nameFenceStep(name))?.phase === "Succeeded" ||
+  (readFencedInstances(situation.cluster)[name] !== undefined &&
+    findInstance(situation, name)?.member?.fenced !== undefined);
 
-function nextFence(situation: Situation): Decision<WriteFences> {
-  const names = targets(situation);
-  const current = names.find((name) => !isDone(situation, name));
-  const steps = (running?: string): readonly StepNow[] =>
+function decideFence(situation: OperationSituation): OperationDecision<WriteFences> {
+  const names = listTargets(situation);
+  const current = names.find((name) => !hasBeenFenced(situation, name));
+  const steps = (running?: string): readonly OperationStepState[] =>
     names.map((name) => {
-      const phase = isDone(situation, name) ? "Succeeded" : name === running ? "Running" : "Pending";
-      return { name: stepOf(name), phase };
+      const phase = hasBeenFenced(situation, name) ? "Succeeded" : name === running ? "Running" : "Pending";
+      return { name: nameFenceStep(name), phase };
     });
   if (current === undefined) {
-    const back = `kubectl porpoise unfence ${names.join(" ")}`;
+    const unfenceCommand = `kubectl porpoise unfence ${names.join(" ")}`;
     return {
       steps: steps(),
-      end: succeeded(`Fenced ${names.join(", ")}: mysqld is stopped. To undo this, run: ${back}`),
+      end: buildSucceededOutcome(
+        `Fenced ${names.join(", ")}: mysqld is stopped. To undo this, run: ${unfenceCommand}`,
+      ),
     };
   }
-  const refused = refusal(situation, current);
-  if (refused) return { steps: steps(current), end: refused, ...takenBack(situation) };
-  if (fencesOf(situation.cluster)[current] !== undefined) {
+  const refused = findRejection(situation, current);
+  if (refused) return { steps: steps(current), end: refused, ...revertUnconfirmedFences(situation) };
+  if (readFencedInstances(situation.cluster)[current] !== undefined) {
     const waitsFor = `${current} to stop its mysqld`;
     return { steps: steps(current), waitsFor, settling: waitsFor };
   }
-  const waitsFor = obstacle(situation, current);
+  const waitsFor = findBlocker(situation, current);
   if (waitsFor !== undefined) return { steps: steps(), waitsFor };
-  const fences = { ...fencesOf(situation.cluster), [current]: fenceBy(situation) };
+  const fences = { ...readFencedInstances(situation.cluster), [current]: buildFence(situation) };
   return {
     steps: steps(current),
     effect: { do: "write", fences },
@@ -105,87 +114,103 @@ function nextFence(situation: Situation): Decision<WriteFences> {
   };
 }
 
-function fenceBy({ operation, now }: Situation): Fences[string] {
+function buildFence({ operation, now }: OperationSituation): FencesByInstance[string] {
   const { name, annotations } = operation.metadata;
-  return { by: annotations?.[ANNOTATION.requestedBy] ?? `MySQLOperation ${name}`, since: rfc3339(now) };
+  return { by: annotations?.[ANNOTATION.requestedBy] ?? `MySQLOperation ${name}`, since: formatRfc3339(now) };
 }
 
 /** Finds a problem that waiting would not resolve. */
-function refusal(situation: Situation, name: string): End | undefined {
-  const instance = find(situation, name);
+function findRejection(situation: OperationSituation, name: string): OperationOutcome | undefined {
+  const instance = findInstance(situation, name);
   const cluster = situation.cluster.metadata.name;
-  if (!instance) return failed(`${name} is not an instance of ${cluster}.`, "Refused");
+  if (!instance) return buildFailedOutcome(`${name} is not an instance of ${cluster}.`, "Refused");
   if (instance.kind === "witness")
-    return failed(`${name} cannot be fenced because it is a witness and runs no mysqld.`, "Refused");
+    return buildFailedOutcome(
+      `${name} cannot be fenced because it is a witness and runs no mysqld.`,
+      "Refused",
+    );
   if (situation.members.leader?.name === name)
-    return failed(`${name} cannot be fenced because it is the primary. Switch over first.`, "Refused");
+    return buildFailedOutcome(
+      `${name} cannot be fenced because it is the primary. Switch over first.`,
+      "Refused",
+    );
   if (instance.member === undefined || instance.member.fences) return undefined;
   const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
-  return failed(
+  return buildFailedOutcome(
     `The agent on ${name} is from an older release that does not support fencing. ${remedy}`,
     "Refused",
   );
 }
 
-function obstacle({ operation, members, busy, settling }: Situation, name: string): string | undefined {
+function findBlocker(
+  { operation, members, busy, settling }: OperationSituation,
+  name: string,
+): string | undefined {
   if (settling !== undefined) return settling;
   if (operation.spec.force) return undefined;
   if (busy !== undefined) return busy;
   if (!members.leader) return "a primary";
   const instance = members.all.find((one) => one.name === name);
-  return instance && members.mayLose(instance)
+  return instance && members.canTolerateLossOf(instance)
     ? undefined
     : `enough healthy voters to keep quorum without ${name}`;
 }
 
 /** Withdraws fences that were requested but have not taken effect. */
-function takenBack(situation: Situation): Pick<Decision<WriteFences>, "effect"> {
-  const now = fencesOf(situation.cluster);
-  const open = targets(situation).filter((name) => now[name] !== undefined && !isDone(situation, name));
-  return open.length === 0 ? {} : { effect: { do: "write", fences: without(now, open) } };
+function revertUnconfirmedFences(
+  situation: OperationSituation,
+): Pick<OperationDecision<WriteFences>, "effect"> {
+  const fences = readFencedInstances(situation.cluster);
+  const unconfirmed = listTargets(situation).filter(
+    (name) => fences[name] !== undefined && !hasBeenFenced(situation, name),
+  );
+  return unconfirmed.length === 0 ? {} : { effect: { do: "write", fences: omitFences(fences, unconfirmed) } };
 }
 
-const without = (fences: Fences, names: readonly string[]): Fences =>
+const omitFences = (fences: FencesByInstance, names: readonly string[]): FencesByInstance =>
   Object.fromEntries(Object.entries(fences).filter(([name]) => !names.includes(name)));
 
-function nextUnfence(situation: Situation): Decision<WriteFences> {
-  const names = targets(situation);
-  const now = fencesOf(situation.cluster);
-  if (names.some((name) => now[name] !== undefined)) {
-    const steps = names.map((name): StepNow => ({ name: backOf(name), phase: "Running" }));
-    return { steps, effect: { do: "write", fences: without(now, names) } };
+function decideUnfence(situation: OperationSituation): OperationDecision<WriteFences> {
+  const names = listTargets(situation);
+  const fences = readFencedInstances(situation.cluster);
+  if (names.some((name) => fences[name] !== undefined)) {
+    const steps = names.map((name): OperationStepState => ({
+      name: nameUnfenceStep(name),
+      phase: "Running",
+    }));
+    return { steps, effect: { do: "write", fences: omitFences(fences, names) } };
   }
-  const states = names.map((name) => ({ name, why: lacksOf(situation, name) }));
-  const steps = states.map(({ name, why }): StepNow => ({
-    name: backOf(name),
+  const states = names.map((name) => ({ name, why: describeUnfenceWait(situation, name) }));
+  const steps = states.map(({ name, why }): OperationStepState => ({
+    name: nameUnfenceStep(name),
     phase: why === undefined ? "Succeeded" : "Running",
   }));
   const waitsFor = states.find(({ why }) => why !== undefined)?.why;
   if (waitsFor !== undefined) return { steps, waitsFor };
-  const serving = names.filter((name) => find(situation, name) !== undefined);
-  const gone = names.filter((name) => !serving.includes(name));
+  const serving = names.filter((name) => findInstance(situation, name) !== undefined);
+  const removed = names.filter((name) => !serving.includes(name));
   const sentences = [
     ...(serving.length > 0
       ? [`${serving.join(", ")} ${serving.length === 1 ? "is" : "are"} ready again.`]
       : []),
-    ...(gone.length > 0 ? [`No longer in the cluster: ${gone.join(", ")}.`] : []),
+    ...(removed.length > 0 ? [`No longer in the cluster: ${removed.join(", ")}.`] : []),
   ];
-  return { steps, end: succeeded(sentences.join(" ")) };
+  return { steps, end: buildSucceededOutcome(sentences.join(" ")) };
 }
 
 /** The operation does not wait for an instance that has left the cluster. */
-function lacksOf(situation: Situation, name: string): string | undefined {
-  const instance = find(situation, name);
-  return instance && lacks(instance, situation);
+function describeUnfenceWait(situation: OperationSituation, name: string): string | undefined {
+  const instance = findInstance(situation, name);
+  return instance && describeReadinessWait(instance, situation);
 }
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function writeFences(
-  { kube, cluster }: Context,
-  _: Situation,
+  { kube, cluster }: ReconcileContext,
+  _: OperationSituation,
   { fences }: WriteFences,
 ): Promise<undefined> {
   const { resourceVersion } = cluster.metadata;
-  const annotations = { [ANNOTATION.fenced]: formatFences(fences) };
-  await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations } });
+  const annotations = { [ANNOTATION.fenced]: formatFenceAnnotation(fences) };
+  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations } });
 }

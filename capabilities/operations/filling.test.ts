@@ -1,19 +1,19 @@
 /** Tests a rebuild with `from: backup`, in which a Job restores the volume before the pod starts. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
-import { GOOD_RESULT, STORES } from "../../testkit/controller/playedBackups";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../testkit/controller/playedBackups";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 import type { StatefulSet } from "../../kube/objects";
-import { chooseBackup } from "./chooseBackup";
+import { chooseRebuildBackup } from "./chooseBackup";
 
 const UUID = "5e0c0000-0000-4000-8000-000000000001";
 const CLAIM = "PersistentVolumeClaim retail/data-shop-2-0";
-let w: PlayedOperations;
+let w: OperationTestHarness;
 let clusterId: string;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready({ backup: STORES });
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
   clusterId = w.cluster().status?.clusterId ?? "";
   const metadata = { name: "data-shop-2-0", namespace: "retail", uid: "old" };
   w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
@@ -22,7 +22,7 @@ beforeEach(async () => {
 
 function backup(name: string, status: object): MySQLBackup {
   const path = `${clusterId}/base/${name}`;
-  const good = { phase: "Succeeded", path, gtid: `${UUID}:1-2000`, store: STORES.stores?.[0] };
+  const good = { phase: "Succeeded", path, gtid: `${UUID}:1-2000`, store: SAMPLE_BACKUP_STORES.stores?.[0] };
   return {
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackup",
@@ -36,8 +36,8 @@ const set = () => w.kube.find<StatefulSet>("StatefulSet retail/shop-2")!;
 const jobName = () => w.jobs()[0]?.metadata.name ?? "none";
 
 /** Starts the rebuild and simulates Kubernetes deleting the pod and its old volume. */
-async function emptied(): Promise<void> {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+async function startRebuild(): Promise<void> {
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
   await w.run();
   expect(set().spec?.replicas).toBe(0);
   w.kube.objects.delete("Pod retail/shop-2-0");
@@ -46,8 +46,8 @@ async function emptied(): Promise<void> {
 }
 
 /** Simulates Kubernetes creating the missing objects and the primary adding the new member as a voter. */
-function joined(): void {
-  w.kubernetes();
+function joinNewMember(): void {
+  w.syncStatefulSets();
   const { metadata } = w.kube.find(CLAIM) ?? { metadata: { name: "data-shop-2-0", namespace: "retail" } };
   w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, uid: "new" } });
   const voters = ["shop-0.1", "shop-1.1", "shop-2.2"];
@@ -61,10 +61,10 @@ function joined(): void {
 }
 
 test("a rebuild from a backup starts the pod only after a Job has restored the new volume", async () => {
-  await emptied();
+  await startRebuild();
   expect(w.kube.find(CLAIM)?.metadata.annotations).toEqual({ "porpoise.dev/restored": "begun" });
   const [job] = w.jobs();
-  expect(w.configOf(job)).toMatchObject({ path: `${clusterId}/base/nightly`, joins: true });
+  expect(w.getJobConfig(job)).toMatchObject({ path: `${clusterId}/base/nightly`, joins: true });
   const volumes = job?.spec?.template.spec?.volumes ?? [];
   expect(volumes).toContainEqual({ name: "data", persistentVolumeClaim: { claimName: "data-shop-2-0" } });
   expect(job?.spec?.template.spec?.affinity).toEqual(set().spec?.template.spec?.affinity);
@@ -72,13 +72,13 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
   await w.run();
   expect(set().spec?.replicas).toBe(0);
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
-  expect(w.waits("act")).toMatch(/^Waiting for the volume of shop-2: Restoring s3:.*nightly/);
-  w.end(jobName(), GOOD_RESULT);
+  expect(w.getProgressMessage("act")).toMatch(/^Waiting for the volume of shop-2: Restoring s3:.*nightly/);
+  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
   await w.run();
   await w.run();
   expect(set().spec?.replicas).toBe(1);
   expect(w.jobs()).toEqual([]);
-  joined();
+  joinNewMember();
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
@@ -87,9 +87,9 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
 });
 
 test("a failed restore deletes the partial volume, emits an event and falls back to cloning", async () => {
-  await emptied();
+  await startRebuild();
   w.startJobs();
-  w.end(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
+  w.finishJob(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
   await w.run();
   expect(w.kube.find(CLAIM)).toBeUndefined();
   expect(w.events("CloneFailed")).toEqual([
@@ -97,13 +97,13 @@ test("a failed restore deletes the partial volume, emits an event and falls back
   ]);
   await w.run();
   expect(set().spec?.replicas).toBe(1);
-  joined();
+  joinNewMember();
   await w.run();
   expect(w.status("act").result).toBe("Rebuilt shop-2 by cloning another instance.");
 });
 
 test("falls back to cloning when the restore Job has not started after 15 minutes", async () => {
-  await emptied();
+  await startRebuild();
   const [job] = w.jobs();
   const creationTimestamp = new Date(w.nowMs).toISOString();
   w.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp } });
@@ -117,12 +117,12 @@ test("falls back to cloning when the restore Job has not started after 15 minute
 });
 
 test("finishes the restore and starts the pod even if the operation is deleted", async () => {
-  await emptied();
+  await startRebuild();
   w.kube.objects.delete("MySQLOperation retail/act");
-  w.startAnew();
+  w.restartController();
   await w.sweep();
   w.startJobs();
-  w.end(jobName(), GOOD_RESULT);
+  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
   await w.run();
   await w.run();
   expect(set().spec?.replicas).toBe(1);
@@ -131,7 +131,7 @@ test("finishes the restore and starts the pod even if the operation is deleted",
 test("keeps the volume when no backup is recent enough", async () => {
   const primary = w.agents.members.get("shop-0")!;
   w.agents.members.set("shop-0", { ...primary, purged: `${UUID}:1-2001` });
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -143,7 +143,7 @@ test("keeps the volume when no backup is recent enough", async () => {
 
 describe("chooseRebuildBackup", () => {
   const choose = (all: MySQLBackup[], purged?: string) =>
-    chooseBackup(all, { cluster: "shop", clusterId, ...(purged !== undefined && { purged }) });
+    chooseRebuildBackup(all, { cluster: "shop", clusterId, ...(purged !== undefined && { purged }) });
 
   test.each<[string, () => MySQLBackup[], string | undefined, object]>([
     [

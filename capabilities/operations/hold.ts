@@ -3,33 +3,48 @@
  * deleted or missing.
  */
 import { formatCount } from "../../lib/formatCount";
-import { writeRecord } from "../records/store";
-import { buildTimeoutOutcome, CANCELLED_BEFORE_START, cancelled, failed, type Procedures } from "./decision";
-import { close, keepQueued, openOperations, type OperationStore } from "./store";
-import { isTimedOut, withSteps, type Operation, type RecordStatus } from "./record";
+import { writeRecordStatus } from "../records/store";
+import {
+  buildTimeoutOutcome,
+  CANCELLED_BEFORE_START,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  type ProceduresByOperationType,
+} from "./decision";
+import { finishOperation, markOperationQueued, listUnfinishedOperations, type OperationStore } from "./store";
+import {
+  hasOperationTimedOut,
+  updateOperationSteps,
+  type DefaultedOperation,
+  type OperationStatus,
+} from "./record";
 
 /** A cluster's unfinished operations, with the procedures that decide whether each may end immediately. */
-export interface HeldOperations extends OperationStore {
-  readonly procedures: Procedures;
+export interface SuspendedOperationStore extends OperationStore {
+  readonly procedures: ProceduresByOperationType;
 }
 
 /** `blocker` follows "Waiting for", as in "cluster shop to be unpaused". Returns the number of operations found. */
-export async function holdOperations(store: HeldOperations, why: string): Promise<number> {
-  const open = await openOperations(store);
-  for (const operation of open) await holdOne(store, operation, why);
-  return open.length;
+export async function suspendOperations(store: SuspendedOperationStore, blocker: string): Promise<number> {
+  const unfinished = await listUnfinishedOperations(store);
+  for (const operation of unfinished) await suspendOperation(store, operation, blocker);
+  return unfinished.length;
 }
 
-async function holdOne(store: HeldOperations, operation: Operation, why: string): Promise<void> {
+async function suspendOperation(
+  store: SuspendedOperationStore,
+  operation: DefaultedOperation,
+  blocker: string,
+): Promise<void> {
   const { status, spec } = operation;
   if (status?.phase === "Running") {
-    await holdRunning(store, { ...operation, status }, why);
+    await suspendRunningOperation(store, { ...operation, status }, blocker);
   } else if (spec.cancel === true) {
-    await close(store, operation, CANCELLED_BEFORE_START);
-  } else if (isTimedOut(operation, store.now)) {
-    await close(store, operation, buildTimeoutOutcome(operation, why));
+    await finishOperation(store, operation, CANCELLED_BEFORE_START);
+  } else if (hasOperationTimedOut(operation, store.now)) {
+    await finishOperation(store, operation, buildTimeoutOutcome(operation, blocker));
   } else {
-    await keepQueued(store, operation, why);
+    await markOperationQueued(store, operation, blocker);
   }
 }
 
@@ -38,42 +53,53 @@ async function holdOne(store: HeldOperations, operation: Operation, why: string)
  * unexpectedly hours later. A partly completed step has to be finished first, which requires reconciling the
  * cluster.
  */
-async function holdRunning(
-  store: HeldOperations,
-  operation: Operation & { readonly status: RecordStatus },
-  why: string,
+async function suspendRunningOperation(
+  store: SuspendedOperationStore,
+  operation: DefaultedOperation & { readonly status: OperationStatus },
+  blocker: string,
 ): Promise<void> {
   const { status, spec } = operation;
   const { steps = [] } = status;
-  const isToEnd = spec.cancel === true || isTimedOut(operation, store.now);
-  const isWhole = store.procedures[spec.type]?.isWhole(status) === true;
-  if (!isToEnd || !isWhole) {
-    const waitsFor = isToEnd ? `${why}, so that a partly completed step can finish` : why;
-    await writeRecord(store, operation, withSteps(status, steps, { now: store.now, waitsFor }));
+  const shouldEnd = spec.cancel === true || hasOperationTimedOut(operation, store.now);
+  const canEnd = store.procedures[spec.type]?.canEndImmediately(status) === true;
+  if (!shouldEnd || !canEnd) {
+    const waitsFor = shouldEnd ? `${blocker}, so that a partly completed step can finish` : blocker;
+    await writeRecordStatus(
+      store,
+      operation,
+      updateOperationSteps(status, steps, { now: store.now, waitsFor }),
+    );
   } else if (spec.cancel === true) {
     const done = steps.filter(({ phase }) => phase === "Succeeded").length;
     const result = `Cancelled after completing ${done} of ${formatCount(steps.length, "step")}.`;
-    await close(store, operation, cancelled(result));
+    await finishOperation(store, operation, buildCancelledOutcome(result));
   } else {
-    await close(store, operation, buildTimeoutOutcome(operation, why));
+    await finishOperation(store, operation, buildTimeoutOutcome(operation, blocker));
   }
 }
 
 /** Called when the cluster is being deleted. */
-export async function failOperations(store: OperationStore, result: string): Promise<number> {
-  for (const operation of await openOperations(store))
-    await close(store, operation, failed(result, "ClusterMissing"));
+export async function failUnfinishedOperations(store: OperationStore, result: string): Promise<number> {
+  for (const operation of await listUnfinishedOperations(store))
+    await finishOperation(store, operation, buildFailedOutcome(result, "ClusterMissing"));
   return 0;
 }
 
 /** The cluster does not exist. Running operations fail, and the others wait for it to be created. */
-export async function holdOrphans(store: HeldOperations, waitsFor: string): Promise<number> {
+export async function suspendOrphanedOperations(
+  store: SuspendedOperationStore,
+  waitsFor: string,
+): Promise<number> {
   const name = store.cluster.split("/")[1] ?? "";
-  const open = await openOperations(store);
-  for (const operation of open) {
+  const unfinished = await listUnfinishedOperations(store);
+  for (const operation of unfinished) {
     if (operation.status?.phase === "Running")
-      await close(store, operation, failed(`Cluster ${name} no longer exists.`, "ClusterMissing"));
-    else await holdOne(store, operation, waitsFor);
+      await finishOperation(
+        store,
+        operation,
+        buildFailedOutcome(`Cluster ${name} no longer exists.`, "ClusterMissing"),
+      );
+    else await suspendOperation(store, operation, waitsFor);
   }
-  return open.length;
+  return unfinished.length;
 }

@@ -1,11 +1,11 @@
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { admission as operationAdmission } from "../../webhooks/mysqloperation/admission";
+import { operationAdmission } from "../../webhooks/mysqloperation/admission";
 import { validateOperation } from "../../webhooks/mysqloperation/validate";
 import type { CapabilityDefinition } from "../capability";
 import { watchResource } from "../watching";
 import { volumeRefillReconciler } from "./filling";
-import { PROCEDURES } from "./procedures";
-import { createOperationReconciler, openOperationsBy, sweepOperations } from "./reconciler";
+import { OPERATION_PROCEDURES } from "./procedures";
+import { createOperationReconciler, createUnfinishedOperationIndex, sweepOperations } from "./reconciler";
 import { upgradeCheckReconciler } from "./upgradeCheck";
 
 export const operationsCapability: CapabilityDefinition = {
@@ -13,11 +13,11 @@ export const operationsCapability: CapabilityDefinition = {
   description: "Runs one-off operations such as switchovers, restarts and upgrades",
   admits: { MySQLOperation: operationAdmission },
   setUp({ kube, log, clusters, hasRecordChanged }) {
-    const open = openOperationsBy(clusters.allowsNamespace);
+    const open = createUnfinishedOperationIndex(clusters.allowsNamespace);
     return {
       watches: [
         watchResource<MySQLOperation>(open.kind, (operation, enqueue) => {
-          if (hasRecordChanged(operation)) enqueue(open.note(operation));
+          if (hasRecordChanged(operation)) enqueue(open.update(operation));
         }),
       ],
       reconcilers: [
@@ -25,7 +25,7 @@ export const operationsCapability: CapabilityDefinition = {
         upgradeCheckReconciler,
         createOperationReconciler({
           open,
-          procedures: PROCEDURES,
+          procedures: OPERATION_PROCEDURES,
           rules: (operation, cluster) => validateOperation(operation, { cluster }),
         }),
       ],

@@ -1,26 +1,26 @@
 /** Upgrades from 8.0 to 8.4 through whole reconciliations, with instances whose data stay converted. */
 import { describe, expect, test } from "vitest";
-import { OldAgent } from "../../agentClient/agents";
+import { AgentTooOldError } from "../../agentClient/agents";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { CONTROLLER } from "../../api/kinds/names";
+import { CONTROLLER_PODS } from "../../api/kinds/names";
 import type { Pod } from "../../kube/objects";
 import { KubeError } from "../../kube/port";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
 const NATIVE = { message: "native accounts: legacy@%", unlessOption: "mysql_native_password" };
-const STEPS_MAX = 25;
+const MAX_STEPS = 25;
 const HOUR_MS = 3_600_000;
 
-class UpgradeWorld extends PlayedOperations {
-  voters = VOTERS;
+class UpgradeWorld extends OperationTestHarness {
+  voters = SAMPLE_VOTER_NAMES;
   readonly converted = new Set<string>();
   newSeriesStarts = true;
 
   static async create(spec: MySQLClusterSpec = {}): Promise<UpgradeWorld> {
     const world = new UpgradeWorld();
-    world.voters = VOTERS.slice(0, spec.instances);
-    await world.ready({ version: "8.0", ...spec }, world.voters);
+    world.voters = SAMPLE_VOTER_NAMES.slice(0, spec.instances);
+    await world.createReadyCluster({ version: "8.0", ...spec }, world.voters);
     await world.advance(2);
     return world;
   }
@@ -34,17 +34,17 @@ class UpgradeWorld extends PlayedOperations {
   }
 
   upgrade(image?: string): void {
-    this.ask("up", { type: "upgrade", timeout: "1h", upgrade: { version: "8.4", image } });
+    this.createOperation("up", { type: "upgrade", timeout: "1h", upgrade: { version: "8.4", image } });
   }
 
   edit(spec: MySQLClusterSpec): void {
-    this.change({ ...this.cluster().spec, ...spec });
+    this.applySpec({ ...this.cluster().spec, ...spec });
   }
 
   /** Creates the missing pods, and lets every agent report the version of its pod's image. */
   startPods(): void {
-    this.kubernetes();
-    this.serve([this.primary, ...this.voters.filter((name) => name !== this.primary)]);
+    this.syncStatefulSets();
+    this.simulateHealthyMembers([this.primary, ...this.voters.filter((name) => name !== this.primary)]);
     for (const name of this.voters) {
       const isNew = this.kube.find<Pod>(`Pod retail/${name}-0`)!.spec!.containers[0].image!.endsWith(":8.4");
       const starts = isNew ? this.newSeriesStarts : !this.converted.has(name);
@@ -69,7 +69,7 @@ class UpgradeWorld extends PlayedOperations {
   readonly hasEnded = (): boolean => this.status("up").result !== undefined;
 
   async finish() {
-    await this.advance(STEPS_MAX, this.hasEnded);
+    await this.advance(MAX_STEPS, this.hasEnded);
     return this.status("up");
   }
 }
@@ -93,10 +93,10 @@ describe("a failure at every step of the operation", { timeout: 120_000 }, () =>
       }
       world.upgrade();
       await world
-        .advance(STEPS_MAX, () => isDead || world.hasEnded())
+        .advance(MAX_STEPS, () => isDead || world.hasEnded())
         .catch((error) => expect(String(error)).toContain("injected"));
       isDead = false;
-      world.startAnew();
+      world.restartController();
       await world.sweep();
       expect((await world.finish()).phase, `write ${failAt}`).toBe("Succeeded");
       expect([...world.converted], `write ${failAt}`).toEqual(["shop-2", "shop-1", "shop-0"]);
@@ -113,7 +113,7 @@ describe("a failure at every step of the operation", { timeout: 120_000 }, () =>
     "a $fault never rolls back a converted primary (instances: $instances, outage: $outage)",
     async ({ instances, fault, outage }) => {
       const outcomes = new Set();
-      for (let step = 1; step < STEPS_MAX; step++) {
+      for (let step = 1; step < MAX_STEPS; step++) {
         const world = await UpgradeWorld.create({ instances });
         world.upgrade();
         await world.advance(step);
@@ -151,7 +151,7 @@ describe("rollback", () => {
   test("does not happen when all instances are converted and then fail to start", async () => {
     const world = await UpgradeWorld.create();
     world.upgrade();
-    await world.advance(STEPS_MAX, () => world.converted.size === 3);
+    await world.advance(MAX_STEPS, () => world.converted.size === 3);
     world.newSeriesStarts = false;
     world.startPods();
     world.nowMs += 60_000;
@@ -163,7 +163,7 @@ describe("rollback", () => {
   test("is abandoned when writing the spec fails and a converted instance becomes the primary", async () => {
     const world = await UpgradeWorld.create({ update: { primary: "manual" } });
     world.upgrade();
-    await world.advance(STEPS_MAX, () => world.converted.size === 2);
+    await world.advance(MAX_STEPS, () => world.converted.size === 2);
     const patch = world.kube.patch.bind(world.kube);
     world.kube.patch = (ref, change) =>
       "spec" in change ? Promise.reject(new Error("injected")) : patch(ref, change);
@@ -200,7 +200,7 @@ describe("verification", () => {
 });
 
 describe("a direct edit of spec.version", () => {
-  const templatesOf = ({ kube }: UpgradeWorld) =>
+  const listTemplates = ({ kube }: UpgradeWorld) =>
     [...kube.all("StatefulSet"), kube.find("ConfigMap retail/shop-config")!].map(
       (one) => one.spec ?? one.data,
     );
@@ -212,21 +212,21 @@ describe("a direct edit of spec.version", () => {
     ["an option of the new series", {}, { config: { mysql_native_password: "OFF" } }],
   ])("changes no pod template until the check passes, with %s", async (_, before, after) => {
     const world = await UpgradeWorld.create(before);
-    const metadata = { name: "images", namespace: CONTROLLER.namespace };
+    const metadata = { name: "images", namespace: CONTROLLER_PODS.namespace };
     world.kube.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "8.4": "corp/mysql:8.4" } });
-    const templates = templatesOf(world);
+    const templates = listTemplates(world);
     world.agents.gone = [NATIVE];
     world.edit({ version: "8.4", ...after });
     await world.advance(4);
-    expect(world.deleted("Pod")).toEqual([]);
-    expect(templatesOf(world)).toEqual(templates);
+    expect(world.listDeleteCalls("Pod")).toEqual([]);
+    expect(listTemplates(world)).toEqual(templates);
     expect(world.condition("Stalled")).toMatchObject({
       reason: "UpgradeBlocked",
       message: expect.stringContaining("legacy@%"),
     });
     world.agents.gone = [];
     await world.advance(12);
-    expect([world.converted.size, world.deleted("Pod").length]).toEqual([3, 3]);
+    expect([world.converted.size, world.listDeleteCalls("Pod").length]).toEqual([3, 3]);
     expect(world.condition("Ready").status).toBe("True");
   });
 
@@ -253,20 +253,20 @@ describe("a direct edit of spec.version", () => {
   test("is not reversed when an earlier release began the rollout without a check", async () => {
     const world = await UpgradeWorld.create();
     world.edit({ version: "8.4" });
-    await world.advance(STEPS_MAX, () => world.converted.size === 1);
+    await world.advance(MAX_STEPS, () => world.converted.size === 1);
     delete world.cluster().metadata.annotations!["porpoise.dev/upgrade-checked"];
     world.agents.gone = [NATIVE];
     await world.advance(8);
-    expect([world.converted.size, world.deleted("Pod").length]).toEqual([3, 3]);
+    expect([world.converted.size, world.listDeleteCalls("Pod").length]).toEqual([3, 3]);
   });
 });
 
 test.each(["operation", "edit"])("an %s replaces one released agent to run the check", async (way) => {
   const world = await UpgradeWorld.create();
   world.ports = { ...world.ports, bundle: { sha256: "new" } };
-  world.agents.goneIn = async ({ host }) => {
+  world.agents.checkUpgrade = async ({ host }) => {
     if (host.startsWith("shop-2") && world.agents.asked.length > 0) return [NATIVE];
-    throw new OldAgent("it is of an older release");
+    throw new AgentTooOldError("it is of an older release");
   };
   if (way === "edit") world.edit({ version: "8.4" });
   else world.upgrade();

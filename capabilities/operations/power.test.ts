@@ -1,41 +1,41 @@
 /** Tests the stop and start operations through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { VOTERS } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
 });
 
 const stopped = () => w.cluster().spec.stopped;
 
-function goDown(): void {
-  VOTERS.forEach((name) => w.kube.objects.delete(`Pod retail/${name}-0`));
+function removeAllPods(): void {
+  SAMPLE_VOTER_NAMES.forEach((name) => w.kube.objects.delete(`Pod retail/${name}-0`));
   w.agents.members.clear();
 }
 
 async function stop(): Promise<void> {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
   await w.run();
-  goDown();
+  removeAllPods();
   await w.run();
   await w.run();
   await w.run();
 }
 
 test("stop sets spec.stopped and succeeds when all pods are deleted", async () => {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
   expect(stopped()).toBe(true);
   expect(w.status("stop")).toMatchObject({ phase: "Running", before: { stopped: "false" } });
   await w.run();
   expect(w.steps("stop")).toEqual(["set spec.stopped: true Succeeded", "pods go Running"]);
-  expect(w.waits("stop")).toMatch(/^Waiting for shop-0/);
-  goDown();
+  expect(w.getProgressMessage("stop")).toMatch(/^Waiting for shop-0/);
+  removeAllPods();
   await w.run();
   expect(w.status("stop")).toMatchObject({
     phase: "Succeeded",
@@ -44,27 +44,27 @@ test("stop sets spec.stopped and succeeds when all pods are deleted", async () =
 });
 
 test("the stop operation and the cluster report the same wait in every reconciliation", async () => {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
   for (let run = 0; run < 4; run += 1) {
     await w.run();
     const { message = "" } = w.condition("Reconciling");
-    expect(w.waits("stop")).toBe(message.replace(/^Stopping the cluster: waiting/, "Waiting"));
+    expect(w.getProgressMessage("stop")).toBe(message.replace(/^Stopping the cluster: waiting/, "Waiting"));
   }
 });
 
 test("start succeeds when all instances are ready", async () => {
   await stop();
-  w.ask("start", { type: "start" });
+  w.createOperation("start", { type: "start" });
   await w.run();
   expect(stopped()).toBe(false);
   await w.run();
-  w.kubernetes();
-  w.serve(VOTERS);
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   w.agents.members.delete("shop-2");
   await w.run();
-  expect(w.waits("start")).toMatch(/^Waiting for shop-2 to become ready/);
-  w.serve(VOTERS);
+  expect(w.getProgressMessage("start")).toMatch(/^Waiting for shop-2 to become ready/);
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(w.status("start")).toMatchObject({
     phase: "Succeeded",
@@ -73,7 +73,7 @@ test("start succeeds when all instances are ready", async () => {
 });
 
 test("a stop that times out is reverted", async () => {
-  w.ask("stop", { type: "stop", timeout: "5m" });
+  w.createOperation("stop", { type: "stop", timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
   await w.run();
@@ -86,16 +86,16 @@ test("a stop that times out is reverted", async () => {
 
 test("a start that times out is reverted unless the cluster accepts writes", async () => {
   await stop();
-  w.ask("start", { type: "start", timeout: "5m" });
+  w.createOperation("start", { type: "start", timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
   await w.run();
   expect(stopped()).toBe(true);
-  w.ask("again", { type: "start", timeout: "5m" });
+  w.createOperation("again", { type: "start", timeout: "5m" });
   await w.run();
   await w.run();
-  w.kubernetes();
-  w.serve(VOTERS);
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   w.agents.members.delete("shop-2");
   w.nowMs += 300_000;
   await w.run();
@@ -104,7 +104,7 @@ test("a start that times out is reverted unless the cluster accepts writes", asy
 });
 
 test("cancelling a stop reverts spec.stopped", async () => {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
   w.cancel("stop");
   await w.run();
@@ -116,28 +116,28 @@ test("cancelling a stop reverts spec.stopped", async () => {
 });
 
 test("stop fails and leaves spec.stopped alone when another client resets it", async () => {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
   await w.run();
-  w.change({ stopped: false });
+  w.applySpec({ stopped: false });
   await w.run();
   expect(stopped()).toBe(false);
   expect(w.status("stop").result).toBe("Another client set spec.stopped to false during the operation.");
 });
 
 test("a stop resumes when the controller restarts after setting spec.stopped", async () => {
-  w.ask("stop", { type: "stop" });
+  w.createOperation("stop", { type: "stop" });
   await w.run();
-  w.startAnew();
+  w.restartController();
   await w.sweep();
   await w.run();
   expect(w.steps("stop")[0]).toBe("set spec.stopped: true Succeeded");
 });
 
 test("a running restart operation fails when spec.stopped is set", async () => {
-  w.ask("act", { type: "restart" });
+  w.createOperation("act", { type: "restart" });
   await w.run();
-  w.change({ stopped: true });
+  w.applySpec({ stopped: true });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",

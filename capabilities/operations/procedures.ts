@@ -1,30 +1,30 @@
 /** Maps each operation type to its implementation. */
-import type { SupportedType } from "../../api/kinds/mysqloperation";
-import type { Procedure } from "./decision";
-import { failover } from "./failover";
-import { fence, unfence } from "./fence";
-import { start, stop } from "./power";
-import { promote } from "./promote";
-import { rebuild } from "./rebuild";
-import { reconfigure } from "./reconfigure";
-import { restart } from "./restart";
-import { rotate } from "./rotate";
-import { switchover } from "./switchover";
-import { upgrade } from "./upgrade";
-import { verify } from "./verify";
+import type { SupportedOperationType } from "../../api/kinds/mysqloperation";
+import type { OperationProcedure } from "./decision";
+import { failoverProcedure } from "./failover";
+import { fenceProcedure, unfenceProcedure } from "./fence";
+import { startClusterProcedure, stopClusterProcedure } from "./power";
+import { promoteProcedure } from "./promote";
+import { rebuildProcedure } from "./rebuild";
+import { reconfigureProcedure } from "./reconfigure";
+import { restartProcedure } from "./restart";
+import { rotateProcedure } from "./rotate";
+import { switchoverProcedure } from "./switchover";
+import { upgradeProcedure } from "./upgrade";
+import { dataVerificationProcedure } from "./verify";
 
-export const PROCEDURES: Readonly<Record<SupportedType, Procedure>> = {
-  switchover,
-  restart,
-  rebuild,
-  stop,
-  start,
-  rotate,
-  reconfigure,
-  upgrade,
-  fence,
-  unfence,
-  failover,
-  verify,
-  promote,
+export const OPERATION_PROCEDURES: Readonly<Record<SupportedOperationType, OperationProcedure>> = {
+  switchover: switchoverProcedure,
+  restart: restartProcedure,
+  rebuild: rebuildProcedure,
+  stop: stopClusterProcedure,
+  start: startClusterProcedure,
+  rotate: rotateProcedure,
+  reconfigure: reconfigureProcedure,
+  upgrade: upgradeProcedure,
+  fence: fenceProcedure,
+  unfence: unfenceProcedure,
+  failover: failoverProcedure,
+  verify: dataVerificationProcedure,
+  promote: promoteProcedure,
 };

@@ -2,66 +2,76 @@
 import { beforeEach, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { SiteStatus } from "../../api/wire/site";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { addSite, EAST, siteRef } from "../../testkit/controller/playedSites";
+import type { SiteReplicationStatus } from "../../api/wire/site";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import {
+  addRemoteCluster,
+  EAST_CLUSTER_ID,
+  buildRemoteClusterRef,
+} from "../../testkit/controller/playedSites";
 
-const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 12 };
+const FOLLOWS: SiteReplicationStatus = {
+  phase: "follows",
+  epoch: 0,
+  writer: "a",
+  isCurrent: true,
+  lagMs: 12,
+};
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 const east = (): MySQLCluster => w.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
-const site = (status: SiteStatus): void => {
+const reportSiteStatus = (status: SiteReplicationStatus): void => {
   const leader = w.agents.members.get("shop-0")!;
   w.agents.members.set("shop-0", { ...leader, site: status });
 };
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready({ trustedNamespaces: ["east"] });
-  addSite(w);
-  w.change({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
-  site({ ...FOLLOWS, isCurrent: false, problem: "error 1062" });
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(w);
+  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  reportSiteStatus({ ...FOLLOWS, isCurrent: false, problem: "error 1062" });
   await w.run();
 });
 
 test("a promotion changes nothing until the cluster is replicating", async () => {
-  w.ask("act", { type: "promote" });
+  w.createOperation("act", { type: "promote" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
-  expect(w.waits("act")).toMatch(/^Waiting for this cluster to replicate from east\/shop: /);
+  expect(w.getProgressMessage("act")).toMatch(/^Waiting for this cluster to replicate from east\/shop: /);
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
 test("a promotion changes nothing while the cluster accepts writes, even if a stale status says Following", async () => {
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
   expect(w.cluster().status?.replicaOf?.state).toBe("Following");
-  site({ phase: "writes", epoch: 1 });
-  w.ask("act", { type: "promote" });
+  reportSiteStatus({ phase: "writes", epoch: 1 });
+  w.createOperation("act", { type: "promote" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
 test("a replica cluster whose replicaOf is removed reports Waiting and is requeued promptly", async () => {
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
   const { replicaOf: _, ...spec } = w.cluster().spec;
-  w.change(spec);
+  w.applySpec(spec);
   const { requeueAfterMs = Infinity } = (await w.run()) ?? {};
   expect(w.cluster().status?.replicaOf?.state).toBe("Waiting");
   expect(requeueAfterMs).toBeLessThanOrEqual(2_000);
-  site({ phase: "writes", epoch: 1 });
+  reportSiteStatus({ phase: "writes", epoch: 1 });
   await w.run();
   expect(w.cluster().status?.replicaOf ?? null).toBeNull();
 });
 
 test("a replica cluster remembers its source when it fails over during a promotion", async () => {
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
   const { replicaOf: _, ...spec } = w.cluster().spec;
-  w.change(spec);
+  w.applySpec(spec);
   const leader = w.agents.members.get("shop-0")!;
   w.agents.members.delete("shop-0");
   await w.run();
@@ -71,17 +81,19 @@ test("a replica cluster remembers its source when it fails over during a promoti
 });
 
 test("a promotion moves replicaOf, reports the source's progress and succeeds when the cluster accepts writes", async () => {
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
-  w.ask("act", { type: "promote" });
+  w.createOperation("act", { type: "promote" });
   await w.run();
   expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
   expect(w.cluster().spec.replicaOf ?? null).toBeNull();
   const message = "retail/shop lacks 40 transactions.";
   w.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for east/shop to switch over. retail/shop lacks 40 transactions.");
-  site({ phase: "writes", epoch: 1, writer: "b" });
+  expect(w.getProgressMessage("act")).toBe(
+    "Waiting for east/shop to switch over. retail/shop lacks 40 transactions.",
+  );
+  reportSiteStatus({ phase: "writes", epoch: 1, writer: "b" });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
@@ -93,15 +105,15 @@ test.each([
   ["has not consented", []],
   ["has consented but is not in spec.replicaOf", ["retail"]],
 ])("does not patch a cluster that only an annotation names and that %s", async (_, trustedNamespaces) => {
-  addSite(w, "bank");
-  await w.kube.patch(siteRef("bank"), { spec: { trustedNamespaces } });
-  await w.kube.patch(siteRef("retail"), {
-    metadata: { annotations: { [ANNOTATION.deposed]: `bank/shop ${EAST} 0` } },
+  addRemoteCluster(w, "bank");
+  await w.kube.patch(buildRemoteClusterRef("bank"), { spec: { trustedNamespaces } });
+  await w.kube.patch(buildRemoteClusterRef("retail"), {
+    metadata: { annotations: { [ANNOTATION.deposed]: `bank/shop ${EAST_CLUSTER_ID} 0` } },
     spec: { trustedNamespaces: ["east", "bank"] },
   });
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
-  w.ask("act", { type: "promote" });
+  w.createOperation("act", { type: "promote" });
   await w.run();
   expect(w.kube.find<MySQLCluster>("MySQLCluster bank/shop")?.spec.replicaOf).toBeUndefined();
   expect(w.status("act").phase).toBe("Queued");
@@ -111,25 +123,25 @@ test.each([
   ["this cluster does not allow the source", "retail", { trustedNamespaces: [] }, /to allow namespace east/],
   ["the source follows a third cluster", "east", { replicaOf: { cluster: "north" } }, /third cluster/],
 ])("changes nothing while %s", async (_, namespace, spec, reason) => {
-  await w.kube.patch(siteRef(namespace), { spec });
+  await w.kube.patch(buildRemoteClusterRef(namespace), { spec });
   const before = east();
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
-  w.ask("act", { type: "promote" });
+  w.createOperation("act", { type: "promote" });
   await w.run();
   expect(east()).toEqual(before);
-  expect(w.waits("act")).toMatch(reason);
+  expect(w.getProgressMessage("act")).toMatch(reason);
 });
 
 test.each([
   ["both specs", ["retail"], undefined],
   ["only its own spec once the source has withdrawn its consent", [], "retail"],
 ])("a cancelled promotion restores %s", async (_, trustedNamespaces, followedByEast) => {
-  site(FOLLOWS);
+  reportSiteStatus(FOLLOWS);
   await w.run();
-  w.ask("act", { type: "promote" });
+  w.createOperation("act", { type: "promote" });
   await w.run();
-  await w.kube.patch(siteRef("east"), { spec: { trustedNamespaces } });
+  await w.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces } });
   w.cancel("act");
   await w.run();
   expect(w.cluster().spec.replicaOf).toEqual({ cluster: "shop", namespace: "east" });
@@ -139,14 +151,14 @@ test.each([
 test.each(["east", "retail"])(
   "moves replicaOf on retry after the patch in %s has failed",
   async (namespace) => {
-    site(FOLLOWS);
+    reportSiteStatus(FOLLOWS);
     await w.run();
     const patch = w.kube.patch.bind(w.kube);
     w.kube.patch = (ref, change) =>
       ref.namespace === namespace && "spec" in change
         ? Promise.reject(new Error("injected"))
         : patch(ref, change);
-    w.ask("act", { type: "promote" });
+    w.createOperation("act", { type: "promote" });
     await expect(w.run()).rejects.toThrow("injected");
     w.kube.patch = patch;
     await w.run();

@@ -3,30 +3,30 @@
  * switchover between the sites (capabilities/sites). The operation waits for the switchover, and reverts both
  * specs if the source remains the writer.
  */
-import { qualifiedName, switchoverDenial } from "../../api/kinds/access";
+import { formatQualifiedName, findSwitchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { isFar, movesIn } from "../../api/kinds/outside";
-import type { Context } from "../run/context";
-import { clusterRef, placeIn } from "../run/otherCluster";
-import { placeNamed } from "../run/otherSite";
+import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/outside";
+import type { ReconcileContext } from "../run/context";
+import { buildClusterRef, parseNamespacedClusterName } from "../run/otherCluster";
+import { resolveClusterReference } from "../run/otherSite";
 import {
-  beforeOf,
-  cancelled,
-  recorded,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import { askFar, isAskingFar } from "./askFar";
-import { cutOver, isCutOver } from "./cutOver";
-import type { RecordStatus, StepNow } from "./record";
-import { isForced, takeByForce } from "./takeByForce";
+import { remotePromotionProcedure, isRemotePromotion } from "./askFar";
+import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
+import type { OperationStatus, OperationStepState } from "./record";
+import { isForcedPromotion, forcedPromotionProcedure } from "./takeByForce";
 
-const MOVE = "move spec.replicaOf";
-const OPEN = "take the writes";
+const SWAP_ROLES_STEP = "move spec.replicaOf";
+const OPEN_STEP = "take the writes";
 
-interface Move {
+interface MoveReplicaOf {
   readonly do: "move";
   /** The cluster that becomes the replica. */
   readonly follower: "source" | "this";
@@ -39,49 +39,56 @@ interface Facts {
   readonly obstacle?: string;
 }
 
-const steps = (move: StepNow["phase"], open: StepNow["phase"]): readonly StepNow[] => [
-  { name: MOVE, phase: move },
-  { name: OPEN, phase: open },
+const buildSteps = (
+  move: OperationStepState["phase"],
+  open: OperationStepState["phase"],
+): readonly OperationStepState[] => [
+  { name: SWAP_ROLES_STEP, phase: move },
+  { name: OPEN_STEP, phase: open },
 ];
 
-const sourceOf = (situation: Situation): string =>
-  beforeOf(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
+const getSourceName = (situation: OperationSituation): string =>
+  getPreOperationValue(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
 
 /**
  * Reads the source's status, because only the source's reconciliation measures how far this cluster is
  * behind.
  */
-async function read({ kube }: Context, situation: Situation): Promise<Facts> {
-  const place = placeIn(sourceOf(situation));
-  const source = place && (await kube.get<MySQLCluster>(clusterRef(place)));
-  if (!source) return { obstacle: `cluster ${sourceOf(situation)}, which does not exist` };
-  const obstacle = findObstacle(situation.cluster, source);
+async function read({ kube }: ReconcileContext, situation: OperationSituation): Promise<Facts> {
+  const place = parseNamespacedClusterName(getSourceName(situation));
+  const source = place && (await kube.get<MySQLCluster>(buildClusterRef(place)));
+  if (!source) return { obstacle: `cluster ${getSourceName(situation)}, which does not exist` };
+  const obstacle = findBlocker(situation.cluster, source);
   if (obstacle !== undefined) return { obstacle };
   const { state, message } = source.status?.replicaOf ?? {};
   return state === "Writing" && message !== undefined ? { told: message.replace(/\.$/, "") } : {};
 }
 
 /** The controller's own patches bypass admission, so it checks consent itself in every run. */
-function findObstacle(own: MySQLCluster, source: MySQLCluster): string | undefined {
-  const name = qualifiedName(source);
-  const denial = switchoverDenial(own, source);
+function findBlocker(own: MySQLCluster, source: MySQLCluster): string | undefined {
+  const name = formatQualifiedName(source);
+  const denial = findSwitchoverDenial(own, source);
   if (denial) return denial.waitsFor;
-  if (namesAnother(own, source)) return `spec.replicaOf to refer to ${name}, the source in status.replicaOf`;
-  return namesAnother(source, own)
+  if (refersToThirdCluster(own, source))
+    return `spec.replicaOf to refer to ${name}, the source in status.replicaOf`;
+  return refersToThirdCluster(source, own)
     ? `${name} to become the writer (its spec.replicaOf refers to a third cluster)`
     : undefined;
 }
 
-function namesAnother(cluster: MySQLCluster, expected: MySQLCluster): boolean {
+function refersToThirdCluster(cluster: MySQLCluster, expected: MySQLCluster): boolean {
   const { replicaOf } = cluster.spec;
-  const named = placeNamed(cluster, replicaOf) ?? {};
-  return replicaOf !== undefined && qualifiedName({ metadata: named }) !== qualifiedName(expected);
+  const named = resolveClusterReference(cluster, replicaOf) ?? {};
+  return (
+    replicaOf !== undefined && formatQualifiedName({ metadata: named }) !== formatQualifiedName(expected)
+  );
 }
 
-const takesWrites = ({ members: { leader } }: Situation): boolean => leader?.site?.phase === "writes";
-const isMoved = ({ cluster }: Situation): boolean => cluster.spec.replicaOf === undefined;
+const acceptsWrites = ({ members: { leader } }: OperationSituation): boolean =>
+  leader?.site?.phase === "writes";
+const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
 
-const planned: Procedure<Facts, Move> = {
+const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
   read,
   begin(situation) {
     const { cluster, members } = situation;
@@ -95,79 +102,80 @@ const planned: Procedure<Facts, Move> = {
     if (state !== "Following" || !isFollower)
       return { waitsFor: `this cluster to replicate from ${source}: ${message.replace(/\.$/, "")}` };
     if (situation.obstacle !== undefined) return { waitsFor: situation.obstacle };
-    return { steps: steps("Pending", "Pending"), before: { source } };
+    return { steps: buildSteps("Pending", "Pending"), before: { source } };
   },
   next(situation) {
-    if (situation.obstacle !== undefined && !(isMoved(situation) && takesWrites(situation)))
+    if (situation.obstacle !== undefined && !(isMoved(situation) && acceptsWrites(situation)))
       return { steps: situation.operation.status?.steps ?? [], waitsFor: situation.obstacle };
     if (!isMoved(situation))
-      return { steps: steps("Running", "Pending"), effect: { do: "move", follower: "source" } };
-    const source = sourceOf(situation);
-    if (!takesWrites(situation)) {
+      return { steps: buildSteps("Running", "Pending"), effect: { do: "move", follower: "source" } };
+    const source = getSourceName(situation);
+    if (!acceptsWrites(situation)) {
       const why = situation.told === undefined ? "" : `. ${situation.told}`;
-      return { steps: steps("Succeeded", "Running"), waitsFor: `${source} to switch over${why}` };
+      return { steps: buildSteps("Succeeded", "Running"), waitsFor: `${source} to switch over${why}` };
     }
     const { name, namespace } = situation.cluster.metadata;
-    const end = succeeded(
+    const end = buildSucceededOutcome(
       `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
     );
-    return { steps: steps("Succeeded", "Succeeded"), end };
+    return { steps: buildSteps("Succeeded", "Succeeded"), end };
   },
-  isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    if (takesWrites(situation)) return planned.next(situation);
+    if (acceptsWrites(situation)) return plannedPromotionProcedure.next(situation);
     const { steps: known = [] } = situation.operation.status ?? {};
     return {
       steps: known,
-      ...putBack(situation),
-      end: cancelled("Cancelled. This cluster is still a replica."),
+      ...planRevert(situation),
+      end: buildCancelledOutcome("Cancelled. This cluster is still a replica."),
     };
   },
-  giveUp: (situation) => (takesWrites(situation) ? {} : putBack(situation)),
-  act: move,
+  giveUp: (situation) => (acceptsWrites(situation) ? {} : planRevert(situation)),
+  act: moveReplicaOf,
 };
 
 /** The kind of promotion is recorded when the operation starts, and never changes. */
-function onRecord(record: RecordStatus): Procedure {
-  if (isCutOver(record)) return cutOver;
-  if (isForced(record)) return takeByForce;
-  return isAskingFar(record) ? askFar : planned;
+function findRecordedProcedure(record: OperationStatus): OperationProcedure {
+  if (isMigrationCutover(record)) return migrationCutoverProcedure;
+  if (isForcedPromotion(record)) return forcedPromotionProcedure;
+  return isRemotePromotion(record) ? remotePromotionProcedure : plannedPromotionProcedure;
 }
 
-function of({ operation: { spec, status }, cluster }: Situation): Procedure {
-  if (status?.phase === "Running") return onRecord(status);
-  if (movesIn(cluster.spec)) return cutOver;
-  if (spec.promote?.mode === "forced") return takeByForce;
-  return isFar(cluster.spec) ? askFar : planned;
+function selectProcedure({ operation: { spec, status }, cluster }: OperationSituation): OperationProcedure {
+  if (status?.phase === "Running") return findRecordedProcedure(status);
+  if (replicatesFromExternalServer(cluster.spec)) return migrationCutoverProcedure;
+  if (spec.promote?.mode === "forced") return forcedPromotionProcedure;
+  return replicatesFromRemoteCluster(cluster.spec) ? remotePromotionProcedure : plannedPromotionProcedure;
 }
 
-export const promote: Procedure = {
-  read: async (context, situation) => (await of(situation).read?.(context, situation)) ?? {},
-  begin: (situation) => of(situation).begin(situation),
-  next: (situation) => of(situation).next(situation),
-  isWhole: (record) => onRecord(record).isWhole(record),
-  cancel: (situation) => of(situation).cancel(situation),
-  giveUp: (situation, end) => of(situation).giveUp?.(situation, end) ?? {},
-  act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),
+export const promoteProcedure: OperationProcedure = {
+  read: async (context, situation) => (await selectProcedure(situation).read?.(context, situation)) ?? {},
+  begin: (situation) => selectProcedure(situation).begin(situation),
+  next: (situation) => selectProcedure(situation).next(situation),
+  canEndImmediately: (record) => findRecordedProcedure(record).canEndImmediately(record),
+  cancel: (situation) => selectProcedure(situation).cancel(situation),
+  giveUp: (situation, end) => selectProcedure(situation).giveUp?.(situation, end) ?? {},
+  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
 };
 
 /** No switchover starts once both specs are restored. */
-function putBack(situation: Situation): Pick<Decision<Move>, "effect"> {
-  const isBegun = recorded(situation, MOVE)?.phase !== "Pending";
+function planRevert(situation: OperationSituation): Pick<OperationDecision<MoveReplicaOf>, "effect"> {
+  const isBegun = findRecordedStep(situation, SWAP_ROLES_STEP)?.phase !== "Pending";
   return isBegun ? { effect: { do: "move", follower: "this" } } : {};
 }
 
 /** Patches the future replica first. Nothing happens until the other cluster's replicaOf is removed. */
-async function move(
-  { kube, cluster }: Context,
-  situation: Situation & Facts,
-  { follower }: Move,
+async function moveReplicaOf(
+  { kube, cluster }: ReconcileContext,
+  situation: OperationSituation & Facts,
+  { follower }: MoveReplicaOf,
 ): Promise<undefined> {
-  const source = placeIn(sourceOf(situation));
+  const source = parseNamespacedClusterName(getSourceName(situation));
   if (!source) return;
   const own = cluster.metadata;
-  const patchOwn = (replicaOf: object | null) => kube.patch(clusterRef(own), { spec: { replicaOf } });
-  const patchSource = (replicaOf: object | null) => kube.patch(clusterRef(source), { spec: { replicaOf } });
+  const patchOwn = (replicaOf: object | null) => kube.patch(buildClusterRef(own), { spec: { replicaOf } });
+  const patchSource = (replicaOf: object | null) =>
+    kube.patch(buildClusterRef(source), { spec: { replicaOf } });
   if (follower === "source") {
     await patchSource({ cluster: own.name, namespace: own.namespace });
     await patchOwn(null);

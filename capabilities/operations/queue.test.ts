@@ -1,26 +1,26 @@
 /** Tests the queueing, suspension and expiry of operations. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { refuse } from "../../api/kinds/problem";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { rejectField } from "../../api/kinds/problem";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
 });
 
 const phase = (name: string) => w.status(name).phase;
 
 test("the older of two operations runs first, and the other reports what it is waiting for", async () => {
-  w.ask("b-first", { type: "switchover" });
+  w.createOperation("b-first", { type: "switchover" });
   w.nowMs += 1_000;
-  w.ask("a-second", { type: "switchover" });
+  w.createOperation("a-second", { type: "switchover" });
   await w.run();
   expect([phase("b-first"), phase("a-second")]).toEqual(["Running", "Queued"]);
-  expect(w.waits("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
+  expect(w.getProgressMessage("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
   expect(w.events("Queued")).toHaveLength(1);
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(phase("b-first")).toBe("Succeeded");
   await w.run();
@@ -29,10 +29,10 @@ test("the older of two operations runs first, and the other reports what it is w
 });
 
 test("a running operation continues when an older operation is discovered", async () => {
-  w.ask("late", { type: "switchover" });
+  w.createOperation("late", { type: "switchover" });
   await w.run();
   w.nowMs -= 60_000;
-  w.ask("older", { type: "switchover" });
+  w.createOperation("older", { type: "switchover" });
   w.nowMs += 60_000;
   await w.run();
   expect([phase("late"), phase("older")]).toEqual(["Running", "Queued"]);
@@ -40,14 +40,16 @@ test("a running operation continues when an older operation is discovered", asyn
 
 test("an operation with at: window waits without timing out or blocking other operations", async () => {
   w.nowMs = Date.parse("2026-11-23T12:00:00Z");
-  w.change({ maintenance: { windows: [{ schedule: "0 3 * * *", duration: "1h" }] } });
-  w.ask("at-night", { type: "restart", at: "window" });
+  w.applySpec({ maintenance: { windows: [{ schedule: "0 3 * * *", duration: "1h" }] } });
+  w.createOperation("at-night", { type: "restart", at: "window" });
   w.nowMs += 1_000;
-  w.ask("now", { type: "switchover" });
+  w.createOperation("now", { type: "switchover" });
   await w.run();
-  expect(w.waits("at-night")).toBe("Waiting for the maintenance window at 2026-11-24T03:00:00Z.");
+  expect(w.getProgressMessage("at-night")).toBe(
+    "Waiting for the maintenance window at 2026-11-24T03:00:00Z.",
+  );
   expect([phase("at-night"), phase("now")]).toEqual(["Queued", "Running"]);
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(phase("now")).toBe("Succeeded");
   w.nowMs = Date.parse("2026-11-24T03:00:10Z");
@@ -59,9 +61,9 @@ test("an operation with at: window waits without timing out or blocking other op
 });
 
 test("an operation that is cancelled in the queue never starts", async () => {
-  w.ask("first", { type: "switchover" });
+  w.createOperation("first", { type: "switchover" });
   w.nowMs += 1_000;
-  w.ask("second", { type: "restart" });
+  w.createOperation("second", { type: "restart" });
   await w.run();
   w.cancel("second");
   await w.run();
@@ -76,9 +78,11 @@ test("an operation is validated again when it starts, and fails with the validat
   w.rules = ({ spec }, { status }) => {
     const got = spec.rebuild?.instances.find((name) => name === status?.primary);
     const path = ["spec", "rebuild", "instances"];
-    return got === undefined ? [] : [refuse(path, "is the primary", { got, remedy: "Switch over first." })];
+    return got === undefined
+      ? []
+      : [rejectField(path, "is the primary", { got, remedy: "Switch over first." })];
   };
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -87,26 +91,27 @@ test("an operation is validated again when it starts, and fails with the validat
 });
 
 test("an operation waits while its cluster is paused and starts afterwards", async () => {
-  w.change({ paused: true });
-  w.ask("act", { type: "switchover" });
+  w.applySpec({ paused: true });
+  w.createOperation("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 10_000 });
-  expect(w.waits("act")).toBe("Waiting for cluster shop to be unpaused.");
+  expect(w.getProgressMessage("act")).toBe("Waiting for cluster shop to be unpaused.");
   expect(w.agents.asked).toEqual([]);
-  w.change({});
+  w.applySpec({});
   await w.run();
   expect(phase("act")).toBe("Running");
 });
 
 describe("a running operation on a paused cluster", () => {
   const PAUSED = "Waiting for cluster shop to be unpaused.";
-  const HALF = "Waiting for cluster shop to be unpaused, so that a partly completed step can finish.";
+  const FINISHING_STEP =
+    "Waiting for cluster shop to be unpaused, so that a partly completed step can finish.";
 
   test("a cancelled restart ends immediately", async () => {
-    w.ask("act", { type: "restart" });
+    w.createOperation("act", { type: "restart" });
     await w.run();
-    w.change({ paused: true });
+    w.applySpec({ paused: true });
     await w.run();
-    expect(w.waits("act")).toBe(PAUSED);
+    expect(w.getProgressMessage("act")).toBe(PAUSED);
     w.cancel("act");
     await w.run();
     expect(w.status("act")).toMatchObject({
@@ -116,9 +121,9 @@ describe("a running operation on a paused cluster", () => {
   });
 
   test("a restart that times out does not resume when the cluster is unpaused", async () => {
-    w.ask("act", { type: "restart", timeout: "1m" });
+    w.createOperation("act", { type: "restart", timeout: "1m" });
     await w.run();
-    w.change({ paused: true });
+    w.applySpec({ paused: true });
     w.nowMs += 60_000;
     await w.run();
     expect(w.status("act")).toMatchObject({
@@ -126,18 +131,18 @@ describe("a running operation on a paused cluster", () => {
       result: "Timed out after 1m while waiting for cluster shop to be unpaused.",
     });
     expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
-    const before = w.deleted("Pod");
-    w.change({});
-    w.kubernetes();
+    const before = w.listDeleteCalls("Pod");
+    w.applySpec({});
+    w.syncStatefulSets();
     await w.run();
     await w.run();
-    expect(w.deleted("Pod")).toEqual(before);
+    expect(w.listDeleteCalls("Pod")).toEqual(before);
   });
 
   test("a cancelled restart also ends immediately when the cluster's spec is invalid", async () => {
-    w.ask("act", { type: "restart" });
+    w.createOperation("act", { type: "restart" });
     await w.run();
-    w.ports = { ...w.ports, rules: () => [refuse(["spec", "version"], "not known", { remedy: "No." })] };
+    w.ports = { ...w.ports, rules: () => [rejectField(["spec", "version"], "not known", { remedy: "No." })] };
     w.cancel("act");
     await w.run();
     expect(phase("act")).toBe("Cancelled");
@@ -146,7 +151,7 @@ describe("a running operation on a paused cluster", () => {
   test("a cancelled switchover, rebuild or stop keeps running if a step is partly completed", async () => {
     const emptied = { "shop-2.volume": "uid" };
     const steps = (...phases: [string, string][]) => phases.map(([name, at]) => ({ name, phase: at }));
-    const halves = {
+    const partlyCompleted = {
       asked: [{ type: "switchover" }, steps(["hand over", "Running"], ["open", "Pending"]), {}],
       emptied: [
         { type: "rebuild", rebuild: { instances: ["shop-2"] } },
@@ -159,19 +164,23 @@ describe("a running operation on a paused cluster", () => {
         { stopped: "false" },
       ],
     } as const;
-    w.change({ paused: true });
-    for (const [name, [spec, recorded, before]] of Object.entries(halves)) {
-      w.ask(name, { ...spec, timeout: "1m", cancel: true });
-      w.kube.put({ ...w.act(name)!, status: { phase: "Running", steps: recorded, before } } as never);
+    w.applySpec({ paused: true });
+    for (const [name, [spec, recorded, before]] of Object.entries(partlyCompleted)) {
+      w.createOperation(name, { ...spec, timeout: "1m", cancel: true });
+      w.kube.put({
+        ...w.getOperation(name)!,
+        status: { phase: "Running", steps: recorded, before },
+      } as never);
     }
     w.nowMs += 60_000;
     await w.run();
-    for (const name of Object.keys(halves)) expect([phase(name), w.waits(name)]).toEqual(["Running", HALF]);
+    for (const name of Object.keys(partlyCompleted))
+      expect([phase(name), w.getProgressMessage(name)]).toEqual(["Running", FINISHING_STEP]);
   });
 
   test("a cancelled operation ends if no step is partly completed", async () => {
     const steps = (...names: string[]) => names.map((name) => ({ name, phase: "Pending" }));
-    const wholes = {
+    const betweenSteps = {
       switchover: steps("hand over", "open"),
       rebuild: [
         { name: "empty shop-2", phase: "Succeeded" },
@@ -180,14 +189,17 @@ describe("a running operation on a paused cluster", () => {
       ],
       stop: steps("set spec.stopped: true", "pods go"),
     };
-    w.change({ paused: true });
-    for (const [type, recorded] of Object.entries(wholes)) {
+    w.applySpec({ paused: true });
+    for (const [type, recorded] of Object.entries(betweenSteps)) {
       const before = { "shop-2.volume": "uid" };
-      w.ask(type, { type, rebuild: { instances: ["shop-2", "shop-1"] }, cancel: true } as never);
-      w.kube.put({ ...w.act(type)!, status: { phase: "Running", steps: recorded, before } } as never);
+      w.createOperation(type, { type, rebuild: { instances: ["shop-2", "shop-1"] }, cancel: true } as never);
+      w.kube.put({
+        ...w.getOperation(type)!,
+        status: { phase: "Running", steps: recorded, before },
+      } as never);
     }
     await w.run();
-    for (const type of Object.keys(wholes)) expect(phase(type), type).toBe("Cancelled");
+    for (const type of Object.keys(betweenSteps)) expect(phase(type), type).toBe("Cancelled");
     expect(w.status("rebuild").result).toBe("Cancelled after completing 2 of 4 steps.");
   });
 });
@@ -195,25 +207,25 @@ describe("a running operation on a paused cluster", () => {
 test("an operation waits for a missing cluster and fails when its cluster is being deleted", async () => {
   const shop = w.cluster();
   w.kube.objects.delete("MySQLCluster retail/shop");
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for cluster shop, which does not exist.");
+  expect(w.getProgressMessage("act")).toBe("Waiting for cluster shop, which does not exist.");
   w.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });
 });
 
 test("a finished operation is deleted after its ttl, with an event that records the result", async () => {
-  w.ask("act", { type: "switchover", ttl: "10m" });
+  w.createOperation("act", { type: "switchover", ttl: "10m" });
   await w.run();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   w.nowMs += 599_000;
   await w.sweep();
-  expect(w.act("act")).toBeDefined();
+  expect(w.getOperation("act")).toBeDefined();
   w.nowMs += 1_000;
   await w.sweep();
-  expect(w.act("act")).toBeUndefined();
+  expect(w.getOperation("act")).toBeUndefined();
   expect(w.events("Expired")[0]).toMatch(
     /^Deleted the operation because its ttl of 10m expired\. Result: Switched over from shop-0 to shop-1/,
   );

@@ -1,17 +1,17 @@
 /** Tests the rebuild operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
-  ["shop-0", "shop-1", "shop-2"].forEach((name) => claim(name, "old"));
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
+  ["shop-0", "shop-1", "shop-2"].forEach((name) => putClaim(name, "old"));
   w.kube.calls.length = 0;
 });
 
-function claim(instance: string, uid: string): void {
+function putClaim(instance: string, uid: string): void {
   const metadata = { name: `data-${instance}-0`, namespace: "retail", uid: `${uid}-${instance}` };
   w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
 }
@@ -21,10 +21,10 @@ const removed = () => w.kube.calls.filter((call) => call.startsWith("delete "));
 /**
  * Simulates Kubernetes re-creating the volume and the pod. The agent is a new member that is not ready yet.
  */
-function comeBack(name: string): void {
-  claim(name, "new");
+function recreateInstance(name: string): void {
+  putClaim(name, "new");
   w.nowMs += 1_000;
-  w.kubernetes();
+  w.syncStatefulSets();
   const found = w.agents.members.get(name)!;
   w.agents.members.set(name, {
     ...found,
@@ -49,7 +49,7 @@ function join(name: string): void {
 }
 
 test("rebuild deletes the volume and the pod, and succeeds when the new member is a voter", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   expect(removed()).toEqual([
     "delete PersistentVolumeClaim retail/data-shop-2-0",
@@ -59,10 +59,10 @@ test("rebuild deletes the volume and the pod, and succeeds when the new member i
     "shop-2.member": "shop-2.1",
     "shop-2.volume": "old-shop-2",
   });
-  comeBack("shop-2");
+  recreateInstance("shop-2");
   await w.run();
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "clone shop-2 Running"]);
-  expect(w.waits("act")).toBe("Waiting for shop-2 to become ready (cloning).");
+  expect(w.getProgressMessage("act")).toBe("Waiting for shop-2 to become ready (cloning).");
   join("shop-2");
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -74,35 +74,35 @@ test("rebuild deletes the volume and the pod, and succeeds when the new member i
 });
 
 test("rebuild deletes nothing twice when the controller restarts", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
-  w.startAnew();
+  w.restartController();
   await w.sweep();
-  comeBack("shop-2");
+  recreateInstance("shop-2");
   await w.run();
-  w.startAnew();
+  w.restartController();
   await w.sweep();
   await w.run();
   expect(removed()).toHaveLength(2);
 });
 
 test("rebuild still deletes the pod when the controller restarts after deleting the volume", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   const pod = w.kube.find("Pod retail/shop-2-0")!;
   await w.run();
   // Kubernetes keeps a volume that a pod uses.
-  claim("shop-2", "old");
+  putClaim("shop-2", "old");
   w.kube.put(pod);
-  w.startAnew();
+  w.restartController();
   await w.sweep();
   await w.run();
   expect(w.kube.find("Pod retail/shop-2-0")).toBeUndefined();
 });
 
 test("rebuilds one instance at a time", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
   await w.run();
-  comeBack("shop-2");
+  recreateInstance("shop-2");
   await w.run();
   expect(removed()).toHaveLength(2);
   join("shop-2");
@@ -112,7 +112,7 @@ test("rebuilds one instance at a time", async () => {
 });
 
 test("rebuild fails if the instance has become the primary", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -123,12 +123,12 @@ test("rebuild fails if the instance has become the primary", async () => {
 
 test("rebuilding an instance with errant transactions requires acceptLoss", async () => {
   w.agents.members.set("shop-2", { ...w.agents.members.get("shop-2")!, errant: "u:7" });
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   expect(w.status("act").result).toBe(
     "shop-2 has errant transactions (u:7) that exist on no other instance. Save any data that you need, then set acceptLoss: true.",
   );
-  w.ask("sure", { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } });
+  w.createOperation("sure", { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } });
   await w.run();
   expect(removed()).toHaveLength(2);
 });
@@ -137,17 +137,19 @@ test("rebuild waits while the instance is needed for quorum, even with force", a
   const quorum = { voters: 3, needed: 2, alive: 2 };
   w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, quorum });
   w.agents.members.delete("shop-1");
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for enough healthy voters to keep quorum without shop-2.");
+  expect(w.getProgressMessage("act")).toBe(
+    "Waiting for enough healthy voters to keep quorum without shop-2.",
+  );
   expect(removed()).toEqual([]);
 });
 
 test("rebuild waits for the other instances to become ready", async () => {
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "is slow" });
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for shop-1 to become ready (is slow).");
+  expect(w.getProgressMessage("act")).toBe("Waiting for shop-1 to become ready (is slow).");
   expect(removed()).toEqual([]);
 });
 
@@ -159,9 +161,9 @@ function foreignService(name: string): void {
 
 test("rebuild waits while an unmanaged Service has a name that the pod needs, even with force", async () => {
   foreignService("shop-primary");
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
-  expect(w.waits("act")).toBe(
+  expect(w.getProgressMessage("act")).toBe(
     "Waiting for the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-2.",
   );
   expect(removed()).toEqual([]);
@@ -169,14 +171,14 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
 
 test("a pool whose restart is blocked by a Service conflict does not delay the rebuild of a voter", async () => {
   const readReplicas = [{ name: "eu" }];
-  w.change({ readReplicas });
-  w.serve(["shop-0", "shop-1", "shop-2"]);
+  w.applySpec({ readReplicas });
+  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
   foreignService("shop-eu");
-  w.change({ readReplicas: [{ name: "eu", resources: { requests: { memory: "2Gi" } } }] });
-  w.serve(["shop-0", "shop-1", "shop-2"]);
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.applySpec({ readReplicas: [{ name: "eu", resources: { requests: { memory: "2Gi" } } }] });
+  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   expect(w.cluster().status?.rollout?.waitingFor).toContain("Service retail/shop-eu");
   expect(removed()).toContain("delete Pod retail/shop-2-0");
@@ -186,21 +188,21 @@ test("rebuild explains how to delete a pod that is stuck terminating on a lost n
   w.agents.members.delete("shop-2");
   const pod = w.kube.find("Pod retail/shop-2-0")!;
   const terminating = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } };
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
-  claim("shop-2", "old");
+  putClaim("shop-2", "old");
   w.kube.put(terminating);
   await w.run();
-  expect(w.waits("act")).toContain(
+  expect(w.getProgressMessage("act")).toContain(
     "if its node is permanently lost, run: kubectl delete pod shop-2-0 --force",
   );
 });
 
 test("a cancelled rebuild finishes the current instance and skips the others", async () => {
-  w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
+  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
   await w.run();
   w.cancel("act");
-  comeBack("shop-2");
+  recreateInstance("shop-2");
   await w.run();
   expect(w.status("act").phase).toBe("Running");
   join("shop-2");

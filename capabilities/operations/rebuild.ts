@@ -10,104 +10,115 @@
  * deleting a volume, and again before deleting the pod that uses it.
  */
 import { formatCount } from "../../lib/formatCount";
-import { isStopped } from "../cluster/cluster";
-import { isAwaited, isBlocked } from "../run/blocked";
-import { restartsOf } from "../run/restarts";
+import { isStopRequested } from "../cluster/cluster";
+import { shouldWaitForMember, isMemberPodBlocked } from "../run/blocked";
+import { planRollingRestart } from "../run/restarts";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  lacks,
-  recorded,
-  succeeded,
-  type Procedure,
-  type Decision,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  describeReadinessWait,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationDecision,
+  type OperationSituation,
 } from "./decision";
-import type { StepNow } from "./record";
+import type { OperationStepState } from "./record";
 import {
-  emptyVolume,
-  readRebuild,
-  type EmptyVolume,
+  wipeInstanceVolume,
+  readRebuildFacts,
+  type WipeVolumeEffect,
   type RebuildFacts,
   type RebuildSituation,
 } from "./rebuiltVolumes";
 import type { ObservedInstance } from "../cluster/instance";
 
-const EMPTY = "empty ";
-const emptyStep = (name: string): string => `${EMPTY}${name}`;
-const isFromBackup = ({ operation }: Situation): boolean => operation.spec.rebuild?.from === "backup";
-const copyStep = (situation: Situation, name: string): string =>
+const WIPE_STEP_PREFIX = "empty ";
+const nameWipeStep = (name: string): string => `${WIPE_STEP_PREFIX}${name}`;
+const isFromBackup = ({ operation }: OperationSituation): boolean =>
+  operation.spec.rebuild?.from === "backup";
+const nameCopyStep = (situation: OperationSituation, name: string): string =>
   `${isFromBackup(situation) ? "restore" : "clone"} ${name}`;
 /** Keys in `status.before`. */
-const MEMBER = (name: string): string => `${name}.member`;
-const VOLUME = (name: string): string => `${name}.volume`;
-const POD = (name: string): string => `${name}.pod`;
-const BACKUP = (name: string): string => `${name}.backup`;
+const MEMBER_KEY = (name: string): string => `${name}.member`;
+const VOLUME_KEY = (name: string): string => `${name}.volume`;
+const POD_KEY = (name: string): string => `${name}.pod`;
+const BACKUP_KEY = (name: string): string => `${name}.backup`;
 
-type Stage =
+type RebuildStage =
   | { readonly at: "waiting" }
   | { readonly at: "emptying" }
   | { readonly at: "cloning"; readonly why: string }
   | { readonly at: "done" };
 
-export const rebuild: Procedure<RebuildFacts, EmptyVolume> = {
-  read: readRebuild,
+export const rebuildProcedure: OperationProcedure<RebuildFacts, WipeVolumeEffect> = {
+  read: readRebuildFacts,
   begin(situation) {
-    const names = targets(situation);
+    const names = listTargets(situation);
     const { exchange: { name = "", keptOn = "" } = {} } = situation;
     // The volume that holds the data from before an in-place restore must not be deleted.
     if (names.includes(keptOn))
       return {
         waitsFor: `MySQLRestore ${name} to be concluded (${keptOn} holds the data from before the restore)`,
       };
-    const pending = (name: string): StepNow => ({ name, phase: "Pending" });
+    const pending = (name: string): OperationStepState => ({ name, phase: "Pending" });
     return {
-      steps: names.flatMap((name) => [pending(emptyStep(name)), pending(copyStep(situation, name))]),
+      steps: names.flatMap((name) => [pending(nameWipeStep(name)), pending(nameCopyStep(situation, name))]),
       before: {},
     };
   },
   next: decide,
   /** A recorded volume has been deleted or is about to be. */
-  isWhole({ steps = [], before = {} }) {
-    const open = steps.filter(({ name, phase }) => !name.startsWith(EMPTY) && phase !== "Succeeded");
-    return open.every(({ name }) => before[VOLUME(name.slice(name.indexOf(" ") + 1))] === undefined);
+  canEndImmediately({ steps = [], before = {} }) {
+    const open = steps.filter(
+      ({ name, phase }) => !name.startsWith(WIPE_STEP_PREFIX) && phase !== "Succeeded",
+    );
+    return open.every(({ name }) => before[VOLUME_KEY(name.slice(name.indexOf(" ") + 1))] === undefined);
   },
   cancel(situation) {
-    const stages = targets(situation).map((name) => stageOf(situation, name));
+    const stages = listTargets(situation).map((name) => determineStage(situation, name));
     // An instance whose volume is already deleted is unusable until its rebuild finishes.
     if (stages.some(({ at }) => at === "emptying" || at === "cloning")) return decide(situation, true);
     const done = stages.filter(({ at }) => at === "done").length;
-    const end = cancelled(`Cancelled after rebuilding ${done} of ${formatCount(stages.length, "instance")}.`);
-    return { steps: stepsOf(situation), end };
+    const end = buildCancelledOutcome(
+      `Cancelled after rebuilding ${done} of ${formatCount(stages.length, "instance")}.`,
+    );
+    return { steps: buildSteps(situation), end };
   },
-  act: (context, _, effect) => emptyVolume(context, effect),
+  act: (context, _, effect) => wipeInstanceVolume(context, effect),
 };
 
-const targets = ({ operation }: Situation): readonly string[] => operation.spec.rebuild?.instances ?? [];
+const listTargets = ({ operation }: OperationSituation): readonly string[] =>
+  operation.spec.rebuild?.instances ?? [];
 
-function decide(situation: RebuildSituation, onlyFinish = false): Decision<EmptyVolume> {
-  const names = targets(situation);
-  const current = names.find((name) => stageOf(situation, name).at !== "done");
-  const steps = stepsOf(situation);
+function decide(situation: RebuildSituation, onlyFinish = false): OperationDecision<WipeVolumeEffect> {
+  const names = listTargets(situation);
+  const current = names.find((name) => determineStage(situation, name).at !== "done");
+  const steps = buildSteps(situation);
   if (current === undefined) {
-    return { steps, end: succeeded(resultOf(situation, names)) };
+    return { steps, end: buildSucceededOutcome(describeResult(situation, names)) };
   }
-  const stage = stageOf(situation, current);
+  const stage = determineStage(situation, current);
   if (stage.at === "cloning") return { steps, waitsFor: stage.why };
   const instance = situation.members.all.find(({ name }) => name === current);
   if (!instance)
-    return { steps, end: failed(`${current} is not an instance of ${situation.cluster.metadata.name}.`) };
-  if (stage.at === "emptying") return goOn(situation, instance, steps);
+    return {
+      steps,
+      end: buildFailedOutcome(`${current} is not an instance of ${situation.cluster.metadata.name}.`),
+    };
+  if (stage.at === "emptying") return continueWipe(situation, instance, steps);
   if (onlyFinish) return { steps, waitsFor: "the current rebuild to finish" };
-  return beginOne(situation, instance, steps);
+  return beginInstanceRebuild(situation, instance, steps);
 }
 
-function resultOf(situation: RebuildSituation, names: readonly string[]): string {
+function describeResult(situation: RebuildSituation, names: readonly string[]): string {
   const filled = names.filter((name) => situation.claims.get(name)?.filled === true);
   if (!isFromBackup(situation) || filled.length === 0)
     return `Rebuilt ${names.join(", ")} by cloning another instance.`;
-  const each = filled.map((name) => `${name} from backup ${beforeOf(situation, BACKUP(name)) ?? "data"}`);
+  const each = filled.map(
+    (name) => `${name} from backup ${getPreOperationValue(situation, BACKUP_KEY(name)) ?? "data"}`,
+  );
   const others = names.filter((name) => !filled.includes(name));
   const copied = others.length === 0 ? "" : `, and ${others.join(", ")} by cloning another instance`;
   return `Rebuilt ${each.join(", ")} and the primary's binary logs${copied}.`;
@@ -117,74 +128,79 @@ function resultOf(situation: RebuildSituation, names: readonly string[]): string
  * The claim is marked for deletion and disappears with its pod. The checks run again, because the instance
  * may have become the primary or the last copy of the data.
  */
-function goOn(
+function continueWipe(
   situation: RebuildSituation,
   instance: ObservedInstance,
-  steps: readonly StepNow[],
-): Decision<EmptyVolume> {
+  steps: readonly OperationStepState[],
+): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
-  const pod = beforeOf(situation, POD(name));
+  const pod = getPreOperationValue(situation, POD_KEY(name));
   if (instance.pod?.uid === pod && instance.pod?.terminating === false) {
-    const refused = refusal(situation, instance)?.replace(/\.$/, "");
-    const waitsFor = refused === undefined ? waits(situation, instance) : `manual intervention: ${refused}`;
+    const refused = findRejection(situation, instance)?.replace(/\.$/, "");
+    const waitsFor =
+      refused === undefined ? findBlocker(situation, instance) : `manual intervention: ${refused}`;
     if (waitsFor !== undefined) return { steps, waitsFor };
   }
-  const claim = beforeOf(situation, VOLUME(name)) ?? "";
-  const waitsFor = podWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
-  const fillFrom = beforeOf(situation, BACKUP(name));
+  const claim = getPreOperationValue(situation, VOLUME_KEY(name)) ?? "";
+  const waitsFor =
+    describeTerminationWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
+  const fillFrom = getPreOperationValue(situation, BACKUP_KEY(name));
   const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
   return { steps, waitsFor, effect: { do: "empty", instance, claim, ...more } };
 }
 
 /** Runs the checks immediately before the data is deleted, because admission may have run hours ago. */
-function beginOne(
+function beginInstanceRebuild(
   situation: RebuildSituation,
   instance: ObservedInstance,
-  steps: readonly StepNow[],
-): Decision<EmptyVolume> {
+  steps: readonly OperationStepState[],
+): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
-  const refused = refusal(situation, instance);
-  if (refused !== undefined) return { steps, end: failed(refused, "Refused") };
-  const waitsFor = waits(situation, instance);
+  const refused = findRejection(situation, instance);
+  if (refused !== undefined) return { steps, end: buildFailedOutcome(refused, "Refused") };
+  const waitsFor = findBlocker(situation, instance);
   if (waitsFor !== undefined) return { steps, waitsFor };
   const claim = situation.claims.get(name)?.uid;
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
-  if (backup && "refused" in backup) return { steps, end: failed(backup.refused, "Refused") };
-  return emptyOne(instance, { steps, claim, ...(backup && { fillFrom: backup.name }) });
+  if (backup && "refused" in backup) return { steps, end: buildFailedOutcome(backup.refused, "Refused") };
+  return planWipe(instance, { steps, claim, ...(backup && { fillFrom: backup.name }) });
 }
 
-interface Emptying {
-  readonly steps: readonly StepNow[];
+interface WipeRequest {
+  readonly steps: readonly OperationStepState[];
   readonly claim: string;
   readonly fillFrom?: string;
 }
 
-function emptyOne(instance: ObservedInstance, { steps, claim, fillFrom }: Emptying): Decision<EmptyVolume> {
+function planWipe(
+  instance: ObservedInstance,
+  { steps, claim, fillFrom }: WipeRequest,
+): OperationDecision<WipeVolumeEffect> {
   const { name, member, pod: { uid: pod } = {} } = instance;
-  const wait = podWait(instance, pod);
+  const wait = describeTerminationWait(instance, pod);
   const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
   return {
     ...(wait !== undefined && { waitsFor: wait }),
-    steps: steps.map((step) => (step.name === emptyStep(name) ? { ...step, phase: "Running" } : step)),
+    steps: steps.map((step) => (step.name === nameWipeStep(name) ? { ...step, phase: "Running" } : step)),
     before: {
-      [MEMBER(name)]: member?.memberId ?? "",
-      [VOLUME(name)]: claim,
-      ...(pod !== undefined && { [POD(name)]: pod }),
-      ...(fillFrom !== undefined && { [BACKUP(name)]: fillFrom }),
+      [MEMBER_KEY(name)]: member?.memberId ?? "",
+      [VOLUME_KEY(name)]: claim,
+      ...(pod !== undefined && { [POD_KEY(name)]: pod }),
+      ...(fillFrom !== undefined && { [BACKUP_KEY(name)]: fillFrom }),
     },
     effect: { do: "empty", instance, claim, ...more },
   };
 }
 
 /** Finds a reason why the instance must not be rebuilt. */
-function refusal(
-  { operation, members, instances, cluster }: Situation,
+function findRejection(
+  { operation, members, instances, cluster }: OperationSituation,
   instance: ObservedInstance,
 ): string | undefined {
   const { name, kind, member } = instance;
   if (kind === "witness") return `${name} cannot be rebuilt because it is a witness and holds no data.`;
-  if (isStopped(cluster))
+  if (isStopRequested(cluster))
     return `${cluster.metadata.name} is stopped, so there is no instance to clone. Start the cluster first.`;
   if (members.leader?.name === name)
     return `${name} cannot be rebuilt because it is the primary. Switch over first.`;
@@ -201,55 +217,58 @@ function refusal(
   return undefined;
 }
 
-function waits(situation: Situation, instance: ObservedInstance): string | undefined {
+function findBlocker(situation: OperationSituation, instance: ObservedInstance): string | undefined {
   const { members, busy, settling, operation } = situation;
   if (!members.leader) return "a primary";
   if (busy !== undefined) return busy;
   if (settling !== undefined) return settling;
-  if (isBlocked(instance)) return instance.target?.blockedBy;
-  if (isRolling(situation) && lacks(instance, situation) === undefined)
+  if (isMemberPodBlocked(instance)) return instance.target?.blockedBy;
+  if (isRollingRestartPending(situation) && describeReadinessWait(instance, situation) === undefined)
     return "the rolling restart to finish";
-  if (!members.mayLose(instance)) return `enough healthy voters to keep quorum without ${instance.name}`;
+  if (!members.canTolerateLossOf(instance))
+    return `enough healthy voters to keep quorum without ${instance.name}`;
   if (operation.spec.force) return undefined;
-  const others = members.all.filter((one) => one.name !== instance.name && isAwaited(one));
-  return others.map((one) => lacks(one, situation)).find((why) => why !== undefined);
+  const others = members.all.filter((one) => one.name !== instance.name && shouldWaitForMember(one));
+  return others.map((one) => describeReadinessWait(one, situation)).find((why) => why !== undefined);
 }
 
 /** Uses the observed pods, because the status does not yet reflect a change that has just been made. */
-function isRolling({ cluster, members }: Situation): boolean {
+function isRollingRestartPending({ cluster, members }: OperationSituation): boolean {
   if (cluster.spec.update.strategy !== "rolling") return false;
-  const { outdated } = restartsOf(members.all);
-  return [...outdated.keys()].some((one) => !isBlocked(one));
+  const { outdated } = planRollingRestart(members.all);
+  return [...outdated.keys()].some((one) => !isMemberPodBlocked(one));
 }
 
-function stageOf(situation: RebuildSituation, name: string): Stage {
-  if (recorded(situation, copyStep(situation, name))?.phase === "Succeeded") return { at: "done" };
-  const claim = beforeOf(situation, VOLUME(name));
+function determineStage(situation: RebuildSituation, name: string): RebuildStage {
+  if (findRecordedStep(situation, nameCopyStep(situation, name))?.phase === "Succeeded")
+    return { at: "done" };
+  const claim = getPreOperationValue(situation, VOLUME_KEY(name));
   if (claim === undefined) return { at: "waiting" };
   const present = situation.claims.get(name);
   // If the claim is recorded but not deleted, the controller exited before deleting it, or the status was
   // forged.
   if (present?.uid === claim) return { at: present.going ? "emptying" : "waiting" };
   const progress = situation.filling?.[name]?.replace(/\.$/, "");
-  const why = progress === undefined ? lacksAsNew(situation, name) : `the volume of ${name}: ${progress}`;
+  const why =
+    progress === undefined ? describeReplacementWait(situation, name) : `the volume of ${name}: ${progress}`;
   return why === undefined ? { at: "done" } : { at: "cloning", why };
 }
 
 /** Returns what is still needed for the new member to replace the old one, or undefined once it has. */
-function lacksAsNew(situation: RebuildSituation, name: string): string | undefined {
-  const { leader, countsOn } = situation.members;
-  const old = beforeOf(situation, MEMBER(name)) ?? "";
+function describeReplacementWait(situation: RebuildSituation, name: string): string | undefined {
+  const { leader, hasVoterId: countsOn } = situation.members;
+  const old = getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
   const instance = situation.instances.find((one) => one.name === name);
   if (!instance?.member || instance.member.memberId === old) return `${name} to start`;
   if (!leader) return "a primary";
-  const why = lacks(instance, situation);
+  const why = describeReadinessWait(instance, situation);
   if (why !== undefined) return why;
   return countsOn(old) ? `${leader.name} to remove the old member ID of ${name} from the cluster` : undefined;
 }
 
-function stepsOf(situation: RebuildSituation): readonly StepNow[] {
-  return targets(situation).flatMap((name): StepNow[] => {
-    const stage = stageOf(situation, name);
+function buildSteps(situation: RebuildSituation): readonly OperationStepState[] {
+  return listTargets(situation).flatMap((name): OperationStepState[] => {
+    const stage = determineStage(situation, name);
     const empty = {
       waiting: "Pending",
       emptying: "Running",
@@ -258,9 +277,9 @@ function stepsOf(situation: RebuildSituation): readonly StepNow[] {
     } as const;
     const clone = { waiting: "Pending", emptying: "Pending", cloning: "Running", done: "Succeeded" } as const;
     return [
-      { name: emptyStep(name), phase: empty[stage.at] },
+      { name: nameWipeStep(name), phase: empty[stage.at] },
       {
-        name: copyStep(situation, name),
+        name: nameCopyStep(situation, name),
         phase: clone[stage.at],
         ...(stage.at === "cloning" && { message: `Waiting for ${stage.why}.` }),
       },
@@ -269,7 +288,10 @@ function stepsOf(situation: RebuildSituation): readonly StepNow[] {
 }
 
 /** A pod on a lost node never terminates. Only the user can know that the node will not come back. */
-function podWait({ name, pod }: ObservedInstance, uid: string | undefined): string | undefined {
+function describeTerminationWait(
+  { name, pod }: ObservedInstance,
+  uid: string | undefined,
+): string | undefined {
   if (!pod?.terminating || pod.uid !== uid) return undefined;
   const node = pod.node === undefined ? "" : ` on ${pod.node}`;
   return `pod ${name}-0${node} to terminate (if its node is permanently lost, run: kubectl delete pod ${name}-0 --force)`;

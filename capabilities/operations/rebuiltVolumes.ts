@@ -1,14 +1,14 @@
 /** Reads and deletes instance volumes for the rebuild operation. */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { isInPods } from "../../api/kinds/podData";
+import { resourceNames } from "../../api/kinds/names";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
 import type { KubeObject } from "../../kube/objects";
-import { volumeOf, volumeRef } from "../backup/jobs/fillVolume";
+import { getVolumeFillState, getDataClaimRef } from "../backup/jobs/fillVolume";
 import type { ObservedInstance } from "../cluster/instance";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { readChoice, type Choice } from "./chooseBackup";
-import type { Situation } from "./decision";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { findRebuildBackup, type RebuildBackupChoice } from "./chooseBackup";
+import type { OperationSituation } from "./decision";
 
 interface Claim {
   readonly uid: string;
@@ -22,16 +22,16 @@ export interface RebuildFacts {
   /** The data volumes' claims, by instance. */
   readonly claims: ReadonlyMap<string, Claim>;
   /** For `from: backup`: the backup to restore, or why none is usable. */
-  readonly backup?: Choice;
+  readonly backup?: RebuildBackupChoice;
   /** The progress message of each volume that is being restored, by instance. */
-  readonly filling?: Observed["filling"];
+  readonly filling?: ObservedClusterState["filling"];
   /** An in-place restore that has not been concluded. */
-  readonly exchange?: Observed["exchange"];
+  readonly exchange?: ObservedClusterState["exchange"];
 }
 
-export type RebuildSituation = Situation & RebuildFacts;
+export type RebuildSituation = OperationSituation & RebuildFacts;
 
-export interface EmptyVolume {
+export interface WipeVolumeEffect {
   readonly do: "empty";
   readonly instance: ObservedInstance;
   readonly claim: string;
@@ -40,43 +40,43 @@ export interface EmptyVolume {
   readonly fillFrom?: string;
 }
 
-export async function readRebuild(
-  context: Context,
-  { operation, members }: Situation,
+export async function readRebuildFacts(
+  context: ReconcileContext,
+  { operation, members }: OperationSituation,
 ): Promise<RebuildFacts> {
   const { instances = [], from } = operation.spec.rebuild ?? {};
   const { filling, exchange } = context.observed;
   const claims = await readClaims(context, instances);
-  const backup = from === "backup" ? await readChoice(context, members.leader?.purged) : undefined;
+  const backup = from === "backup" ? await findRebuildBackup(context, members.leader?.purged) : undefined;
   return { claims, ...(backup && { backup }), ...(filling && { filling }), ...(exchange && { exchange }) };
 }
 
 async function readClaims(
-  context: Context,
+  context: ReconcileContext,
   instances: readonly string[],
 ): Promise<ReadonlyMap<string, Claim>> {
   const claims = new Map<string, Claim>();
-  if (isInPods(context.cluster.spec)) return podsAsVolumes(context, instances);
+  if (usesEphemeralStorage(context.cluster.spec)) return treatPodsAsClaims(context, instances);
   for (const instance of instances) {
-    const claim = await context.kube.get<KubeObject>(volumeRef(context, instance));
+    const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
     const { uid, deletionTimestamp } = claim?.metadata ?? {};
-    const filled = volumeOf(claim) === "filled";
+    const filled = getVolumeFillState(claim) === "filled";
     if (uid !== undefined) claims.set(instance, { uid, filled, going: deletionTimestamp !== undefined });
   }
   return claims;
 }
 
 /** With ephemeral storage a new pod has an empty volume, so the pod stands in for the claim. */
-function podsAsVolumes(
-  { observed: { instances = [] } }: Pick<Context, "observed">,
-  asked: readonly string[],
+function treatPodsAsClaims(
+  { observed: { instances = [] } }: Pick<ReconcileContext, "observed">,
+  targets: readonly string[],
 ): ReadonlyMap<string, Claim> {
-  const own = instances.flatMap(({ name, pod }): [string, Claim][] =>
-    asked.includes(name) && pod?.uid !== undefined
+  const entries = instances.flatMap(({ name, pod }): [string, Claim][] =>
+    targets.includes(name) && pod?.uid !== undefined
       ? [[name, { uid: pod.uid, filled: false, going: pod.terminating }]]
       : [],
   );
-  return new Map(own);
+  return new Map(entries);
 }
 
 /**
@@ -84,18 +84,18 @@ function podsAsVolumes(
  * are conditional on the UID. If the new volume will be restored from a backup, the StatefulSet is scaled to
  * zero instead of deleting the pod.
  */
-export async function emptyVolume(
-  context: Context,
-  { instance: { name }, claim, pod, fillFrom }: EmptyVolume,
+export async function wipeInstanceVolume(
+  context: ReconcileContext,
+  { instance: { name }, claim, pod, fillFrom }: WipeVolumeEffect,
 ): Promise<undefined> {
   const { kube, namespace, applier } = context;
-  if (!isInPods(context.cluster.spec)) await kube.delete(volumeRef(context, name), claim);
+  if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(getDataClaimRef(context, name), claim);
   if (fillFrom !== undefined) {
     const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
     const annotations = { [ANNOTATION.fillFrom]: fillFrom };
     await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
     applier.forget({ ...set, metadata: { name, namespace } });
   } else if (pod !== undefined) {
-    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: names.pod(name) }, pod);
+    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod);
   }
 }

@@ -3,59 +3,74 @@
  * of the controller disrupts its pods or writes its spec concurrently. A restarted controller resumes from
  * the operation's status.
  */
-import { formatDenial } from "../../api/kinds/problem";
-import { operationDenials } from "../../api/mysql/guests";
-import { closedWindow } from "../cluster/closedWindow";
-import { isStopped } from "../cluster/cluster";
+import { formatAdmissionDenial } from "../../api/kinds/problem";
+import { checkCrossNamespaceOperation } from "../../api/mysql/guests";
+import { describeMaintenanceWindowWait } from "../cluster/closedWindow";
+import { isStopRequested } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
-import { openStoreIn, ownRecord, writeRecord } from "../records/store";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { pendingEffect } from "../run/pendingEffects";
-import { scaling } from "../run/status/scaling";
+import { getRecordStoreFromContext, setRecordOwner, writeRecordStatus } from "../records/store";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { describePendingDisruption } from "../run/pendingEffects";
+import { describeScalingWait } from "../run/status/scaling";
 import {
   buildTimeoutOutcome,
   CANCELLED_BEFORE_START,
-  failed,
-  type Decision,
-  type Procedure,
-  type Situation,
+  buildFailedOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import { begun, isTimedOut, withSteps, type End, type Operation } from "./record";
-import { close, keepQueued, openOperations, type Operations, type OperationStore } from "./store";
+import {
+  buildStartedOperationStatus,
+  hasOperationTimedOut,
+  updateOperationSteps,
+  type OperationOutcome,
+  type DefaultedOperation,
+} from "./record";
+import {
+  finishOperation,
+  markOperationQueued,
+  listUnfinishedOperations,
+  type OperationDependencies,
+  type OperationStore,
+} from "./store";
 
 /** Advances the first unfinished operation, and marks the others as queued. */
-export async function reconcileOperations(context: Context, known: Operations): Promise<Partial<Observed>> {
+export async function reconcileOperations(
+  context: ReconcileContext,
+  dependencies: OperationDependencies,
+): Promise<Partial<ObservedClusterState>> {
   if (!context.observed.instances) return {}; // The instances could not be observed.
-  const store = openStoreIn(context, known.open);
+  const store = getRecordStoreFromContext(context, dependencies.open);
   if (!store) return {};
-  const waiting = await openOperations(store);
-  const closed = closedWindow(context.cluster, context.now);
+  const waiting = await listUnfinishedOperations(store);
+  const nextWindow = describeMaintenanceWindowWait(context.cluster, context.now);
   // An operation that is waiting for a maintenance window does not block the others.
-  const windowOf = ({ spec }: Operation) => (spec.at === "window" ? closed : undefined);
+  const findAwaitedWindow = ({ spec }: DefaultedOperation) => (spec.at === "window" ? nextWindow : undefined);
   const first =
     waiting.find(({ status }) => status?.phase === "Running") ??
-    waiting.find((one) => windowOf(one) === undefined);
+    waiting.find((one) => findAwaitedWindow(one) === undefined);
   const { metadata } = context.cluster;
   for (const operation of waiting) {
     if (operation === first) continue;
-    const why = windowOf(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
-    await queue(store, await ownRecord(store, operation, metadata), why);
+    const why = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
+    await queueOperation(store, await setRecordOwner(store, operation, metadata), why);
   }
   if (!first) return {};
-  const active = await ownRecord(store, first, metadata);
-  const decision = await carryOn({ context, store, known }, active);
+  const active = await setRecordOwner(store, first, metadata);
+  const decision = await advanceOperation({ context, store, known: dependencies }, active);
   const { end, onRecord = active } = decision ?? {};
   const { instances = [] } = context.observed;
   const isNamed = ({ name: instance }: ObservedInstance) => decision?.restart?.includes(instance) === true;
   const why = `requested by MySQLOperation ${active.metadata.name}`;
   const request = { why, force: active.spec.force };
   return {
-    ...agentRenewal(decision),
+    ...requestAgentUpdate(decision),
     operation: {
       name: active.metadata.name,
-      ...(decision && underway(decision)),
-      ...(end && { end: () => close(store, onRecord, end) }),
+      ...(decision && selectDisruptions(decision)),
+      ...(end && { end: () => finishOperation(store, onRecord, end) }),
     },
     instances: instances.map((one) =>
       isNamed(one) && one.target ? { ...one, target: { ...one.target, restart: request } } : one,
@@ -63,93 +78,106 @@ export async function reconcileOperations(context: Context, known: Operations): 
   };
 }
 
-const agentRenewal = (decision: Decision | undefined): Partial<Observed> =>
+const requestAgentUpdate = (decision: OperationDecision | undefined): Partial<ObservedClusterState> =>
   decision?.needsCurrentAgents ? { needsCurrentAgents: true } : {};
 
 /** Selects the disruptions that other reconcilers have to wait for. */
-const underway = ({ handsOver, settling }: Decision): Pick<Decision, "handsOver" | "settling"> => ({
+const selectDisruptions = ({
+  handsOver,
+  settling,
+}: OperationDecision): Pick<OperationDecision, "handsOver" | "settling"> => ({
   ...(handsOver && { handsOver }),
   ...(settling !== undefined && { settling }),
 });
 
-async function queue(store: OperationStore, operation: Operation, why: string): Promise<void> {
-  if (operation.spec.cancel === true) return close(store, operation, CANCELLED_BEFORE_START);
-  if (isTimedOut(operation, store.now)) return close(store, operation, buildTimeoutOutcome(operation, why));
-  return keepQueued(store, operation, why);
+async function queueOperation(
+  store: OperationStore,
+  operation: DefaultedOperation,
+  why: string,
+): Promise<void> {
+  if (operation.spec.cancel === true) return finishOperation(store, operation, CANCELLED_BEFORE_START);
+  if (hasOperationTimedOut(operation, store.now))
+    return finishOperation(store, operation, buildTimeoutOutcome(operation, why));
+  return markOperationQueued(store, operation, why);
 }
 
-interface Work {
-  readonly context: Context;
+interface OperationRun {
+  readonly context: ReconcileContext;
   readonly store: OperationStore;
-  readonly known: Operations;
+  readonly known: OperationDependencies;
 }
 
 /** A decision, with the operation as it was stored afterwards. */
-interface Outcome extends Decision {
-  readonly onRecord: Operation;
+interface RecordedDecision extends OperationDecision {
+  readonly onRecord: DefaultedOperation;
 }
 
 /** Returns undefined if the operation needs nothing more in this reconciliation. */
-async function carryOn(work: Work, operation: Operation): Promise<Outcome | undefined> {
-  const { context, store, known } = work;
+async function advanceOperation(
+  work: OperationRun,
+  operation: DefaultedOperation,
+): Promise<RecordedDecision | undefined> {
+  const { context, store, known: dependencies } = work;
   const { type } = operation.spec;
-  const procedure = known.procedures[type];
+  const procedure = dependencies.procedures[type];
   if (!procedure) {
-    await close(
+    await finishOperation(
       store,
       operation,
-      failed(`spec.type: is not supported in this release; got ${type}.`, "Refused"),
+      buildFailedOutcome(`spec.type: is not supported in this release; got ${type}.`, "Refused"),
     );
     return undefined;
   }
   // Checked at every step, because trust may be withdrawn and a tenant can forge its operation's status.
-  const denied = formatDenial(operationDenials(operation, context.cluster));
+  const denied = formatAdmissionDenial(checkCrossNamespaceOperation(operation, context.cluster));
   if (denied !== undefined) {
-    await close(store, operation, failed(denied, "Refused"));
+    await finishOperation(store, operation, buildFailedOutcome(denied, "Refused"));
     return undefined;
   }
-  const common = situationOf(context, operation);
+  const common = buildSituation(context, operation);
   const situation = { ...common, ...(await procedure.read?.(context, common)) };
-  const running = await ensureBegun(work, procedure, situation);
-  return running && nextStep(work, procedure, { ...situation, operation: running });
+  const running = await ensureStarted(work, procedure, situation);
+  return running && executeNextStep(work, procedure, { ...situation, operation: running });
 }
 
 /** Returns the running operation, or undefined if it has ended or has to wait. */
-async function ensureBegun(
-  { context: { cluster, observed }, store, known }: Work,
-  procedure: Procedure,
-  situation: Situation,
-): Promise<Operation | undefined> {
+async function ensureStarted(
+  { context: { cluster, observed }, store, known: dependencies }: OperationRun,
+  procedure: OperationProcedure,
+  situation: OperationSituation,
+): Promise<DefaultedOperation | undefined> {
   const { operation, now } = situation;
   if (operation.status?.phase === "Running") return operation;
   const { cancel } = operation.spec;
-  const end = (reason: End): Promise<undefined> => close(store, operation, reason).then(() => undefined);
+  const end = (reason: OperationOutcome): Promise<undefined> =>
+    finishOperation(store, operation, reason).then(() => undefined);
   if (cancel === true) return end(CANCELLED_BEFORE_START);
-  const refused = formatDenial(known.rules(operation, cluster));
-  if (refused !== undefined) return end(failed(refused, "Refused"));
+  const refused = formatAdmissionDenial(dependencies.rules(operation, cluster));
+  if (refused !== undefined) return end(buildFailedOutcome(refused, "Refused"));
   const { exchange } = observed;
   // Pods must not be disrupted while an in-place restore swaps the data.
   const beginning = exchange?.closed
     ? { waitsFor: `MySQLRestore ${exchange.name} to swap in the restored data` }
     : procedure.begin(situation);
-  if (!("waitsFor" in beginning)) return writeRecord(store, operation, begun(operation, beginning, now));
-  if (isTimedOut(operation, now)) return end(buildTimeoutOutcome(operation, beginning.waitsFor));
-  await keepQueued(store, operation, beginning.waitsFor);
+  if (!("waitsFor" in beginning))
+    return writeRecordStatus(store, operation, buildStartedOperationStatus(operation, beginning, now));
+  if (hasOperationTimedOut(operation, now)) return end(buildTimeoutOutcome(operation, beginning.waitsFor));
+  await markOperationQueued(store, operation, beginning.waitsFor);
   return undefined;
 }
 
 /** Records the decision, executes its effect and then records the result. */
-async function nextStep(
-  { context, store }: Work,
-  procedure: Procedure,
-  situation: Situation,
-): Promise<Outcome> {
+async function executeNextStep(
+  { context, store }: OperationRun,
+  procedure: OperationProcedure,
+  situation: OperationSituation,
+): Promise<RecordedDecision> {
   const { operation, now } = situation;
   const decision = decide(procedure, situation);
   const { steps, effect, before } = decision;
-  const status = withSteps(operation.status ?? {}, steps, { now, ...waitOf(decision) });
+  const status = updateOperationSteps(operation.status ?? {}, steps, { now, ...selectWait(decision) });
   const onRecord = { ...status, observedGeneration: operation.metadata.generation };
-  const noted = await writeRecord(
+  const stored = await writeRecordStatus(
     store,
     operation,
     before ? { ...onRecord, before: { ...status.before, ...before } } : onRecord,
@@ -157,32 +185,32 @@ async function nextStep(
   const outcome =
     effect === undefined
       ? undefined
-      : await procedure.act?.(context, { ...situation, operation: noted }, effect);
-  if (!outcome) return { ...decision, onRecord: noted };
-  const after = withSteps(noted.status ?? {}, outcome.steps, { now, ...waitOf(outcome) });
-  return { ...outcome, onRecord: await writeRecord(store, noted, after) };
+      : await procedure.act?.(context, { ...situation, operation: stored }, effect);
+  if (!outcome) return { ...decision, onRecord: stored };
+  const after = updateOperationSteps(stored.status ?? {}, outcome.steps, { now, ...selectWait(outcome) });
+  return { ...outcome, onRecord: await writeRecordStatus(store, stored, after) };
 }
 
-const waitOf = ({ waitsFor }: Decision): { readonly waitsFor?: string } =>
+const selectWait = ({ waitsFor }: OperationDecision): { readonly waitsFor?: string } =>
   waitsFor === undefined ? {} : { waitsFor };
 
-function decide(how: Procedure, situation: Situation): Decision {
+function decide(procedure: OperationProcedure, situation: OperationSituation): OperationDecision {
   const { operation, now, cluster } = situation;
-  if (isStopped(cluster) && !how.alsoWhileStopped) {
-    const end = failed(`${cluster.metadata.name} was stopped during the operation.`);
+  if (isStopRequested(cluster) && !procedure.alsoWhileStopped) {
+    const end = buildFailedOutcome(`${cluster.metadata.name} was stopped during the operation.`);
     return { steps: operation.status?.steps ?? [], end };
   }
-  const decision = operation.spec.cancel === true ? how.cancel(situation) : how.next(situation);
-  if (decision.end || !isTimedOut(operation, now)) return decision;
+  const decision = operation.spec.cancel === true ? procedure.cancel(situation) : procedure.next(situation);
+  if (decision.end || !hasOperationTimedOut(operation, now)) return decision;
   const end = buildTimeoutOutcome(operation, decision.waitsFor);
-  return { steps: decision.steps, end, ...how.giveUp?.(situation, end) };
+  return { steps: decision.steps, end, ...procedure.giveUp?.(situation, end) };
 }
 
-function situationOf(context: Context, operation: Operation): Situation {
+function buildSituation(context: ReconcileContext, operation: DefaultedOperation): OperationSituation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
-  const busy = scaling(context);
-  const unseen = pendingEffect(context);
+  const busy = describeScalingWait(context);
+  const unobservedEffect = describePendingDisruption(context);
   return {
     operation,
     cluster,
@@ -190,6 +218,6 @@ function situationOf(context: Context, operation: Operation): Situation {
     members,
     now,
     ...(busy !== undefined && { busy }),
-    ...(unseen !== undefined && { settling: unseen }),
+    ...(unobservedEffect !== undefined && { settling: unobservedEffect }),
   };
 }

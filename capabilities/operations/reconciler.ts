@@ -1,49 +1,58 @@
 /**
  * Reconciles MySQLOperations, which are one-off actions that run as part of their cluster's reconciliation.
  */
-import { formatProblem, type Problem } from "../../api/kinds/problem";
-import type { Log } from "../../kube/log";
-import { refOf } from "../../kube/objects";
-import { OpenRecords } from "../records/openRecords";
-import { openStore, recordEvent } from "../records/store";
-import { sweepRecords } from "../records/sweep";
-import type { Reconciler, HeldCluster, HoldPorts } from "../run/reconciler";
-import { BUSY_MS, HELD_MS } from "../run/pace";
-import { failed } from "./decision";
-import { failOperations, holdOperations, holdOrphans } from "./hold";
+import { formatValidationProblem, type ValidationProblem } from "../../api/kinds/problem";
+import type { ControllerLogger } from "../../kube/log";
+import { toObjectRef } from "../../kube/objects";
+import { OpenRecordIndex } from "../records/openRecords";
+import { getRecordStore, emitRecordEvent } from "../records/store";
+import { resyncRecords } from "../records/sweep";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../run/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../run/pace";
+import { buildFailedOutcome } from "./decision";
+import { failUnfinishedOperations, suspendOperations, suspendOrphanedOperations } from "./hold";
 import { reconcileOperations } from "./reconcile";
-import { defaultedOperation, type Operation } from "./record";
-import { close, OPERATIONS, RIGHTS, type Operations, type OperationStore } from "./store";
-import type { Kube } from "../../kube/port";
+import { normaliseOperation, type DefaultedOperation } from "./record";
+import {
+  finishOperation,
+  OPERATION_RECORD_KIND,
+  OPERATION_RBAC_RIGHTS,
+  type OperationDependencies,
+  type OperationStore,
+} from "./store";
+import type { KubeClient } from "../../kube/port";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 
-export const openOperationsBy = (
-  isAdmitted?: (cluster: string, namespace: string) => boolean,
-): OpenRecords<MySQLOperation> => new OpenRecords(OPERATIONS, isAdmitted);
+export const createUnfinishedOperationIndex = (
+  isNamespaceAllowed?: (cluster: string, namespace: string) => boolean,
+): OpenRecordIndex<MySQLOperation> => new OpenRecordIndex(OPERATION_RECORD_KIND, isNamespaceAllowed);
 
 /** Runs after the members reconciler and before the reconcilers that disrupt pods. */
-export const createOperationReconciler = (known: Operations): Reconciler => ({
+export const createOperationReconciler = (dependencies: OperationDependencies): Reconciler => ({
   name: "operations",
-  rights: RIGHTS,
-  reconcile: (context) => reconcileOperations(context, known),
-  comeAgainMs: (_, observed) => (observed.operation ? BUSY_MS : undefined),
-  hold: (held, ports) => hold(known, held, ports),
+  rights: OPERATION_RBAC_RIGHTS,
+  reconcile: (context) => reconcileOperations(context, dependencies),
+  comeAgainMs: (_, observed) => (observed.operation ? REQUEUE_BUSY_MS : undefined),
+  hold: (held, ports) => handleSuspendedCluster(dependencies, held, ports),
 });
 
-async function hold(
-  { open, procedures }: Operations,
-  held: HeldCluster,
-  ports: HoldPorts,
+async function handleSuspendedCluster(
+  { open, procedures }: OperationDependencies,
+  held: SuspendedCluster,
+  ports: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = openStore(ports, open, held);
+  const store = getRecordStore(ports, open, held);
   if (!store) return undefined;
   const { cluster, waitsFor } = held;
   if (waitsFor === undefined) {
-    await failOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is being deleted.`);
+    await failUnfinishedOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is being deleted.`);
     return undefined;
   }
-  const waiting = await (cluster ? holdOperations : holdOrphans)({ ...store, procedures }, waitsFor);
-  return waiting > 0 ? HELD_MS : undefined;
+  const waiting = await (cluster ? suspendOperations : suspendOrphanedOperations)(
+    { ...store, procedures },
+    waitsFor,
+  );
+  return waiting > 0 ? REQUEUE_BLOCKED_MS : undefined;
 }
 
 /** Scans all operations, deletes expired ones, and returns the keys of the clusters that have work to do. */
@@ -52,26 +61,34 @@ export function sweepOperations(
     kube,
     log,
     open,
-  }: { readonly kube: Kube; readonly log?: Log; readonly open: OpenRecords<MySQLOperation> },
+  }: {
+    readonly kube: KubeClient;
+    readonly log?: ControllerLogger;
+    readonly open: OpenRecordIndex<MySQLOperation>;
+  },
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
     open,
     ...(log && { log }),
-    async expire(store: Pick<OperationStore, "kube" | "log" | "now">, operation: Operation) {
-      await store.kube.delete(refOf(operation), operation.metadata.uid);
-      const { ttl } = defaultedOperation(operation).spec;
+    async expire(store: Pick<OperationStore, "kube" | "log" | "now">, operation: DefaultedOperation) {
+      await store.kube.delete(toObjectRef(operation), operation.metadata.uid);
+      const { ttl } = normaliseOperation(operation).spec;
       const result = operation.status?.result ?? "";
-      await recordEvent(
+      await emitRecordEvent(
         store,
         operation,
         "Expired",
         `Deleted the operation because its ttl of ${ttl} expired. Result: ${result}`,
       );
     },
-    refuse: (store: OperationStore, operation: Operation, problem: Problem) =>
-      close(store, defaultedOperation(operation), failed(formatProblem(problem), "Refused")),
+    refuse: (store: OperationStore, operation: DefaultedOperation, problem: ValidationProblem) =>
+      finishOperation(
+        store,
+        normaliseOperation(operation),
+        buildFailedOutcome(formatValidationProblem(problem), "Refused"),
+      ),
   };
-  return sweepRecords(sweep, now);
+  return resyncRecords(sweep, now);
 }

@@ -1,46 +1,46 @@
 /** Tests the reconfigure operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready({ config: { "max-connections": 100, sql_mode: "ANSI" } });
+  w = new OperationTestHarness();
+  await w.createReadyCluster({ config: { "max-connections": 100, sql_mode: "ANSI" } });
 });
 
 const config = (): MySQLClusterSpec["config"] => w.cluster().spec.config;
 
 /** Increments the generation, which the fake API server does not do, and lets the agents confirm it. */
-function taken(more: Parameters<typeof w.serve>[1] = {}): void {
-  w.change(w.cluster().spec);
-  w.serve(VOTERS, more);
+function confirmNewSpec(more: Parameters<typeof w.simulateHealthyMembers>[1] = {}): void {
+  w.applySpec(w.cluster().spec);
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, more);
 }
 
-function ask(options: NonNullable<MySQLClusterSpec["config"]>, more: object = {}): void {
-  w.ask("tune", { type: "reconfigure", reconfigure: { config: options }, ...more });
+function requestReconfigure(options: NonNullable<MySQLClusterSpec["config"]>, more: object = {}): void {
+  w.createOperation("tune", { type: "reconfigure", reconfigure: { config: options }, ...more });
 }
 
 /** Runs the rolling restart to completion. */
 async function restartAll(): Promise<void> {
   for (let run = 0; run < 12; run += 1) {
     await w.run();
-    w.kubernetes();
-    if (w.agents.asked.length > 0) w.lead("shop-2", 2);
+    w.syncStatefulSets();
+    if (w.agents.asked.length > 0) w.electPrimary("shop-2", 2);
   }
 }
 
 test("reconfigure applies a dynamic option online and keeps its spelling in the spec", async () => {
-  ask({ max_connections: 300 });
+  requestReconfigure({ max_connections: 300 });
   await w.run();
   expect(config()).toEqual({ "max-connections": 300, sql_mode: "ANSI" });
   expect(w.status("tune").before).toEqual({ "max-connections": "100" });
-  w.change(w.cluster().spec);
+  w.applySpec(w.cluster().spec);
   await w.run();
-  expect(w.waits("tune")).toBe("Waiting for shop-0 to apply the options.");
-  w.serve(VOTERS);
+  expect(w.getProgressMessage("tune")).toBe("Waiting for shop-0 to apply the options.");
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(w.status("tune")).toMatchObject({
     phase: "Succeeded",
@@ -54,9 +54,9 @@ test("reconfigure applies a dynamic option online and keeps its spelling in the 
 });
 
 test("reconfigure rolls back and reports the error when mysqld rejects an option online", async () => {
-  ask({ max_connections: 300, wait_timeout: 5 });
+  requestReconfigure({ max_connections: 300, wait_timeout: 5 });
   await w.run();
-  taken({ options: { refused: { wait_timeout: "Incorrect argument type." } } });
+  confirmNewSpec({ options: { refused: { wait_timeout: "Incorrect argument type." } } });
   await w.run();
   expect(config()).toEqual({ "max-connections": 100, sql_mode: "ANSI" });
   expect(w.status("tune")).toMatchObject({
@@ -68,9 +68,9 @@ test("reconfigure rolls back and reports the error when mysqld rejects an option
 });
 
 test("reconfigure applies a static option with a rolling restart", async () => {
-  ask({ innodb_page_cleaners: 2 });
+  requestReconfigure({ innodb_page_cleaners: 2 });
   await w.run();
-  taken();
+  confirmNewSpec();
   await w.run();
   expect(w.steps("tune")[2]).toBe("restart for the rest Running");
   expect(w.status("tune").phase).toBe("Running");
@@ -82,14 +82,14 @@ test("reconfigure applies a static option with a rolling restart", async () => {
 });
 
 test("reconfigure restarts no other instance when the first replica cannot start with the option", async () => {
-  ask({ innodb_page_cleaners: 2 });
+  requestReconfigure({ innodb_page_cleaners: 2 });
   await w.run();
-  taken();
+  confirmNewSpec();
   await w.run();
-  const [first = ""] = w.deleted("Pod");
+  const [first = ""] = w.listDeleteCalls("Pod");
   const name = /shop-\d/.exec(first)?.[0] ?? "";
-  w.kubernetes();
-  w.serve(VOTERS);
+  w.syncStatefulSets();
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   const refused = { innodb_page_cleaners: "mysqld ended: no such thing" };
   w.agents.members.set(name, { ...w.agents.members.get(name)!, options: { refused } });
   await w.run();
@@ -98,13 +98,13 @@ test("reconfigure restarts no other instance when the first replica cannot start
     result: `mysqld on ${name} rejected innodb_page_cleaners: mysqld ended: no such thing. Reverted innodb_page_cleaners to (default).`,
   });
   expect(config()).not.toHaveProperty("innodb_page_cleaners");
-  expect(w.deleted("Pod")).toHaveLength(1);
+  expect(w.listDeleteCalls("Pod")).toHaveLength(1);
 });
 
 test("reconfigure keeps a value that a GitOps tool wrote later, and names the tool", async () => {
-  ask({ max_connections: 300, wait_timeout: 5 });
+  requestReconfigure({ max_connections: 300, wait_timeout: 5 });
   await w.run();
-  w.change(w.cluster().spec);
+  w.applySpec(w.cluster().spec);
   await w.run();
   const stored = w.cluster();
   const managedFields = [
@@ -128,9 +128,9 @@ test.each([
     result: /^Timed out after 5m while waiting for .* Reverted /,
   },
 ])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
-  ask({ max_connections: 300 }, more);
+  requestReconfigure({ max_connections: 300 }, more);
   await w.run();
-  w.change(w.cluster().spec);
+  w.applySpec(w.cluster().spec);
   await w.run();
   end();
   await w.run();
@@ -139,11 +139,11 @@ test.each([
 });
 
 test("a restarted controller resumes the rollback and reports the original error", async () => {
-  ask({ max_connections: 300 });
+  requestReconfigure({ max_connections: 300 });
   await w.run();
-  taken();
+  confirmNewSpec();
   const patch = w.kube.patch.bind(w.kube);
-  w.serve(VOTERS, { options: { refused: { max_connections: "too many" } } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { refused: { max_connections: "too many" } } });
   w.kube.patch = async (ref, change) => {
     if (ref.kind === "MySQLCluster" && "spec" in change) throw new Error("the controller ends here");
     return patch(ref, change);
@@ -151,7 +151,7 @@ test("a restarted controller resumes the rollback and reports the original error
   await w.run().catch(() => undefined);
   expect(config()).toMatchObject({ "max-connections": 300 });
   w.kube.patch = patch;
-  w.startAnew();
+  w.restartController();
   await w.sweep();
   await w.run();
   expect(w.status("tune").result).toMatch(

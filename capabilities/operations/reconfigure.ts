@@ -4,204 +4,221 @@
  * start with an option falls back to the previous options and reports that (configure.md), so an invalid
  * value costs one restart of one replica.
  */
-import { toolsByField } from "../../api/kinds/managers";
-import { errorText } from "../../api/kinds/errorText";
-import { formatValue, spelledIn, type Config } from "../../api/plan/configChange";
-import { isUndone } from "../../kube/errors";
-import { refOf } from "../../kube/objects";
-import type { Context } from "../run/context";
+import { mapFieldsToGitOpsTools } from "../../api/kinds/managers";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { serializeOptionValue, matchOptionSpelling, type SpecConfig } from "../../api/plan/configChange";
+import { isDefinitiveApiRejection } from "../../kube/errors";
+import { toObjectRef } from "../../kube/objects";
+import type { ReconcileContext } from "../run/context";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  recorded,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import { obstacleOf, type Obstacle } from "./optionsInForce";
-import type { End, StepNow } from "./record";
+import { findReconfigureBlocker, type ReconfigureBlocker } from "./optionsInForce";
+import type { OperationOutcome, OperationStepState } from "./record";
 
-const WRITE = "set spec.config";
-const ONLINE = "set what goes online";
-const RESTART = "restart for the rest";
+const WRITE_STEP = "set spec.config";
+const APPLY_ONLINE_STEP = "set what goes online";
+const RESTART_STEP = "restart for the rest";
 /** This step is added only for a rollback. Its message holds the reason. */
-const PUT_BACK = "put spec.config back";
+const ROLLBACK_STEP = "put spec.config back";
 
-type Former = Config[string] | null;
+type OptionalValue = SpecConfig[string] | null;
 
 interface WriteConfig {
   readonly do: "write";
   /** A null value removes the option. */
-  readonly config: Readonly<Record<string, Former>>;
+  readonly config: Readonly<Record<string, OptionalValue>>;
   /** Set for a rollback: the outcome once the previous values are restored. */
-  readonly end?: End;
+  readonly end?: OperationOutcome;
 }
 
 interface Facts {
   /** The GitOps tool, if any, that manages an option which was overwritten during the operation. */
   readonly manager?: string;
 }
-type Known = Situation & Facts;
+type ReconfigureSituation = OperationSituation & Facts;
 
-type Phase = StepNow["phase"];
-const steps = (write: Phase, online: Phase, restart: Phase): readonly StepNow[] => [
-  { name: WRITE, phase: write },
-  { name: ONLINE, phase: online },
-  { name: RESTART, phase: restart },
+type Phase = OperationStepState["phase"];
+const buildSteps = (write: Phase, online: Phase, restart: Phase): readonly OperationStepState[] => [
+  { name: WRITE_STEP, phase: write },
+  { name: APPLY_ONLINE_STEP, phase: online },
+  { name: RESTART_STEP, phase: restart },
 ];
 
-export const reconfigure: Procedure<Facts, WriteConfig> = {
+export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
   async read(context, situation) {
-    const option = isWritten(situation) ? overwritten(situation)[0] : undefined;
+    const option = isWritten(situation) ? listDifferingOptions(situation)[0] : undefined;
     if (option === undefined) return {};
     // The controller's cache omits managedFields, so the cluster is read from the API server.
-    const stored = await context.kube.get(refOf(context.cluster));
-    const manager = stored && toolsByField(stored).get(`spec.config.${option}`);
+    const stored = await context.kube.get(toObjectRef(context.cluster));
+    const manager = stored && mapFieldsToGitOpsTools(stored).get(`spec.config.${option}`);
     return manager === undefined ? {} : { manager };
   },
   begin(situation) {
-    const now = present(situation);
-    const before = Object.keys(wanted(situation)).map((key): [string, string] => [
+    const current = getCurrentConfig(situation);
+    const before = Object.keys(getRequestedConfig(situation)).map((key): [string, string] => [
       key,
-      formatValue(now[key]),
+      serializeOptionValue(current[key]),
     ]);
-    return { steps: steps("Pending", "Pending", "Pending"), before: Object.fromEntries(before) };
+    return { steps: buildSteps("Pending", "Pending", "Pending"), before: Object.fromEntries(before) };
   },
   next,
-  isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
     const decision = next(situation);
     if (decision.end || decision.effect?.end) return decision;
-    return undone(situation, decision.steps, cancelled("Cancelled."));
+    return rollBack(situation, decision.steps, buildCancelledOutcome("Cancelled."));
   },
-  giveUp: (situation, end) => undone(situation, situation.operation.status?.steps ?? [], end),
+  giveUp: (situation, end) => rollBack(situation, situation.operation.status?.steps ?? [], end),
   act: writeConfig,
 };
 
-function next(situation: Known): Decision<WriteConfig> {
-  const ending = recorded(situation, PUT_BACK);
-  if (ending) return putBackAgain(situation, ending.message ?? "");
-  const [changed] = overwritten(situation);
+function next(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
+  const rollbackStep = findRecordedStep(situation, ROLLBACK_STEP);
+  if (rollbackStep) return resumeRollback(situation, rollbackStep.message ?? "");
+  const [changed] = listDifferingOptions(situation);
   if (changed === undefined) {
-    const obstacle = obstacleOf(situation, Object.keys(wanted(situation)));
-    return obstacle ? onTheWay(situation, obstacle) : inForce(situation);
+    const blocker = findReconfigureBlocker(situation, Object.keys(getRequestedConfig(situation)));
+    return blocker ? waitOrRollBack(situation, blocker) : reportSuccess(situation);
   }
-  if (isWritten(situation)) return overruled(situation, changed);
-  const effect = { do: "write", config: wanted(situation) } as const;
-  return { steps: steps("Running", "Pending", "Pending"), effect };
+  if (isWritten(situation)) return failAsOverwritten(situation, changed);
+  const effect = { do: "write", config: getRequestedConfig(situation) } as const;
+  return { steps: buildSteps("Running", "Pending", "Pending"), effect };
 }
 
 /** The last writer wins, so an overwritten option is not reverted. */
-function overruled(situation: Known, option: string): Decision<WriteConfig> {
+function failAsOverwritten(situation: ReconfigureSituation, option: string): OperationDecision<WriteConfig> {
   const { manager } = situation;
-  const now = present(situation)[option];
-  const did = now === undefined ? `removed spec.config.${option}` : `set spec.config.${option} to ${now}`;
+  const current = getCurrentConfig(situation)[option];
+  const change =
+    current === undefined ? `removed spec.config.${option}` : `set spec.config.${option} to ${current}`;
   const remedy = manager === undefined ? "" : ` Make the change through ${manager} instead.`;
-  const end = failed(`${manager ?? "Another client"} ${did} during the operation.${remedy}`);
-  return undone(situation, steps("Succeeded", "Failed", "Skipped"), end);
+  const end = buildFailedOutcome(`${manager ?? "Another client"} ${change} during the operation.${remedy}`);
+  return rollBack(situation, buildSteps("Succeeded", "Failed", "Skipped"), end);
 }
 
-function onTheWay(situation: Known, obstacle: Obstacle): Decision<WriteConfig> {
-  const isOnline = obstacle.at === "online";
-  const isRefused = "refused" in obstacle;
+function waitOrRollBack(
+  situation: ReconfigureSituation,
+  blocker: ReconfigureBlocker,
+): OperationDecision<WriteConfig> {
+  const isOnline = blocker.at === "online";
+  const isRefused = "refused" in blocker;
   const phase = isRefused ? "Failed" : "Running";
-  const now = steps("Succeeded", isOnline ? phase : "Succeeded", isOnline ? "Pending" : phase);
-  if (!isRefused) return { steps: now, waitsFor: obstacle.waitsFor };
-  return undone(situation, now, failed(`${obstacle.refused.replace(/\.$/, "")}.`));
+  const current = buildSteps("Succeeded", isOnline ? phase : "Succeeded", isOnline ? "Pending" : phase);
+  if (!isRefused) return { steps: current, waitsFor: blocker.waitsFor };
+  return rollBack(situation, current, buildFailedOutcome(`${blocker.refused.replace(/\.$/, "")}.`));
 }
 
-function inForce(situation: Known): Decision<WriteConfig> {
-  const hadRestarts = recorded(situation, RESTART)?.phase === "Running";
-  const each = Object.entries(wanted(situation)).map(
-    ([key, value]) => `${key} ${textOf(formerOf(situation, key))} -> ${value}`,
+function reportSuccess(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
+  const hadRestarts = findRecordedStep(situation, RESTART_STEP)?.phase === "Running";
+  const each = Object.entries(getRequestedConfig(situation)).map(
+    ([key, value]) => `${key} ${describeValue(getPreviousValue(situation, key))} -> ${value}`,
   );
-  const silent = situation.members.all.filter(
+  const unresponsive = situation.members.all.filter(
     ({ kind, member }) => kind !== "witness" && member === undefined,
   );
   const unconfirmed =
-    silent.length === 0
+    unresponsive.length === 0
       ? ""
-      : ` Not confirmed on ${silent.map(({ name }) => name).join(", ")}, which did not respond.`;
+      : ` Not confirmed on ${unresponsive.map(({ name }) => name).join(", ")}, which did not respond.`;
   const how = hadRestarts ? "with a rolling restart" : "without a restart";
   return {
-    steps: steps("Succeeded", "Succeeded", hadRestarts ? "Succeeded" : "Skipped"),
-    end: succeeded(`Applied ${how}: ${each.join(", ")}.${unconfirmed}`),
+    steps: buildSteps("Succeeded", "Succeeded", hadRestarts ? "Succeeded" : "Skipped"),
+    end: buildSucceededOutcome(`Applied ${how}: ${each.join(", ")}.${unconfirmed}`),
   };
 }
 
-const textOf = (value: Former): string => (value === null ? "(default)" : String(value));
+const describeValue = (value: OptionalValue): string => (value === null ? "(default)" : String(value));
 
-const present = ({ cluster }: Situation): Config => cluster.spec.config ?? {};
+const getCurrentConfig = ({ cluster }: OperationSituation): SpecConfig => cluster.spec.config ?? {};
 
 /** Returns the requested options, using the spelling that the spec already has for each. */
-function wanted({ operation, cluster }: Situation): Config {
-  return spelledIn(cluster.spec.config ?? {}, operation.spec.reconfigure?.config ?? {});
+function getRequestedConfig({ operation, cluster }: OperationSituation): SpecConfig {
+  return matchOptionSpelling(cluster.spec.config ?? {}, operation.spec.reconfigure?.config ?? {});
 }
 
 /** Whether the change has ever been observed in the spec. */
-const isWritten = (situation: Situation): boolean => recorded(situation, WRITE)?.phase === "Succeeded";
+const isWritten = (situation: OperationSituation): boolean =>
+  findRecordedStep(situation, WRITE_STEP)?.phase === "Succeeded";
 
 /** Lists the options whose value in the spec differs from the requested value. */
-function overwritten(situation: Situation): readonly string[] {
-  const now = present(situation);
-  return Object.entries(wanted(situation)).flatMap(([key, value]) => (now[key] === value ? [] : [key]));
+function listDifferingOptions(situation: OperationSituation): readonly string[] {
+  const current = getCurrentConfig(situation);
+  return Object.entries(getRequestedConfig(situation)).flatMap(([key, value]) =>
+    current[key] === value ? [] : [key],
+  );
 }
 
 /** Returns the recorded previous value, or null if the option was not set. */
-const formerOf = (situation: Situation, key: string): Former =>
-  JSON.parse(beforeOf(situation, key) ?? "null") as Former;
+const getPreviousValue = (situation: OperationSituation, key: string): OptionalValue =>
+  JSON.parse(getPreOperationValue(situation, key) ?? "null") as OptionalValue;
 
 /** Includes only the options that the operation changed and that still have the value it wrote. */
-function takenBack(situation: Situation): WriteConfig["config"] {
-  const now = present(situation);
-  const ours = Object.entries(wanted(situation)).filter(([key, value]) => now[key] === value);
-  const former = ours.map(([key]) => [key, formerOf(situation, key)] as const);
-  return Object.fromEntries(former.filter(([key, value]) => now[key] !== value));
+function buildRollbackPatch(situation: OperationSituation): WriteConfig["config"] {
+  const current = getCurrentConfig(situation);
+  const unchanged = Object.entries(getRequestedConfig(situation)).filter(
+    ([key, value]) => current[key] === value,
+  );
+  const former = unchanged.map(([key]) => [key, getPreviousValue(situation, key)] as const);
+  return Object.fromEntries(former.filter(([key, value]) => current[key] !== value));
 }
 
 /** Records the reason before the spec is reverted, because it cannot be determined afterwards. */
-function undone(situation: Situation, now: readonly StepNow[], end: End): Decision<WriteConfig> {
-  const config = takenBack(situation);
+function rollBack(
+  situation: OperationSituation,
+  current: readonly OperationStepState[],
+  end: OperationOutcome,
+): OperationDecision<WriteConfig> {
+  const config = buildRollbackPatch(situation);
   const options = Object.entries(config);
-  if (options.length === 0) return { steps: now, end };
-  const back = options.map(([key, value]) => `${key} to ${textOf(value)}`).join(", ");
-  const result = `${end.result} Reverted ${back}.`;
+  if (options.length === 0) return { steps: current, end };
+  const reverted = options.map(([key, value]) => `${key} to ${describeValue(value)}`).join(", ");
+  const result = `${end.result} Reverted ${reverted}.`;
   return {
-    steps: [...now, { name: PUT_BACK, phase: "Running", message: result }],
+    steps: [...current, { name: ROLLBACK_STEP, phase: "Running", message: result }],
     effect: { do: "write", config, end: { ...end, result } },
   };
 }
 
 /** Resumes a rollback that a controller restart interrupted. */
-function putBackAgain(situation: Situation, result: string): Decision<WriteConfig> {
-  const { steps: now = [] } = situation.operation.status ?? {};
-  const end = situation.operation.spec.cancel === true ? cancelled(result) : failed(result);
-  const config = takenBack(situation);
+function resumeRollback(situation: OperationSituation, result: string): OperationDecision<WriteConfig> {
+  const { steps: current = [] } = situation.operation.status ?? {};
+  const end =
+    situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
+  const config = buildRollbackPatch(situation);
   return Object.keys(config).length === 0
-    ? { steps: putBackDone(now), end }
-    : { steps: now, effect: { do: "write", config, end } };
+    ? { steps: markRollbackSucceeded(current), end }
+    : { steps: current, effect: { do: "write", config, end } };
 }
 
-const putBackDone = (now: readonly StepNow[]): readonly StepNow[] =>
-  now.map((step) => (step.name === PUT_BACK ? { ...step, phase: "Succeeded" } : step));
+const markRollbackSucceeded = (current: readonly OperationStepState[]): readonly OperationStepState[] =>
+  current.map((step) => (step.name === ROLLBACK_STEP ? { ...step, phase: "Succeeded" } : step));
 
 /**
  * Merge-patches only these keys, so that the controller takes ownership of no other field. If the cluster is
  * updated concurrently, the patch fails and the reconciliation is retried.
  */
 async function writeConfig(
-  { kube, cluster }: Context,
-  { operation }: Known,
+  { kube, cluster }: ReconcileContext,
+  { operation }: ReconfigureSituation,
   { config, end }: WriteConfig,
-): Promise<Decision<WriteConfig> | undefined> {
+): Promise<OperationDecision<WriteConfig> | undefined> {
   const { resourceVersion } = cluster.metadata;
   try {
-    await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec: { config } });
-    return end && { steps: putBackDone(operation.status?.steps ?? []), end };
+    await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { config } });
+    return end && { steps: markRollbackSucceeded(operation.status?.steps ?? []), end };
   } catch (error) {
-    if (!isUndone(error) || end) throw error;
-    return { steps: steps("Failed", "Skipped", "Skipped"), end: failed(errorText(error), "Refused") };
+    if (!isDefinitiveApiRejection(error) || end) throw error;
+    return {
+      steps: buildSteps("Failed", "Skipped", "Skipped"),
+      end: buildFailedOutcome(getErrorMessage(error), "Refused"),
+    };
   }
 }

@@ -1,30 +1,35 @@
 /** Builds MySQLOperation.status for each phase of an operation. Pure. */
-import { GOOD, setCondition, type Condition, type Reason } from "../../api/kinds/conditions";
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ConditionReason,
+} from "../../api/kinds/conditions";
 import { formatDuration, parseDurationMs } from "../../api/kinds/duration";
 import type { DefaultedMySQLOperationSpec } from "../../api/generated/mysqloperation";
 import {
-  timeoutOf,
-  withOperationDefaults,
+  getOperationTimeout,
+  applyOperationDefaults,
   type MySQLOperation,
   type MySQLOperationStatus,
 } from "../../api/kinds/mysqloperation";
-import { rfc3339 } from "../../kube/time";
+import { formatRfc3339 } from "../../kube/time";
 
-export interface Operation extends MySQLOperation {
+export interface DefaultedOperation extends MySQLOperation {
   readonly spec: DefaultedMySQLOperationSpec;
 }
 
-export type RecordStatus = MySQLOperationStatus;
-export type RecordStep = NonNullable<RecordStatus["steps"]>[number];
+export type OperationStatus = MySQLOperationStatus;
+export type RecordedOperationStep = NonNullable<OperationStatus["steps"]>[number];
 
 /** A step as a procedure reports it. Timestamps are added when it is stored. */
-export interface StepNow {
+export interface OperationStepState {
   readonly name: string;
-  readonly phase: RecordStep["phase"];
+  readonly phase: RecordedOperationStep["phase"];
   readonly message?: string;
 }
 
-export interface End {
+export interface OperationOutcome {
   readonly phase: "Succeeded" | "Failed" | "Cancelled";
   /** The reason of the Failed condition. */
   readonly why?: "Refused" | "TimedOut" | "Cancelled" | "ClusterMissing" | "Error";
@@ -32,17 +37,17 @@ export interface End {
   readonly result: string;
 }
 
-const MESSAGE_MAX = 1_000;
-const ENDED = ["Succeeded", "Failed", "Cancelled"];
+const MAX_STEP_MESSAGE_LENGTH = 1_000;
+const FINAL_PHASES = ["Succeeded", "Failed", "Cancelled"];
 
 /** Applies the schema's defaults and caps the timeout. */
-export function defaultedOperation(operation: MySQLOperation): Operation {
-  const spec = withOperationDefaults(operation.spec);
-  return { ...operation, spec: { ...spec, timeout: timeoutOf(spec) } };
+export function normaliseOperation(operation: MySQLOperation): DefaultedOperation {
+  const spec = applyOperationDefaults(operation.spec);
+  return { ...operation, spec: { ...spec, timeout: getOperationTimeout(spec) } };
 }
 
-export function isEnded({ status }: Pick<MySQLOperation, "status">): boolean {
-  return ENDED.includes(status?.phase ?? "");
+export function isOperationFinished({ status }: Pick<MySQLOperation, "status">): boolean {
+  return FINAL_PHASES.includes(status?.phase ?? "");
 }
 
 /**
@@ -50,69 +55,81 @@ export function isEnded({ status }: Pick<MySQLOperation, "status">): boolean {
  * requested. With `at: window` it counts from the start instead, because the windows decide when the
  * operation may run.
  */
-export function isTimedOut({ metadata, spec, status }: Operation, now: Date): boolean {
+export function hasOperationTimedOut({ metadata, spec, status }: DefaultedOperation, now: Date): boolean {
   const start = spec.at === "window" ? status?.startTime : metadata.creationTimestamp;
   const from = Date.parse(start ?? "") || now.getTime();
   return now.getTime() - from >= parseDurationMs(spec.timeout);
 }
 
 /** Whether a finished operation has outlived its `ttl`. */
-export function isExpired({ spec, status }: Operation, now: Date): boolean {
+export function isOperationExpired({ spec, status }: DefaultedOperation, now: Date): boolean {
   const ended = Date.parse(status?.completionTime ?? "");
   return !Number.isNaN(ended) && now.getTime() - ended >= parseDurationMs(spec.ttl);
 }
 
-export function queued({ metadata, status = {} }: Operation, waitsFor: string, now: Date): RecordStatus {
-  const conditions = told(status, { reason: "Queued", message: `Waiting for ${waitsFor}.` }, now);
+export function buildQueuedOperationStatus(
+  { metadata, status = {} }: DefaultedOperation,
+  waitsFor: string,
+  now: Date,
+): OperationStatus {
+  const conditions = buildProgressConditions(
+    status,
+    { reason: "Queued", message: `Waiting for ${waitsFor}.` },
+    now,
+  );
   return { ...status, phase: "Queued", observedGeneration: metadata.generation, conditions };
 }
 
 /** This status is stored before the operation changes anything. */
-export function begun(
-  { metadata, status = {} }: Operation,
+export function buildStartedOperationStatus(
+  { metadata, status = {} }: DefaultedOperation,
   {
     steps,
     before,
-  }: { readonly steps: readonly StepNow[]; readonly before: Readonly<Record<string, string>> },
+  }: { readonly steps: readonly OperationStepState[]; readonly before: Readonly<Record<string, string>> },
   now: Date,
-): RecordStatus {
-  const next: RecordStatus = { ...status, phase: "Running", startTime: rfc3339(now), before };
-  return withSteps({ ...next, observedGeneration: metadata.generation }, steps, { now });
+): OperationStatus {
+  const next: OperationStatus = { ...status, phase: "Running", startTime: formatRfc3339(now), before };
+  return updateOperationSteps({ ...next, observedGeneration: metadata.generation }, steps, { now });
 }
 
 /** `waitsFor` is what the next step is waiting for. It is absent while the step is executing. */
-export function withSteps(
-  status: RecordStatus,
-  steps: readonly StepNow[],
+export function updateOperationSteps(
+  status: OperationStatus,
+  steps: readonly OperationStepState[],
   { now, waitsFor }: { readonly now: Date; readonly waitsFor?: string },
-): RecordStatus {
-  const dated = steps.map((step) => datedStep(step, status.steps, now));
+): OperationStatus {
+  const dated = steps.map((step) => addStepTimestamps(step, status.steps, now));
   const done = dated.filter(({ phase }) => phase === "Succeeded" || phase === "Skipped").length;
   const message = waitsFor === undefined ? "The operation is in progress." : `Waiting for ${waitsFor}.`;
-  const conditions = told(status, { reason: "Running", message }, now);
+  const conditions = buildProgressConditions(status, { reason: "Running", message }, now);
   return { ...status, steps: dated, progress: `${done}/${dated.length}`, conditions };
 }
 
 /** Running steps succeed or fail with the operation, and pending steps are skipped. */
-export function ended(status: RecordStatus, { phase, why = "Error", result }: End, now: Date): RecordStatus {
+export function buildFinishedOperationStatus(
+  status: OperationStatus,
+  { phase, why = "Error", result }: OperationOutcome,
+  now: Date,
+): OperationStatus {
   const text = result.slice(0, 4_000);
   const isDone = phase === "Succeeded";
-  const close = ({ phase: was }: RecordStep): RecordStep["phase"] =>
+  const toFinalPhase = ({ phase: was }: RecordedOperationStep): RecordedOperationStep["phase"] =>
     was === "Running" ? (isDone ? "Succeeded" : "Failed") : was === "Pending" ? "Skipped" : was;
   const steps = (status.steps ?? []).map((step) =>
-    datedStep({ ...step, phase: close(step) }, status.steps, now),
+    addStepTimestamps({ ...step, phase: toFinalPhase(step) }, status.steps, now),
   );
-  const at = rfc3339(now);
+  const at = formatRfc3339(now);
   const start = status.startTime ?? at;
   // The start time has a resolution of one second.
   const seconds = Math.max(1, Math.round((now.getTime() - Date.parse(start)) / 1_000));
   const complete = { type: "Complete", status: isDone ? "True" : "False", message: text } as const;
   const failed = { type: "Failed", status: isDone ? "False" : "True", message: text } as const;
-  const conditions = both(
+  const conditions = mergeConditions(
     status,
     [
-      { ...complete, reason: isDone ? GOOD : "NotDone" },
-      { ...failed, reason: isDone ? GOOD : why },
+      { ...complete, reason: isDone ? HEALTHY_REASON : "NotDone" },
+      { ...failed, reason: isDone ? HEALTHY_REASON : why },
     ],
     now,
   );
@@ -127,10 +144,14 @@ export function ended(status: RecordStatus, { phase, why = "Error", result }: En
   };
 }
 
-function datedStep(step: StepNow, before: RecordStatus["steps"], now: Date): RecordStep {
+function addStepTimestamps(
+  step: OperationStepState,
+  before: OperationStatus["steps"],
+  now: Date,
+): RecordedOperationStep {
   const { startTime, endTime } = before?.find(({ name }) => name === step.name) ?? {};
-  const at = rfc3339(now);
-  const message = step.message?.slice(0, MESSAGE_MAX);
+  const at = formatRfc3339(now);
+  const message = step.message?.slice(0, MAX_STEP_MESSAGE_LENGTH);
   const base = { name: step.name, phase: step.phase, ...(message !== undefined && { message }) };
   if (step.phase === "Pending") return base;
   if (step.phase === "Running") return { ...base, startTime: startTime ?? at };
@@ -138,29 +159,29 @@ function datedStep(step: StepNow, before: RecordStatus["steps"], now: Date): Rec
   return { ...base, startTime: startTime ?? at, endTime: endTime ?? at };
 }
 
-type Said = Pick<Condition, "type" | "status" | "reason" | "message">;
+type ConditionUpdate = Pick<StatusCondition, "type" | "status" | "reason" | "message">;
 
-function told(
-  status: RecordStatus,
-  { reason, message }: { readonly reason: Reason; readonly message: string },
+function buildProgressConditions(
+  status: OperationStatus,
+  { reason, message }: { readonly reason: ConditionReason; readonly message: string },
   now: Date,
-): RecordStatus["conditions"] {
+): OperationStatus["conditions"] {
   const text = message.slice(0, 4_000);
-  return both(
+  return mergeConditions(
     status,
     [
       { type: "Complete", status: "False", reason, message: text },
-      { type: "Failed", status: "False", reason: GOOD, message: "The operation has not failed." },
+      { type: "Failed", status: "False", reason: HEALTHY_REASON, message: "The operation has not failed." },
     ],
     now,
   );
 }
 
-function both(
-  { conditions = [] }: RecordStatus,
-  said: readonly Said[],
+function mergeConditions(
+  { conditions = [] }: OperationStatus,
+  updates: readonly ConditionUpdate[],
   now: Date,
-): RecordStatus["conditions"] {
-  const known = conditions as readonly Condition[];
-  return said.reduce((list, one) => setCondition(list, one, rfc3339(now)), known);
+): OperationStatus["conditions"] {
+  const known = conditions as readonly StatusCondition[];
+  return updates.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
 }

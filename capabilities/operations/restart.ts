@@ -2,66 +2,68 @@
  * The restart operation delegates to the rolling restart (rollout/), which provides the order and the safety
  * checks. The pods are recorded by UID, so a pod that is replaced for any reason counts as restarted.
  */
-import { restartSteps } from "../../api/plan/rollout";
+import { planRollingRestart } from "../../api/plan/rollout";
 import { formatCount } from "../../lib/formatCount";
 import {
-  beforeOf,
-  cancelled,
-  lacks,
-  recorded,
-  succeeded,
-  type Procedure,
-  type Decision,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  describeReadinessWait,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationDecision,
+  type OperationSituation,
 } from "./decision";
-import type { StepNow } from "./record";
+import type { OperationStepState } from "./record";
 import type { ObservedInstance } from "../cluster/instance";
 
-const SWITCHOVER = "switchover";
+const SWITCHOVER_STEP = "switchover";
 /** A key in `status.before`. The other keys are instance names, with pod UIDs as values. */
-const PRIMARY = "primary";
-const stepOf = (name: string): string => `restart ${name}`;
+const PRIMARY_KEY = "primary";
+const nameRestartStep = (name: string): string => `restart ${name}`;
 
-export const restart: Procedure<object, never> = {
+export const restartProcedure: OperationProcedure<object, never> = {
   begin(situation) {
     const { all, leader } = situation.members;
-    const targets = targetsOf(situation);
-    const steps = restartSteps(targets, { all, primary: leader?.name }).map((step): StepNow => ({
-      name: step.do === "switchover" ? SWITCHOVER : stepOf(step.member.name),
-      phase: "Pending",
-    }));
+    const targets = listTargets(situation);
+    const steps = planRollingRestart(targets, { all, primary: leader?.name }).map(
+      (step): OperationStepState => ({
+        name: step.do === "switchover" ? SWITCHOVER_STEP : nameRestartStep(step.member.name),
+        phase: "Pending",
+      }),
+    );
     const uids = targets.map(({ name, pod }): [string, string] => [name, pod?.uid ?? ""]);
-    return { steps, before: { ...Object.fromEntries(uids), ...(leader && { [PRIMARY]: leader.name }) } };
+    return { steps, before: { ...Object.fromEntries(uids), ...(leader && { [PRIMARY_KEY]: leader.name }) } };
   },
   next: decide,
-  isWhole: () => true, // Kubernetes re-creates a deleted pod.
+  canEndImmediately: () => true, // Kubernetes re-creates a deleted pod.
   cancel(situation) {
     const { steps } = decide(situation);
-    const done = steps.filter(({ name, phase }) => name !== SWITCHOVER && phase === "Succeeded").length;
-    const all = steps.filter(({ name }) => name !== SWITCHOVER).length;
+    const done = steps.filter(({ name, phase }) => name !== SWITCHOVER_STEP && phase === "Succeeded").length;
+    const all = steps.filter(({ name }) => name !== SWITCHOVER_STEP).length;
     return {
       steps,
-      end: cancelled(`Cancelled after restarting ${done} of ${formatCount(all, "instance")}.`),
+      end: buildCancelledOutcome(`Cancelled after restarting ${done} of ${formatCount(all, "instance")}.`),
     };
   },
 };
 
 /** Returns the instances that the operation names, or all instances if it names none. */
-function targetsOf({ operation, members }: Situation): readonly ObservedInstance[] {
+function listTargets({ operation, members }: OperationSituation): readonly ObservedInstance[] {
   const names = operation.spec.restart?.instances;
   return members.all.filter(({ name }) => names === undefined || names.includes(name));
 }
 
-function decide(situation: Situation): Decision<never> {
+function decide(situation: OperationSituation): OperationDecision<never> {
   const { operation, cluster, instances } = situation;
   const { steps: recordedSteps = [], before = {} } = operation.status ?? {};
-  const targets = Object.keys(before).filter((key) => key !== PRIMARY);
+  const targets = Object.keys(before).filter((key) => key !== PRIMARY_KEY);
   const states = new Map(
     targets.map((name) => [
-      stepOf(name),
+      nameRestartStep(name),
       {
         name,
-        ...stateOf(
+        ...determineRestartState(
           situation,
           name,
           instances.find((one) => one.name === name),
@@ -70,44 +72,51 @@ function decide(situation: Situation): Decision<never> {
     ]),
   );
   const isDone = [...states.values()].every(({ phase }) => phase === "Succeeded" || phase === "Skipped");
-  const steps = recordedSteps.map(({ name: step }): StepNow => {
-    const own = states.get(step);
-    if (!own) return { name: step, phase: switchoverPhase(situation, isDone) };
-    const message = own.waitsFor === undefined ? own.message : `Waiting for ${own.waitsFor}.`;
-    return { name: step, phase: own.phase, message };
+  const steps = recordedSteps.map(({ name: step }): OperationStepState => {
+    const state = states.get(step);
+    if (!state) return { name: step, phase: determineSwitchoverPhase(situation, isDone) };
+    const message = state.waitsFor === undefined ? state.message : `Waiting for ${state.waitsFor}.`;
+    return { name: step, phase: state.phase, message };
   });
   const inOrder = steps.flatMap(({ name: step }) => states.get(step) ?? []);
   if (isDone) {
-    const namesIn = (wanted: StepNow["phase"]): string =>
+    const namesIn = (wanted: OperationStepState["phase"]): string =>
       inOrder.flatMap(({ name, phase }) => (phase === wanted ? [name] : [])).join(", ");
     const skipped = namesIn("Skipped");
     const rest = skipped === "" ? "" : ` No longer in the cluster: ${skipped}.`;
-    return { steps, end: succeeded(`Restarted ${namesIn("Succeeded") || "no instance"}.${rest}`) };
+    return {
+      steps,
+      end: buildSucceededOutcome(`Restarted ${namesIn("Succeeded") || "no instance"}.${rest}`),
+    };
   }
-  const open = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
+  const pending = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
   const running = inOrder.find(({ phase }) => phase === "Running");
   const waitsFor = running?.waitsFor ?? cluster.status?.rollout?.waitingFor ?? "the next restart";
-  return { steps, restart: open, waitsFor };
+  return { steps, restart: pending, waitsFor };
 }
 
-function stateOf(
-  situation: Situation,
+function determineRestartState(
+  situation: OperationSituation,
   name: string,
   instance: ObservedInstance | undefined,
-): Pick<StepNow, "phase" | "message"> & { readonly waitsFor?: string } {
+): Pick<OperationStepState, "phase" | "message"> & { readonly waitsFor?: string } {
   if (!instance) return { phase: "Skipped", message: `${name} is no longer in the cluster.` };
-  if (recorded(situation, stepOf(name))?.phase === "Succeeded") return { phase: "Succeeded" };
-  const uid = beforeOf(situation, name) ?? "";
+  if (findRecordedStep(situation, nameRestartStep(name))?.phase === "Succeeded")
+    return { phase: "Succeeded" };
+  const uid = getPreOperationValue(situation, name) ?? "";
   if (uid === "" && instance.pod === undefined)
     return { phase: "Running", waitsFor: `the pod of ${name} to be created` };
   if (instance.pod?.uid === uid && !instance.pod.terminating) return { phase: "Pending" };
-  const why = lacks(instance, situation);
+  const why = describeReadinessWait(instance, situation);
   return why === undefined ? { phase: "Succeeded" } : { phase: "Running", waitsFor: why };
 }
 
 /** A failover also completes this step, because it makes the switchover unnecessary. */
-function switchoverPhase(situation: Situation, isDone: boolean): StepNow["phase"] {
-  const from = beforeOf(situation, PRIMARY);
+function determineSwitchoverPhase(
+  situation: OperationSituation,
+  isDone: boolean,
+): OperationStepState["phase"] {
+  const from = getPreOperationValue(situation, PRIMARY_KEY);
   const { leader } = situation.members;
   if (leader && leader.name !== from) return "Succeeded";
   if (isDone) return "Skipped";

@@ -1,18 +1,18 @@
 /** Tests that the result of an operation claims only what was observed. */
 import { beforeEach, expect, test } from "vitest";
-import type { VerifyReport } from "../../api/wire/verification";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { restart } from "./restart";
+import type { DataVerificationReport } from "../../api/wire/verification";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { restartProcedure } from "./restart";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 beforeEach(() => {
-  w = new PlayedOperations();
+  w = new OperationTestHarness();
 });
 
 const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
 
-test.each<[string, Partial<VerifyReport>, RegExp]>([
+test.each<[string, Partial<DataVerificationReport>, RegExp]>([
   [
     "the named database has no tables",
     { tables: 0 },
@@ -20,19 +20,19 @@ test.each<[string, Partial<VerifyReport>, RegExp]>([
   ],
   ["every table was skipped", { tables: 1, skipped: [SKIPPED] }, /^Nothing was compared: app.log/],
 ])("verify fails when %s", async (_, report, result) => {
-  await w.ready();
-  w.agents.compared = { ...(w.agents.compared as VerifyReport), rows: 0, done: true, ...report };
-  w.ask("act", { type: "verify", verify: { databases: ["app"] } });
+  await w.createReadyCluster();
+  w.agents.compared = { ...(w.agents.compared as DataVerificationReport), rows: 0, done: true, ...report };
+  w.createOperation("act", { type: "verify", verify: { databases: ["app"] } });
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
 });
 
 test("failover does not claim that an asynchronous cluster lost nothing", async () => {
-  await w.ready({ topology: "async", failover: { auto: false } });
+  await w.createReadyCluster({ topology: "async", failover: { auto: false } });
   w.agents.members.delete("shop-0");
-  w.ask("act", { type: "failover", failover: { to: "shop-1" } });
+  w.createOperation("act", { type: "failover", failover: { to: "shop-1" } });
   await w.run();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act").result).toMatch(
     /^shop-1 is the primary in term 2; commits that it had not received are lost/,
@@ -40,25 +40,25 @@ test("failover does not claim that an asynchronous cluster lost nothing", async 
 });
 
 test("reconfigure names an instance that has not confirmed the change", async () => {
-  await w.ready();
-  w.ask("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
+  await w.createReadyCluster();
+  w.createOperation("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
   await w.run();
-  w.change(w.cluster().spec);
-  w.serve(VOTERS);
+  w.applySpec(w.cluster().spec);
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   w.agents.members.delete("shop-2");
   await w.run();
   expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not respond\.$/);
 });
 
 test("unfence does not claim that a removed instance is ready", async () => {
-  await w.ready();
-  w.ask("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
+  await w.createReadyCluster();
+  w.createOperation("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
   await w.run();
   expect(w.status("act").result).toBe("shop-2 is ready again. No longer in the cluster: shop-3.");
 });
 
 test("restart does not claim to have restarted a removed instance", () => {
   const status = { before: { "shop-3": "pod-uid" }, steps: [{ name: "restart shop-3", phase: "Pending" }] };
-  const { end } = restart.next({ operation: { status }, instances: [] } as never);
+  const { end } = restartProcedure.next({ operation: { status }, instances: [] } as never);
   expect(end?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
 });

@@ -5,20 +5,20 @@
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
-  user("api");
-  user("web");
-  user("own", { password: { secretName: "mine" } });
-  user("elsewhere", { cluster: "another" });
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
+  putUser("api");
+  putUser("web");
+  putUser("own", { password: { secretName: "mine" } });
+  putUser("elsewhere", { cluster: "another" });
 });
 
-function user(name: string, spec: Partial<MySQLUserSpec> = {}): void {
+function putUser(name: string, spec: Partial<MySQLUserSpec> = {}): void {
   const metadata = { name, namespace: "retail" };
   const status = { passwordChangedAt: "2020-01-01T00:00:00Z" };
   const object: MySQLUser = {
@@ -32,38 +32,45 @@ function user(name: string, spec: Partial<MySQLUserSpec> = {}): void {
 }
 
 const find = (name: string): MySQLUser => w.kube.find<MySQLUser>(`MySQLUser retail/${name}`)!;
-const askedAt = (name: string): string | undefined =>
+const readRequestTime = (name: string): string | undefined =>
   find(name).metadata.annotations?.["porpoise.dev/rotate"];
 
 /** Simulates the accounts reconciler changing the password. */
 function renew(name: string): void {
   const found = find(name);
-  w.kube.put({ ...found, status: { passwordChangedAt: askedAt(name) } } as MySQLUser);
+  w.kube.put({ ...found, status: { passwordChangedAt: readRequestTime(name) } } as MySQLUser);
 }
 
 test("requests each generated password once and succeeds when all have changed", async () => {
-  w.ask("act", { type: "rotate", rotate: { what: "passwords" } });
+  w.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
   await w.run();
   await w.run();
-  const asked = askedAt("api");
+  const asked = readRequestTime("api");
   expect(asked).toBeDefined();
-  expect([askedAt("web"), askedAt("own"), askedAt("elsewhere")]).toEqual([asked, undefined, undefined]);
-  expect(w.waits("act")).toBe("Waiting for new passwords for api, web.");
+  expect([readRequestTime("web"), readRequestTime("own"), readRequestTime("elsewhere")]).toEqual([
+    asked,
+    undefined,
+    undefined,
+  ]);
+  expect(w.getProgressMessage("act")).toBe("Waiting for new passwords for api, web.");
   renew("api");
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for new passwords for web.");
+  expect(w.getProgressMessage("act")).toBe("Waiting for new passwords for web.");
   renew("web");
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
     result: "Rotated 2 passwords. Previous passwords remain valid during the grace period.",
   });
-  expect(askedAt("api")).toBe(asked);
+  expect(readRequestTime("api")).toBe(asked);
 });
 
 test("discard: manual keeps the previous passwords and does not affect the next rotation", async () => {
   const kept = (): string | undefined => find("api").metadata.annotations?.["porpoise.dev/discard"];
-  w.ask("kept", { type: "rotate", rotate: { what: "passwords", accounts: ["api"], discard: "manual" } });
+  w.createOperation("kept", {
+    type: "rotate",
+    rotate: { what: "passwords", accounts: ["api"], discard: "manual" },
+  });
   await w.run();
   expect(kept()).toBe("manual");
   renew("api");
@@ -71,21 +78,21 @@ test("discard: manual keeps the previous passwords and does not affect the next 
   expect(w.status("kept").result).toBe(
     "Rotated 1 password. Previous passwords remain valid until the next password change.",
   );
-  w.ask("next", { type: "rotate", rotate: { what: "passwords", accounts: ["api"] } });
+  w.createOperation("next", { type: "rotate", rotate: { what: "passwords", accounts: ["api"] } });
   await w.run();
   expect(kept()).toBeUndefined();
 });
 
 test("rotates only the named accounts, and fails for accounts without a generated password", async () => {
-  w.ask("one", { type: "rotate", rotate: { what: "passwords", accounts: ["web"] } });
+  w.createOperation("one", { type: "rotate", rotate: { what: "passwords", accounts: ["web"] } });
   await w.run();
-  expect([askedAt("api"), askedAt("web")]).toEqual([undefined, expect.any(String)]);
+  expect([readRequestTime("api"), readRequestTime("web")]).toEqual([undefined, expect.any(String)]);
   renew("web");
   await w.run();
   expect(w.status("one").result).toBe(
     "Rotated 1 password. Previous passwords remain valid during the grace period.",
   );
-  w.ask("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
+  w.createOperation("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
   await w.run();
   expect(w.status("two")).toMatchObject({
     phase: "Failed",

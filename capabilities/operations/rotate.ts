@@ -1,23 +1,24 @@
 /** The rotate operation delegates to one procedure for each value of `rotate.what`. */
-import type { Procedure, Situation } from "./decision";
-import { rotateCertificates } from "./rotateCertificates";
-import { rotateKeys } from "./rotateKeys";
-import { rotatePasswords } from "./rotatePasswords";
+import type { OperationProcedure, OperationSituation } from "./decision";
+import { certificateRotationProcedure } from "./rotateCertificates";
+import { masterKeyRotationProcedure } from "./rotateKeys";
+import { passwordRotationProcedure } from "./rotatePasswords";
 
-const BY_WHAT = {
-  passwords: rotatePasswords,
-  certificates: rotateCertificates,
-  ca: rotateCertificates,
-  keyring: rotateKeys,
+const PROCEDURES_BY_TARGET = {
+  passwords: passwordRotationProcedure,
+  certificates: certificateRotationProcedure,
+  ca: certificateRotationProcedure,
+  keyring: masterKeyRotationProcedure,
 } as const;
 
-const of = ({ operation }: Situation): Procedure => BY_WHAT[operation.spec.rotate?.what ?? "passwords"];
+const selectProcedure = ({ operation }: OperationSituation): OperationProcedure =>
+  PROCEDURES_BY_TARGET[operation.spec.rotate?.what ?? "passwords"];
 
-export const rotate: Procedure = {
-  read: async (context, situation) => (await of(situation).read?.(context, situation)) ?? {},
-  begin: (situation) => of(situation).begin(situation),
-  next: (situation) => of(situation).next(situation),
-  isWhole: () => true,
-  cancel: (situation) => of(situation).cancel(situation),
-  act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),
+export const rotateProcedure: OperationProcedure = {
+  read: async (context, situation) => (await selectProcedure(situation).read?.(context, situation)) ?? {},
+  begin: (situation) => selectProcedure(situation).begin(situation),
+  next: (situation) => selectProcedure(situation).next(situation),
+  canEndImmediately: () => true,
+  cancel: (situation) => selectProcedure(situation).cancel(situation),
+  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
 };

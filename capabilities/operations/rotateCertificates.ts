@@ -2,24 +2,24 @@
  * Rotates the certificates or the CA. The operation annotates the Secret `<cluster>-ca`, and capabilities/tls
  * does the rotation. It succeeds when all members have loaded the new certificates.
  */
-import { rfc3339 } from "../../kube/time";
+import { formatRfc3339 } from "../../kube/time";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
+import { resourceNames } from "../../api/kinds/names";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
 
 interface Facts {
   /** The rotation state of the cluster's CA. Absent if no instance has responded. */
-  readonly certificates?: Observed["rotation"];
+  readonly certificates?: ObservedClusterState["rotation"];
 }
 
 interface RenewCertificates {
@@ -29,57 +29,59 @@ interface RenewCertificates {
 }
 
 /** A key in `status.before`. */
-const ASKED = "asked";
+const REQUESTED_AT_KEY = "asked";
 
-const whatOf = ({ operation }: Situation): "ca" | "certificates" =>
+const getRotationTarget = ({ operation }: OperationSituation): "ca" | "certificates" =>
   operation.spec.rotate?.what === "ca" ? "ca" : "certificates";
-const stepOf = (situation: Situation): string =>
-  `replace the ${whatOf(situation) === "ca" ? "CA" : "certificates"}`;
+const nameRotationStep = (situation: OperationSituation): string =>
+  `replace the ${getRotationTarget(situation) === "ca" ? "CA" : "certificates"}`;
 
-export const rotateCertificates: Procedure<Facts, RenewCertificates> = {
+export const certificateRotationProcedure: OperationProcedure<Facts, RenewCertificates> = {
   read: async ({ observed: { rotation } }) => (rotation ? { certificates: rotation } : {}),
   begin: (situation) => ({
-    steps: [{ name: stepOf(situation), phase: "Pending" }],
-    before: { [ASKED]: rfc3339(situation.now) },
+    steps: [{ name: nameRotationStep(situation), phase: "Pending" }],
+    before: { [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
   }),
   next: decide,
-  isWhole: () => true,
+  canEndImmediately: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: cancelled("Cancelled. A rotation that has already started will still complete."),
+    end: buildCancelledOutcome("Cancelled. A rotation that has already started will still complete."),
   }),
-  act: (context, _, effect) => askFor(context, effect),
+  act: (context, _, effect) => requestRotation(context, effect),
 };
 
-function decide(situation: Situation & Facts): Decision<RenewCertificates> {
+function decide(situation: OperationSituation & Facts): OperationDecision<RenewCertificates> {
   const { certificates } = situation;
-  const what = whatOf(situation);
-  const asked = beforeOf(situation, ASKED) ?? "";
-  const name = stepOf(situation);
+  const what = getRotationTarget(situation);
+  const requestedAt = getPreOperationValue(situation, REQUESTED_AT_KEY) ?? "";
+  const name = nameRotationStep(situation);
   const steps = [{ name, phase: "Running" }] as const;
   if (!certificates) return { steps, waitsFor: "an instance to respond" };
   if (!certificates.isOurs)
     return {
       steps,
-      end: failed("The cluster's CA is not managed by Porpoise. To rotate it, update its Secret."),
+      end: buildFailedOutcome(
+        "The cluster's CA is not managed by Porpoise. To rotate it, update its Secret.",
+      ),
     };
   const { made, waitsFor = "new certificates" } = certificates;
-  const isNew = made[what] >= Date.parse(asked);
-  if (!isNew && certificates.asked[what] < Date.parse(asked))
-    return { steps, waitsFor, effect: { do: "renewCertificates", what, asked } };
+  const isNew = made[what] >= Date.parse(requestedAt);
+  if (!isNew && certificates.asked[what] < Date.parse(requestedAt))
+    return { steps, waitsFor, effect: { do: "renewCertificates", what, asked: requestedAt } };
   if (!isNew || certificates.waitsFor !== undefined) return { steps, waitsFor };
   const result =
     what === "ca"
       ? "Rotated the CA and all certificates. The previous CA remains trusted for one more day."
       : "All instances have new certificates.";
-  return { steps: [{ name, phase: "Succeeded" }], end: succeeded(result) };
+  return { steps: [{ name, phase: "Succeeded" }], end: buildSucceededOutcome(result) };
 }
 
-async function askFor(
-  { kube, namespace, name }: Context,
-  { what, asked }: RenewCertificates,
+async function requestRotation(
+  { kube, namespace, name }: ReconcileContext,
+  { what, asked: requestedAt }: RenewCertificates,
 ): Promise<undefined> {
-  const ca = { apiVersion: "v1", kind: "Secret", namespace, name: names.caSecret(name) };
+  const ca = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.caSecret(name) };
   const key = what === "ca" ? ANNOTATION.rotate : ANNOTATION.rotateCertificates;
-  await kube.patch(ca, { metadata: { annotations: { [key]: asked } } });
+  await kube.patch(ca, { metadata: { annotations: { [key]: requestedAt } } });
 }

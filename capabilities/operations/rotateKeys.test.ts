@@ -1,20 +1,24 @@
 /** Tests master key rotation, which notifies every agent and then runs a rolling restart. */
 import { expect, test } from "vitest";
 import type { KeyringStatus } from "../../api/wire/memberStatus";
-import { sample } from "../../testkit/controller/fakes";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
 import type { ObservedInstance } from "../cluster/instance";
-import { membersFrom } from "../cluster/members/members";
-import type { Situation } from "./decision";
-import { rotate } from "./rotate";
+import { buildClusterMembers } from "../cluster/members/members";
+import type { OperationSituation } from "./decision";
+import { rotateProcedure } from "./rotate";
 
-const ASKED = "2026-01-02T03:04:05Z";
+const REQUESTED_AT = "2026-01-02T03:04:05Z";
 const spec = { cluster: "shop", type: "rotate", rotate: { what: "keyring" } };
 
-function situation(
+function buildSituation(
   { annotation, uids = ["a", "b"] }: { annotation?: string; uids?: readonly string[] },
   ...keyrings: readonly KeyringStatus[]
-): Situation {
-  const cluster = sample({ instances: 2, witness: {}, encryption: { keyring: { secretName: "vault" } } });
+): OperationSituation {
+  const cluster = buildSampleCluster({
+    instances: 2,
+    witness: {},
+    encryption: { keyring: { secretName: "vault" } },
+  });
   const annotations = annotation === undefined ? {} : { "porpoise.dev/rotate": annotation };
   const instances = keyrings.map((keyring, at) => ({
     name: `shop-${at}`,
@@ -25,28 +29,34 @@ function situation(
   }));
   const witness = { name: "shop-witness", kind: "witness", wanted: true, pod: { uid: "w" } };
   const steps = ["restart shop-0", "restart shop-1"].map((name) => ({ name, phase: "Pending" }));
-  const before = { asked: ASKED, "shop-0": "a", "shop-1": "b" };
+  const before = { asked: REQUESTED_AT, "shop-0": "a", "shop-1": "b" };
   const all = [...instances, witness] as unknown as readonly ObservedInstance[];
   return {
     operation: { metadata: { name: "act" }, spec, status: { phase: "Running", steps, before } },
     cluster: { ...cluster, metadata: { ...cluster.metadata, annotations } },
     instances: all,
-    members: membersFrom(cluster, all),
-    now: new Date(ASKED),
-  } as unknown as Situation;
+    members: buildClusterMembers(cluster, all),
+    now: new Date(REQUESTED_AT),
+  } as unknown as OperationSituation;
 }
 
 test("key rotation records the request time and plans a restart of every member except the witness", () => {
-  const beginning = rotate.begin(situation({}, {}, {}));
-  expect(beginning).toMatchObject({ before: { asked: ASKED, "shop-0": "a", "shop-1": "b" } });
+  const beginning = rotateProcedure.begin(buildSituation({}, {}, {}));
+  expect(beginning).toMatchObject({ before: { asked: REQUESTED_AT, "shop-0": "a", "shop-1": "b" } });
   expect(JSON.stringify(beginning)).not.toContain("witness");
 });
 
 test("key rotation annotates the cluster, and restarts no pod until every agent has received the request", () => {
-  expect(rotate.next(situation({}, {}, {}))).toMatchObject({ effect: { do: "renewKeys", asked: ASKED } });
-  const told = rotate.next(situation({ annotation: ASKED }, { asked: ASKED }, {}));
-  expect(told).toMatchObject({ waitsFor: "shop-1 to receive the rotation request" });
-  expect(told.restart).toBeUndefined();
-  const heard = rotate.next(situation({ annotation: ASKED }, { asked: ASKED }, { asked: ASKED }));
-  expect(heard.restart).toEqual(["shop-0", "shop-1"]);
+  expect(rotateProcedure.next(buildSituation({}, {}, {}))).toMatchObject({
+    effect: { do: "renewKeys", asked: REQUESTED_AT },
+  });
+  const partlyNotified = rotateProcedure.next(
+    buildSituation({ annotation: REQUESTED_AT }, { asked: REQUESTED_AT }, {}),
+  );
+  expect(partlyNotified).toMatchObject({ waitsFor: "shop-1 to receive the rotation request" });
+  expect(partlyNotified.restart).toBeUndefined();
+  const allNotified = rotateProcedure.next(
+    buildSituation({ annotation: REQUESTED_AT }, { asked: REQUESTED_AT }, { asked: REQUESTED_AT }),
+  );
+  expect(allNotified.restart).toEqual(["shop-0", "shop-1"]);
 });

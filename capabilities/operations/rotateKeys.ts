@@ -4,66 +4,79 @@
  * rotation.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { refOf } from "../../kube/objects";
-import { rfc3339 } from "../../kube/time";
+import { toObjectRef } from "../../kube/objects";
+import { formatRfc3339 } from "../../kube/time";
 import type { ObservedInstance } from "../cluster/instance";
-import { beforeOf, succeeded, type Decision, type Procedure, type Situation } from "./decision";
-import { restart } from "./restart";
+import {
+  getPreOperationValue,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
+import { restartProcedure } from "./restart";
 
 /** A key in `status.before`. The other keys belong to the restart procedure. */
-const ASKED = "asked";
+const REQUESTED_AT_KEY = "asked";
 
 interface RenewKeys {
   readonly do: "renewKeys";
   readonly asked: string;
 }
 
-export const rotateKeys: Procedure<object, RenewKeys> = {
+export const masterKeyRotationProcedure: OperationProcedure<object, RenewKeys> = {
   begin(situation) {
-    const beginning = restart.begin(asRestart(situation));
+    const beginning = restartProcedure.begin(asRestart(situation));
     if ("waitsFor" in beginning) return beginning;
-    return { ...beginning, before: { ...beginning.before, [ASKED]: rfc3339(situation.now) } };
+    return {
+      ...beginning,
+      before: { ...beginning.before, [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
+    };
   },
   next: decide,
-  isWhole: () => true, // Members with old and new keys can run together.
-  cancel: (situation) => restart.cancel(asRestart(situation)),
-  async act({ kube, cluster }, _, { asked }) {
-    await kube.patch(refOf(cluster), { metadata: { annotations: { [ANNOTATION.rotate]: asked } } });
+  canEndImmediately: () => true, // Members with old and new keys can run together.
+  cancel: (situation) => restartProcedure.cancel(asRestart(situation)),
+  async act({ kube, cluster }, _, { asked: requestedAt }) {
+    await kube.patch(toObjectRef(cluster), {
+      metadata: { annotations: { [ANNOTATION.rotate]: requestedAt } },
+    });
     return undefined;
   },
 };
 
-function decide(situation: Situation): Decision<RenewKeys> {
-  const asked = beforeOf(situation, ASKED) ?? "";
+function decide(situation: OperationSituation): OperationDecision<RenewKeys> {
+  const requestedAt = getPreOperationValue(situation, REQUESTED_AT_KEY) ?? "";
   const { steps = [] } = situation.operation.status ?? {};
   const { annotations } = situation.cluster.metadata;
-  if ((annotations?.[ANNOTATION.rotate] ?? "") < asked)
+  if ((annotations?.[ANNOTATION.rotate] ?? "") < requestedAt)
     return {
       steps,
-      effect: { do: "renewKeys", asked },
+      effect: { do: "renewKeys", asked: requestedAt },
       waitsFor: "the agents to receive the rotation request",
     };
-  const members = withData(situation);
+  const members = listDataInstances(situation);
   // A pod that restarts before its agent has received the request would keep its old keys.
-  const deaf = members.filter(({ member }) => (member?.keyring?.asked ?? "") < asked);
-  if (deaf.length > 0) return { steps, waitsFor: `${listed(deaf)} to receive the rotation request` };
-  const decision = restart.next(asRestart(situation));
+  const unaware = members.filter(({ member }) => (member?.keyring?.asked ?? "") < requestedAt);
+  if (unaware.length > 0) return { steps, waitsFor: `${joinNames(unaware)} to receive the rotation request` };
+  const decision = restartProcedure.next(asRestart(situation));
   if (decision.end === undefined) return decision;
-  const late = members.filter(({ member }) => (member?.keyring?.rotation ?? "") < asked);
-  if (late.length > 0) return { steps: decision.steps, waitsFor: `new master keys on ${listed(late)}` };
-  return { ...decision, end: succeeded(`Rotated the master keys on ${listed(members)}.`) };
+  const unrotated = members.filter(({ member }) => (member?.keyring?.rotation ?? "") < requestedAt);
+  if (unrotated.length > 0)
+    return { steps: decision.steps, waitsFor: `new master keys on ${joinNames(unrotated)}` };
+  return { ...decision, end: buildSucceededOutcome(`Rotated the master keys on ${joinNames(members)}.`) };
 }
 
-const listed = (members: readonly ObservedInstance[]): string => members.map(({ name }) => name).join(", ");
+const joinNames = (members: readonly ObservedInstance[]): string =>
+  members.map(({ name }) => name).join(", ");
 
-const withData = ({ members }: Situation): readonly ObservedInstance[] =>
+const listDataInstances = ({ members }: OperationSituation): readonly ObservedInstance[] =>
   members.all.filter(({ kind }) => kind !== "witness");
 
 /** Presents the operation as a restart of every member that holds data. */
-function asRestart(situation: Situation): Situation {
+function asRestart(situation: OperationSituation): OperationSituation {
   const { operation } = situation;
-  const { [ASKED]: _, ...before } = operation.status?.before ?? {};
-  const instances = withData(situation).map(({ name }) => name);
+  const { [REQUESTED_AT_KEY]: _, ...before } = operation.status?.before ?? {};
+  const instances = listDataInstances(situation).map(({ name }) => name);
   return {
     ...situation,
     operation: {

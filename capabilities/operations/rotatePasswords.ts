@@ -2,30 +2,30 @@
  * Rotates passwords. The operation annotates each MySQLUser that has a generated password, and
  * capabilities/users changes the password. Repeating a request with the same timestamp has no further effect.
  */
-import { clusterNamespaceOf } from "../../api/kinds/object";
-import { accountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
+import { getClusterNamespace } from "../../api/kinds/object";
+import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
-import { refOf, type KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { rfc3339 } from "../../kube/time";
+import { toObjectRef, type KubeObject } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
+import { formatRfc3339 } from "../../kube/time";
 import { formatCount } from "../../lib/formatCount";
-import { admittedBy } from "../records/store";
-import type { Context } from "../run/context";
+import { createAllowedNamespaceCheck } from "../records/store";
+import type { ReconcileContext } from "../run/context";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import type { Operation } from "./record";
+import type { DefaultedOperation } from "./record";
 
 const STEP = "replace the passwords";
 /** A key in `status.before`. */
-const ASKED = "asked";
+const REQUESTED_AT_KEY = "asked";
 
 type RotatedUser = MySQLUser & KubeObject;
 
@@ -41,75 +41,87 @@ interface RenewPasswords {
   readonly discard: "auto" | "manual";
 }
 
-export const rotatePasswords: Procedure<Facts, RenewPasswords> = {
-  read: async (context, { operation }) => ({ users: await rotatedUsers(context, operation) }),
+export const passwordRotationProcedure: OperationProcedure<Facts, RenewPasswords> = {
+  read: async (context, { operation }) => ({ users: await listUsersToRotate(context, operation) }),
   begin(situation) {
-    return { steps: [{ name: STEP, phase: "Pending" }], before: { [ASKED]: rfc3339(situation.now) } };
+    return {
+      steps: [{ name: STEP, phase: "Pending" }],
+      before: { [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
+    };
   },
   next: decide,
-  isWhole: () => true,
+  canEndImmediately: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: cancelled("Cancelled. Password changes that were already requested will still complete."),
+    end: buildCancelledOutcome(
+      "Cancelled. Password changes that were already requested will still complete.",
+    ),
   }),
-  act: ({ kube }, _, effect) => askForEach(kube, effect),
+  act: ({ kube }, _, effect) => requestNewPasswords(kube, effect),
 };
 
-function decide(situation: Situation & Facts): Decision<RenewPasswords> {
+function decide(situation: OperationSituation & Facts): OperationDecision<RenewPasswords> {
   const { accounts, discard = "auto" } = situation.operation.spec.rotate ?? {};
-  const asked = beforeOf(situation, ASKED) ?? "";
+  const requestedAt = getPreOperationValue(situation, REQUESTED_AT_KEY) ?? "";
   const { users } = situation;
-  const unknown = (accounts ?? []).filter((name) => !users.some((user) => accountName(user) === name));
+  const unknown = (accounts ?? []).filter((name) => !users.some((user) => getAccountName(user) === name));
   const steps = [{ name: STEP, phase: "Running" }] as const;
   if (unknown.length > 0)
     return {
       steps,
-      end: failed(
+      end: buildFailedOutcome(
         `Cannot rotate ${unknown.join(", ")}: only accounts of a MySQLUser with a generated password can be rotated.`,
       ),
     };
-  const unasked = users.filter(({ metadata }) => (metadata.annotations?.[ANNOTATION.rotate] ?? "") < asked);
-  const waiting = users.filter(({ status }) => (status?.passwordChangedAt ?? "") < asked);
+  const unannotated = users.filter(
+    ({ metadata }) => (metadata.annotations?.[ANNOTATION.rotate] ?? "") < requestedAt,
+  );
+  const waiting = users.filter(({ status }) => (status?.passwordChangedAt ?? "") < requestedAt);
   const validity = discard === "manual" ? "until the next password change" : "during the grace period";
   if (waiting.length === 0)
     return {
       steps: [{ name: STEP, phase: "Succeeded" }],
-      end: succeeded(
+      end: buildSucceededOutcome(
         `Rotated ${formatCount(users.length, "password")}. Previous passwords remain valid ${validity}.`,
       ),
     };
-  const names = waiting.slice(0, 5).map(accountName).join(", ");
+  const names = waiting.slice(0, 5).map(getAccountName).join(", ");
   const more = waiting.length > 5 ? ` and ${waiting.length - 5} more` : "";
   return {
     steps,
     waitsFor: `new passwords for ${names}${more}`,
-    ...(unasked.length > 0 && { effect: { do: "renewPasswords", users: unasked, asked, discard } }),
+    ...(unannotated.length > 0 && {
+      effect: { do: "renewPasswords", users: unannotated, asked: requestedAt, discard },
+    }),
   };
 }
 
 /** Only generated passwords are rotated. */
-async function rotatedUsers(
-  { kube, namespace, name, cluster }: Context,
-  { spec }: Operation,
+async function listUsersToRotate(
+  { kube, namespace, name, cluster }: ReconcileContext,
+  { spec }: DefaultedOperation,
 ): Promise<readonly RotatedUser[]> {
-  const isAdmitted = admittedBy(`${namespace}/${name}`, cluster);
+  const isAdmitted = createAllowedNamespaceCheck(`${namespace}/${name}`, cluster);
   const all = await kube.list<RotatedUser>({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND });
   return all.filter(
     (user) =>
       user.spec.cluster === name &&
-      clusterNamespaceOf(user) === namespace &&
+      getClusterNamespace(user) === namespace &&
       isAdmitted(user.metadata.namespace) &&
       user.metadata.deletionTimestamp === undefined &&
       user.spec.password === undefined &&
       user.spec.ensure !== "absent" &&
-      (spec.rotate?.accounts?.includes(accountName(user)) ?? true),
+      (spec.rotate?.accounts?.includes(getAccountName(user)) ?? true),
   );
 }
 
-async function askForEach(kube: Kube, { users, asked, discard }: RenewPasswords): Promise<undefined> {
+async function requestNewPasswords(
+  kube: KubeClient,
+  { users, asked: requestedAt, discard }: RenewPasswords,
+): Promise<undefined> {
   const annotations = {
-    [ANNOTATION.rotate]: asked,
+    [ANNOTATION.rotate]: requestedAt,
     [ANNOTATION.discard]: discard === "manual" ? discard : null,
   };
-  for (const user of users) await kube.patch(refOf(user), { metadata: { annotations } });
+  for (const user of users) await kube.patch(toObjectRef(user), { metadata: { annotations } });
 }

@@ -4,9 +4,16 @@
  */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
-import { refOf, type KubeObject } from "../../kube/objects";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { beforeOf, cancelled, succeeded, type Decision, type Procedure, type Situation } from "./decision";
+import { toObjectRef, type KubeObject } from "../../kube/objects";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
+} from "./decision";
 
 interface Bell {
   readonly rung: string | undefined;
@@ -19,7 +26,7 @@ const BELL = { apiVersion: "v1", kind: "ConfigMap", namespace: "retail", name: "
 const STEP = "ring the bell";
 
 /** Succeeds once the bell is marked as heard. */
-const ring: Procedure<Bell, Ring> = {
+const ring: OperationProcedure<Bell, Ring> = {
   async read({ kube }) {
     const bell = await kube.get<KubeObject>(BELL);
     return { rung: bell?.metadata.annotations?.["rung"] };
@@ -29,46 +36,52 @@ const ring: Procedure<Bell, Ring> = {
       ? { steps: [{ name: STEP, phase: "Pending" }], before: { ringer: writer.name } }
       : { waitsFor: "a primary to ring" },
   next: decide,
-  cancel: (situation) => ({ steps: decide(situation).steps, end: cancelled("Cancelled: it is quiet.") }),
-  isWhole: () => true,
+  cancel: (situation) => ({
+    steps: decide(situation).steps,
+    end: buildCancelledOutcome("Cancelled: it is quiet."),
+  }),
+  canEndImmediately: () => true,
   giveUp: () => ({ effect: { ring: "" } }),
   async act({ kube }, _, effect) {
-    await kube.patch(refOf({ ...BELL, metadata: BELL }), {
+    await kube.patch(toObjectRef({ ...BELL, metadata: BELL }), {
       metadata: { annotations: { rung: effect.ring } },
     });
     return undefined;
   },
 };
 
-function decide(situation: Situation & Bell): Decision<Ring> {
-  const ringer = beforeOf(situation, "ringer") ?? "";
+function decide(situation: OperationSituation & Bell): OperationDecision<Ring> {
+  const ringer = getPreOperationValue(situation, "ringer") ?? "";
   if (situation.rung === "heard")
-    return { steps: [{ name: STEP, phase: "Succeeded" }], end: succeeded(`${ringer} was heard.`) };
+    return {
+      steps: [{ name: STEP, phase: "Succeeded" }],
+      end: buildSucceededOutcome(`${ringer} was heard.`),
+    };
   const steps = [{ name: STEP, phase: "Running" }] as const;
   const waitsFor = "somebody to hear it";
   return situation.rung === ringer ? { steps, waitsFor } : { steps, waitsFor, effect: { ring: ringer } };
 }
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations({ ring });
-  await w.ready();
+  w = new OperationTestHarness({ ring });
+  await w.createReadyCluster();
   bell("");
 });
 
 const bell = (rung: string): void => w.kube.put({ ...BELL, metadata: { ...BELL, annotations: { rung } } });
 const rung = (): string | undefined =>
   w.kube.find<KubeObject>("ConfigMap retail/bell")?.metadata.annotations?.["rung"];
-const ask = (name: string, more: Partial<MySQLOperationSpec> = {}): void =>
-  w.ask(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
+const requestOperation = (name: string, more: Partial<MySQLOperationSpec> = {}): void =>
+  w.createOperation(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
 
 test("a custom procedure runs to completion", async () => {
-  ask("act");
+  requestOperation("act");
   await w.run();
   expect(rung()).toBe("shop-0");
   expect(w.status("act")).toMatchObject({ phase: "Running", progress: "0/1", before: { ringer: "shop-0" } });
-  expect(w.waits("act")).toBe("Waiting for somebody to hear it.");
+  expect(w.getProgressMessage("act")).toBe("Waiting for somebody to hear it.");
   bell("heard");
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -81,30 +94,30 @@ test("a custom procedure runs to completion", async () => {
 
 test("a custom procedure waits for its precondition and for earlier operations", async () => {
   w.agents.members.clear();
-  ask("first");
+  requestOperation("first");
   w.nowMs += 1_000;
-  ask("second");
+  requestOperation("second");
   await w.run();
-  expect(w.waits("first")).toBe("Waiting for a primary to ring.");
-  expect(w.waits("second")).toBe("Waiting for MySQLOperation first to finish.");
+  expect(w.getProgressMessage("first")).toBe("Waiting for a primary to ring.");
+  expect(w.getProgressMessage("second")).toBe("Waiting for MySQLOperation first to finish.");
 });
 
 test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {
-  ask("act");
+  requestOperation("act");
   await w.run();
   w.cancel("act");
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Cancelled", result: "Cancelled: it is quiet." });
-  ask("paused");
+  requestOperation("paused");
   await w.run();
-  w.change({ paused: true });
+  w.applySpec({ paused: true });
   w.cancel("paused");
   await w.run();
   expect(w.status("paused").phase).toBe("Cancelled");
 });
 
 test("a custom procedure runs its own cleanup after a timeout", async () => {
-  ask("act", { timeout: "5m" });
+  requestOperation("act", { timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
   await w.run();
@@ -116,9 +129,9 @@ test("a custom procedure runs its own cleanup after a timeout", async () => {
 });
 
 test("a custom procedure fails when its cluster is stopped", async () => {
-  ask("act");
+  requestOperation("act");
   await w.run();
-  w.change({ stopped: true });
+  w.applySpec({ stopped: true });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -127,7 +140,7 @@ test("a custom procedure fails when its cluster is stopped", async () => {
 });
 
 test("an operation type without a procedure is rejected", async () => {
-  w.ask("act", { type: "restart" });
+  w.createOperation("act", { type: "restart" });
   await w.run();
   expect(w.status("act").result).toBe("spec.type: is not supported in this release; got restart.");
 });

@@ -2,36 +2,52 @@
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Problem } from "../../api/kinds/problem";
-import type { Right } from "../../api/kinds/rights";
-import type { OpenRecords } from "../records/openRecords";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import type { RbacPermission } from "../../api/kinds/rights";
+import type { OpenRecordIndex } from "../records/openRecords";
 import type { KubeObject } from "../../kube/objects";
-import { openOrNot } from "../../kube/trim";
-import type { RecordKind } from "../records/kind";
-import { readOpen, recordEvent, writeRecord, type RecordStore } from "../records/store";
-import type { Procedures } from "./decision";
-import { defaultedOperation, ended, isEnded, isExpired, queued, type End, type Operation } from "./record";
+import { trimToOperationSummary } from "../../kube/trim";
+import type { RecordKindDefinition } from "../records/kind";
+import {
+  readOpenRecords,
+  emitRecordEvent,
+  writeRecordStatus,
+  type ClusterRecordStore,
+} from "../records/store";
+import type { ProceduresByOperationType } from "./decision";
+import {
+  normaliseOperation,
+  buildFinishedOperationStatus,
+  isOperationFinished,
+  isOperationExpired,
+  buildQueuedOperationStatus,
+  type OperationOutcome,
+  type DefaultedOperation,
+} from "./record";
 
 /** Validates an operation against its cluster with the same rules as the admission webhook. */
-export type OperationRules = (operation: MySQLOperation, cluster: MySQLCluster) => readonly Problem[];
+export type OperationValidator = (
+  operation: MySQLOperation,
+  cluster: MySQLCluster,
+) => readonly ValidationProblem[];
 
-export interface Operations {
-  readonly open: OpenRecords<MySQLOperation>;
-  readonly rules: OperationRules;
+export interface OperationDependencies {
+  readonly open: OpenRecordIndex<MySQLOperation>;
+  readonly rules: OperationValidator;
   /** An operation type without a procedure is rejected as unsupported. */
-  readonly procedures: Procedures;
+  readonly procedures: ProceduresByOperationType;
 }
 
-export type OperationStore = RecordStore<Operation>;
+export type OperationStore = ClusterRecordStore<DefaultedOperation>;
 
-export const OPERATIONS: RecordKind<MySQLOperation> = {
+export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
   kind: MYSQLOPERATION_KIND,
-  isEnded,
-  isExpired: (operation, now) => isExpired(defaultedOperation(operation), now),
-  trim: (object) => openOrNot(object as KubeObject),
+  isEnded: isOperationFinished,
+  isExpired: (operation, now) => isOperationExpired(normaliseOperation(operation), now),
+  trim: (object) => trimToOperationSummary(object as KubeObject),
 };
 
-export const RIGHTS: readonly Right[] = [
+export const OPERATION_RBAC_RIGHTS: readonly RbacPermission[] = [
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
@@ -48,27 +64,33 @@ export const RIGHTS: readonly Right[] = [
 ];
 
 /** The returned operations have the schema's defaults applied. */
-export async function openOperations(store: OperationStore): Promise<readonly Operation[]> {
-  return (await readOpen(store)).map(defaultedOperation);
+export async function listUnfinishedOperations(
+  store: OperationStore,
+): Promise<readonly DefaultedOperation[]> {
+  return (await readOpenRecords(store)).map(normaliseOperation);
 }
 
 /** Records what the operation is waiting for. The Queued event is emitted only once. */
-export async function keepQueued(
+export async function markOperationQueued(
   store: OperationStore,
-  operation: Operation,
+  operation: DefaultedOperation,
   waitsFor: string,
 ): Promise<void> {
   const isNew = operation.status?.phase === undefined;
-  await writeRecord(store, operation, queued(operation, waitsFor, store.now));
-  if (isNew) await recordEvent(store, operation, "Queued", `Waiting for ${waitsFor}.`);
+  await writeRecordStatus(store, operation, buildQueuedOperationStatus(operation, waitsFor, store.now));
+  if (isNew) await emitRecordEvent(store, operation, "Queued", `Waiting for ${waitsFor}.`);
 }
 
 /** Stores the outcome, emits an event and stops tracking the operation. */
-export async function close(store: OperationStore, operation: Operation, end: End): Promise<void> {
-  const status = ended(operation.status ?? {}, end, store.now);
-  await writeRecord(store, operation, { ...status, observedGeneration: operation.metadata.generation });
+export async function finishOperation(
+  store: OperationStore,
+  operation: DefaultedOperation,
+  end: OperationOutcome,
+): Promise<void> {
+  const status = buildFinishedOperationStatus(operation.status ?? {}, end, store.now);
+  await writeRecordStatus(store, operation, { ...status, observedGeneration: operation.metadata.generation });
   const reason = end.phase === "Succeeded" ? "Succeeded" : "Failed";
-  await recordEvent(store, operation, reason, end.result);
+  await emitRecordEvent(store, operation, reason, end.result);
   const { namespace, name } = operation.metadata;
   store.open.forget(store.cluster, { namespace, name });
 }

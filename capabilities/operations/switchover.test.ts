@@ -1,29 +1,29 @@
 /** Tests the switchover operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
 });
 
-const asked = () => w.agents.asked;
+const listAgentRequests = () => w.agents.asked;
 
 test("requests the switchover once, and records the result, duration and event when the target is the primary", async () => {
-  w.ask("act", { type: "switchover", switchover: { to: "shop-2" } });
+  w.createOperation("act", { type: "switchover", switchover: { to: "shop-2" } });
   await w.run();
-  expect(asked()).toEqual(["transfer shop-0"]);
+  expect(listAgentRequests()).toEqual(["transfer shop-0"]);
   expect(w.status("act")).toMatchObject({
     phase: "Running",
     progress: "1/2",
     before: { primary: "shop-0", term: "1" },
   });
   await w.run();
-  expect(asked()).toEqual(["transfer shop-0"]);
-  expect(w.waits("act")).toBe("Waiting for a new primary.");
-  w.lead("shop-2", 2);
+  expect(listAgentRequests()).toEqual(["transfer shop-0"]);
+  expect(w.getProgressMessage("act")).toBe("Waiting for a new primary.");
+  w.electPrimary("shop-2", 2);
   await w.run();
   expect(w.steps("act")).toEqual(["hand over Succeeded", "open Succeeded"]);
   expect(w.status("act")).toMatchObject({
@@ -37,21 +37,21 @@ test("requests the switchover once, and records the result, duration and event w
     .conditions?.map(({ type, status, reason }) => `${type} ${status} ${reason}`);
   expect(conditions).toEqual(["Complete True AsExpected", "Failed False AsExpected"]);
   expect(w.events("Succeeded")).toHaveLength(1);
-  expect(w.act("act")?.metadata).toHaveProperty("ownerReferences");
+  expect(w.getOperation("act")?.metadata).toHaveProperty("ownerReferences");
   await w.run();
-  expect(asked()).toHaveLength(1);
+  expect(listAgentRequests()).toHaveLength(1);
 });
 
 test("the controller pauses only right after the primary accepts a switchover", async () => {
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 2_000, isPause: true });
   expect((await w.run())?.isPause).toBeUndefined();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   w.agents.transferAnswer = { accepted: false, reason: "no replica follows" };
-  w.ask("next", { type: "switchover" });
+  w.createOperation("next", { type: "switchover" });
   expect((await w.run())?.isPause).toBeUndefined();
-  expect(asked()).toEqual(["transfer shop-0", "transfer shop-1"]);
+  expect(listAgentRequests()).toEqual(["transfer shop-0", "transfer shop-1"]);
 });
 
 test("a switchover that the agent rejects fails with the agent's reason", async () => {
@@ -59,7 +59,7 @@ test("a switchover that the agent rejects fails with the agent's reason", async 
     accepted: false,
     reason: "shop-2 lags by 12.3 s; writers would wait for as long (limit 2.0 s)",
   };
-  w.ask("act", { type: "switchover", switchover: { to: "shop-2" } });
+  w.createOperation("act", { type: "switchover", switchover: { to: "shop-2" } });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -75,30 +75,30 @@ test("a switchover that the agent rejects fails with the agent's reason", async 
 });
 
 test("requests only one switchover when two controllers reconcile concurrently", async () => {
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   const both = await Promise.allSettled([w.run(), w.run()]);
   expect(both.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected"]);
-  expect(asked()).toEqual(["transfer shop-0"]);
-  w.lead("shop-1", 2);
+  expect(listAgentRequests()).toEqual(["transfer shop-0"]);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
 test("does not repeat the switchover when the controller restarts before recording the response", async () => {
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
   // Simulates the loss of the status update that followed the response.
-  const act = w.act("act")!;
+  const act = w.getOperation("act")!;
   const steps = [
     { name: "hand over", phase: "Running", startTime: "2026-11-21T12:00:04Z" },
     { name: "open", phase: "Pending" },
   ];
   w.kube.put({ ...act, status: { ...act.status, steps } } as never);
-  w.startAnew();
+  w.restartController();
   await w.sweep();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
-  expect(asked()).toEqual(["transfer shop-0"]);
+  expect(listAgentRequests()).toEqual(["transfer shop-0"]);
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
     result: expect.stringMatching(/^Switched over from shop-0 to shop-1/),
@@ -111,22 +111,24 @@ test("a rejection that follows an unanswered request does not fail the switchove
   agents.transfer = async () => {
     throw new Error("no answer in time");
   };
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for the primary to confirm the switchover: no answer in time.");
+  expect(w.getProgressMessage("act")).toBe(
+    "Waiting for the primary to confirm the switchover: no answer in time.",
+  );
   agents.transfer = transfer;
   agents.transferAnswer = { accepted: false, reason: "shop-0 is quiescing; try again when it is open" };
   await w.run();
   expect(w.status("act").phase).toBe("Running");
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
 test("a switchover fails and names the new primary when a different instance is elected", async () => {
-  w.ask("act", { type: "switchover", switchover: { to: "shop-2" } });
+  w.createOperation("act", { type: "switchover", switchover: { to: "shop-2" } });
   await w.run();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
@@ -135,7 +137,7 @@ test("a switchover fails and names the new primary when a different instance is 
 });
 
 test("an accepted switchover fails if the primary has not changed after 30 seconds", async () => {
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
   w.nowMs += 31_000;
   await w.run();
@@ -146,10 +148,10 @@ test("an accepted switchover fails if the primary has not changed after 30 secon
 
 test("a switchover waits for a primary until it times out", async () => {
   w.agents.members.clear();
-  w.ask("act", { type: "switchover", timeout: "1m" });
+  w.createOperation("act", { type: "switchover", timeout: "1m" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
-  expect(w.waits("act")).toBe("Waiting for a primary.");
+  expect(w.getProgressMessage("act")).toBe("Waiting for a primary.");
   w.nowMs += 60_000;
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -160,12 +162,12 @@ test("a switchover waits for a primary until it times out", async () => {
 });
 
 test("a switchover completes if it is cancelled after the primary has accepted it", async () => {
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
   w.cancel("act");
   await w.run();
   expect(w.status("act").phase).toBe("Running");
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act").phase).toBe("Succeeded");
 });
@@ -173,14 +175,14 @@ test("a switchover completes if it is cancelled after the primary has accepted i
 test("a switchover waits for a long transaction, and records it if it is interrupted", async () => {
   const reason = "the transaction of connection 5 has 60 s left to finish";
   w.agents.transferAnswer = { accepted: false, waits: true, reason };
-  w.ask("act", { type: "switchover" });
+  w.createOperation("act", { type: "switchover" });
   await w.run();
   await w.run();
   expect(w.steps("act")).toEqual(["hand over Pending", "open Pending"]);
-  expect(w.waits("act")).toBe(`Waiting for a safe point to switch over: ${reason}.`);
+  expect(w.getProgressMessage("act")).toBe(`Waiting for a safe point to switch over: ${reason}.`);
   w.agents.transferAnswer = { accepted: true, term: 1, loses: "the transaction of connection 5" };
   await w.run();
-  w.lead("shop-1", 2);
+  w.electPrimary("shop-1", 2);
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Succeeded" });
   expect(w.status("act").steps?.[0]?.message).toBe("Interrupted: the transaction of connection 5");

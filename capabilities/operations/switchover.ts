@@ -2,28 +2,33 @@
  * The switchover operation asks the primary once to transfer leadership. It succeeds when a newly elected
  * primary is seen to accept writes.
  */
-import { errorText } from "../../api/kinds/errorText";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { addressOf } from "../../agentClient/agents";
+import { getAgentAddress } from "../../agentClient/agents";
 import type { ObservedInstance } from "../cluster/instance";
-import { inTerm, isElectedAfter, openedInMs, recordOf } from "../cluster/members/leadership";
-import type { Context } from "../run/context";
 import {
-  beforeOf,
-  cancelled,
-  failed,
-  recorded,
-  succeeded,
-  type Procedure,
-  type Decision,
-  type Situation,
+  formatTermPhrase,
+  wasElectedAfterTerm,
+  getCurrentTermOutageMs,
+  buildLeadershipRecord,
+} from "../cluster/members/leadership";
+import type { ReconcileContext } from "../run/context";
+import {
+  getPreOperationValue,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  findRecordedStep,
+  buildSucceededOutcome,
+  type OperationProcedure,
+  type OperationDecision,
+  type OperationSituation,
 } from "./decision";
-import type { StepNow } from "./record";
+import type { OperationStepState } from "./record";
 
-const HAND_OVER = "hand over";
-const OPEN = "open";
+const TRANSFER_STEP = "hand over";
+const OPEN_STEP = "open";
 /** A leader that accepts the request transfers leadership in about a second, or steps down after five. */
-const HANDING_OVER_MAX_MS = 30_000;
+const TRANSFER_TIMEOUT_MS = 30_000;
 
 interface Transfer {
   readonly do: "transfer";
@@ -31,112 +36,124 @@ interface Transfer {
   readonly to?: string;
 }
 
-export const switchover: Procedure<object, Transfer> = {
+export const switchoverProcedure: OperationProcedure<object, Transfer> = {
   begin({ members: { leader } }) {
     if (!leader) return { waitsFor: "a primary" };
-    const steps: StepNow[] = [
-      { name: HAND_OVER, phase: "Pending" },
-      { name: OPEN, phase: "Pending" },
+    const steps: OperationStepState[] = [
+      { name: TRANSFER_STEP, phase: "Pending" },
+      { name: OPEN_STEP, phase: "Pending" },
     ];
-    return { steps, before: recordOf(leader) };
+    return { steps, before: buildLeadershipRecord(leader) };
   },
   next(situation) {
     const decision = decide(situation);
-    return decision.end || !isOnItsWay(situation) ? decision : { ...decision, handsOver: true };
+    return decision.end || !isTransferInProgress(situation) ? decision : { ...decision, handsOver: true };
   },
-  isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    if (recorded(situation, HAND_OVER)?.phase !== "Pending") return switchover.next(situation);
-    const end = cancelled("Cancelled before the switchover started.");
+    if (findRecordedStep(situation, TRANSFER_STEP)?.phase !== "Pending")
+      return switchoverProcedure.next(situation);
+    const end = buildCancelledOutcome("Cancelled before the switchover started.");
     return { steps: situation.operation.status?.steps ?? [], end };
   },
   async act(context, situation, effect) {
-    return transferred(situation, await transfer(context, situation, effect));
+    return handleTransferResult(situation, await requestTransfer(context, situation, effect));
   },
 };
 
-function decide(situation: Situation): Decision<Transfer> {
+function decide(situation: OperationSituation): OperationDecision<Transfer> {
   const { writer } = situation.members;
-  if (writer && isElectedAfter(writer, beforeOf(situation, "term"))) return outcome(situation, writer);
-  const isAgreed = recorded(situation, HAND_OVER)?.phase === "Succeeded";
+  if (writer && wasElectedAfterTerm(writer, getPreOperationValue(situation, "term")))
+    return evaluateNewPrimary(situation, writer);
+  const wasAccepted = findRecordedStep(situation, TRANSFER_STEP)?.phase === "Succeeded";
   if (!writer)
-    return { steps: steps(isAgreed ? "Succeeded" : "Running", "Running"), waitsFor: "a new primary" };
-  return isAgreed ? awaitOther(situation, writer) : ask(situation, writer);
+    return { steps: buildSteps(wasAccepted ? "Succeeded" : "Running", "Running"), waitsFor: "a new primary" };
+  return wasAccepted ? awaitNewPrimary(situation, writer) : planTransfer(situation, writer);
 }
 
 /** Returns the work that the primary said it would interrupt when it accepted the request. */
-function lost(situation: Situation): string | undefined {
-  const { phase, message } = recorded(situation, HAND_OVER) ?? {};
+function getInterruptedWork(situation: OperationSituation): string | undefined {
+  const { phase, message } = findRecordedStep(situation, TRANSFER_STEP) ?? {};
   return phase === "Succeeded" ? message : undefined;
 }
 
-function askedMs(situation: Situation): number {
-  const { startTime } = recorded(situation, HAND_OVER) ?? {};
+function measureMsSinceRequest(situation: OperationSituation): number {
+  const { startTime } = findRecordedStep(situation, TRANSFER_STEP) ?? {};
   return startTime === undefined ? 0 : situation.now.getTime() - Date.parse(startTime);
 }
 
 /** Once the request is sent, the primary may be stepping down regardless of its last reported status. */
-function isOnItsWay(situation: Situation): boolean {
-  const isAsked = recorded(situation, HAND_OVER)?.phase !== "Pending";
-  return isAsked && askedMs(situation) < HANDING_OVER_MAX_MS;
+function isTransferInProgress(situation: OperationSituation): boolean {
+  const wasRequested = findRecordedStep(situation, TRANSFER_STEP)?.phase !== "Pending";
+  return wasRequested && measureMsSinceRequest(situation) < TRANSFER_TIMEOUT_MS;
 }
 
-function awaitOther(situation: Situation, primary: MemberStatus): Decision<Transfer> {
-  const waiting = { steps: steps("Succeeded", "Running", lost(situation)), waitsFor: "a new primary" };
-  if (askedMs(situation) < HANDING_OVER_MAX_MS) return waiting;
-  const result = `${primary.name} accepted the switchover but is still the primary ${inTerm(primary)} (${primary.phase}).`;
-  return { ...waiting, end: failed(result) };
+function awaitNewPrimary(situation: OperationSituation, primary: MemberStatus): OperationDecision<Transfer> {
+  const waiting = {
+    steps: buildSteps("Succeeded", "Running", getInterruptedWork(situation)),
+    waitsFor: "a new primary",
+  };
+  if (measureMsSinceRequest(situation) < TRANSFER_TIMEOUT_MS) return waiting;
+  const result = `${primary.name} accepted the switchover but is still the primary ${formatTermPhrase(primary)} (${primary.phase}).`;
+  return { ...waiting, end: buildFailedOutcome(result) };
 }
 
-function ask(situation: Situation, primary: MemberStatus): Decision<Transfer> {
+function planTransfer(situation: OperationSituation, primary: MemberStatus): OperationDecision<Transfer> {
   const leader = situation.instances.find(({ name }) => name === primary.name);
   if (!leader)
-    return { steps: steps("Running", "Pending"), waitsFor: `the pod of ${primary.name} to be found` };
+    return { steps: buildSteps("Running", "Pending"), waitsFor: `the pod of ${primary.name} to be found` };
   const { settling } = situation;
-  if (settling !== undefined && recorded(situation, HAND_OVER)?.phase === "Pending")
-    return { steps: steps("Pending", "Pending"), waitsFor: settling };
+  if (settling !== undefined && findRecordedStep(situation, TRANSFER_STEP)?.phase === "Pending")
+    return { steps: buildSteps("Pending", "Pending"), waitsFor: settling };
   const { to } = situation.operation.spec.switchover ?? {};
   return {
-    steps: steps("Running", "Pending", recorded(situation, HAND_OVER)?.message),
+    steps: buildSteps("Running", "Pending", findRecordedStep(situation, TRANSFER_STEP)?.message),
     effect: { do: "transfer", from: leader, ...(to !== undefined && { to }) },
   };
 }
 
-function steps(handOver: StepNow["phase"], open: StepNow["phase"], message?: string): readonly StepNow[] {
+function buildSteps(
+  handOver: OperationStepState["phase"],
+  open: OperationStepState["phase"],
+  message?: string,
+): readonly OperationStepState[] {
   return [
-    { name: HAND_OVER, phase: handOver, ...(message !== undefined && { message }) },
-    { name: OPEN, phase: open },
+    { name: TRANSFER_STEP, phase: handOver, ...(message !== undefined && { message }) },
+    { name: OPEN_STEP, phase: open },
   ];
 }
 
 /** The new primary may differ from the requested target, for example if the target crashed. */
-function outcome(situation: Situation, primary: MemberStatus): Decision<Transfer> {
-  const from = beforeOf(situation, "primary") ?? "";
+function evaluateNewPrimary(
+  situation: OperationSituation,
+  primary: MemberStatus,
+): OperationDecision<Transfer> {
+  const from = getPreOperationValue(situation, "primary") ?? "";
   const { to } = situation.operation.spec.switchover ?? {};
-  const isRight = to === undefined ? primary.name !== from : primary.name === to;
-  if (isRight) {
-    const what = `Switched over from ${from} to ${primary.name} ${inTerm(primary)}`;
+  const isExpected = to === undefined ? primary.name !== from : primary.name === to;
+  if (isExpected) {
+    const what = `Switched over from ${from} to ${primary.name} ${formatTermPhrase(primary)}`;
     return {
-      steps: steps("Succeeded", "Succeeded", lost(situation)),
-      end: succeeded(`${what}${electionOf(primary)}.`),
+      steps: buildSteps("Succeeded", "Succeeded", getInterruptedWork(situation)),
+      end: buildSucceededOutcome(`${what}${describeElectionTime(primary)}.`),
     };
   }
-  const where = primary.name === from ? `${from} was re-elected` : `${primary.name} was elected`;
+  const winner = primary.name === from ? `${from} was re-elected` : `${primary.name} was elected`;
   const wanted = to === undefined ? "" : ` instead of ${to}`;
-  const before = `The switchover that started in term ${beforeOf(situation, "term") ?? 0} failed`;
+  const before = `The switchover that started in term ${getPreOperationValue(situation, "term") ?? 0} failed`;
   return {
-    steps: steps("Succeeded", "Failed", lost(situation)),
-    end: failed(`${before}: ${where} ${inTerm(primary)}${wanted}.`),
+    steps: buildSteps("Succeeded", "Failed", getInterruptedWork(situation)),
+    end: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${wanted}.`),
   };
 }
 
 /** Uses the duration that the new primary measured. */
-function electionOf(primary: MemberStatus): string {
-  const ms = openedInMs(primary);
+function describeElectionTime(primary: MemberStatus): string {
+  const ms = getCurrentTermOutageMs(primary);
   return ms === undefined ? "" : `. Writes resumed ${(ms / 1_000).toFixed(2)} s after the election began`;
 }
 
-type Answer =
+type TransferResult =
   | { readonly accepted: true; readonly loses?: string }
   | {
       readonly accepted: false;
@@ -147,9 +164,13 @@ type Answer =
       readonly waits?: true;
     };
 
-async function transfer(context: Context, { operation }: Situation, { from, to }: Transfer): Promise<Answer> {
+async function requestTransfer(
+  context: ReconcileContext,
+  { operation }: OperationSituation,
+  { from, to }: Transfer,
+): Promise<TransferResult> {
   const { credentials } = context.observed;
-  const address = addressOf(context, from);
+  const address = getAgentAddress(context, from);
   if (!credentials || !address)
     return { accepted: false, heard: false, why: `${from.name} has no IP address` };
   const reason = `MySQLOperation ${operation.metadata.name}`;
@@ -159,24 +180,33 @@ async function transfer(context: Context, { operation }: Situation, { from, to }
     if (answer.accepted) return { accepted: true, loses: answer.loses };
     return { accepted: false, heard: true, why: answer.reason, waits: answer.waits };
   } catch (error) {
-    return { accepted: false, heard: false, why: errorText(error) };
+    return { accepted: false, heard: false, why: getErrorMessage(error) };
   }
 }
 
-function transferred(situation: Situation, answer: Answer): Decision<Transfer> {
+function handleTransferResult(
+  situation: OperationSituation,
+  answer: TransferResult,
+): OperationDecision<Transfer> {
   if (answer.accepted) {
     const message = answer.loses === undefined ? undefined : `Interrupted: ${answer.loses}`;
-    return { steps: steps("Succeeded", "Running", message), waitsFor: "a new primary" };
+    return { steps: buildSteps("Succeeded", "Running", message), waitsFor: "a new primary" };
   }
   if (answer.waits)
-    return { steps: steps("Pending", "Pending"), waitsFor: `a safe point to switch over: ${answer.why}` };
+    return {
+      steps: buildSteps("Pending", "Pending"),
+      waitsFor: `a safe point to switch over: ${answer.why}`,
+    };
   // If an earlier request got no response, a rejection may only mean that the transfer is already in
   // progress.
-  const wasUnheard = recorded(situation, HAND_OVER)?.message !== undefined;
-  if (answer.heard && (!wasUnheard || askedMs(situation) > HANDING_OVER_MAX_MS))
-    return { steps: steps("Failed", "Skipped", answer.why), end: failed(`${answer.why}.`, "Refused") };
+  const hadNoResponse = findRecordedStep(situation, TRANSFER_STEP)?.message !== undefined;
+  if (answer.heard && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
+    return {
+      steps: buildSteps("Failed", "Skipped", answer.why),
+      end: buildFailedOutcome(`${answer.why}.`, "Refused"),
+    };
   return {
-    steps: steps("Running", "Pending", answer.why),
+    steps: buildSteps("Running", "Pending", answer.why),
     waitsFor: `the primary to confirm the switchover: ${answer.why}`,
   };
 }

@@ -2,49 +2,52 @@
  * A forced promotion deposes only the promoted cluster's source. If the source has already passed the writer
  * role to another of its replica clusters, the promotion would create a second writer.
  */
-import { accessDenial, qualifiedName } from "../../api/kinds/access";
-import { depositionOf } from "../../api/kinds/deposed";
+import { findAccessDenial, formatQualifiedName } from "../../api/kinds/access";
+import { readForcedDemotion } from "../../api/kinds/deposed";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { takeoverOf } from "../../api/kinds/siteRole";
+import { readForcedTakeover } from "../../api/kinds/siteRole";
 import type { KubeObject } from "../../kube/objects";
-import { clusterIdsOf, listClusterMetadata } from "../cluster/siteRole";
-import type { Context } from "../run/context";
-import { placeNamed } from "../run/otherSite";
-import type { OtherNow } from "./lostSite";
+import { listClusterIds, listClusterMetadata } from "../cluster/siteRole";
+import type { ReconcileContext } from "../run/context";
+import { resolveClusterReference } from "../run/otherSite";
+import type { SourceClusterState } from "./lostSite";
 
 /** Returns the refusal as complete sentences, or undefined if no third cluster is known to be the writer. */
-export async function findThirdWriter(context: Context, other: OtherNow): Promise<string | undefined> {
+export async function findCompetingWriter(
+  context: ReconcileContext,
+  other: SourceClusterState,
+): Promise<string | undefined> {
   const { cluster, kube, members } = context;
   const { writer, successor } = members.leader?.site ?? {};
-  const named = writerNamedBySource(cluster, other, successor);
-  if (named !== undefined) return refusal(named, "it and this cluster's source");
+  const named = findWriterNamedBySource(cluster, other, successor);
+  if (named !== undefined) return formatRejection(named, "it and this cluster's source");
   if (other.cluster || writer === undefined) return undefined;
   // An annotation in a namespace that this cluster does not allow must not be able to block its recovery.
   const isRival = (one: KubeObject): boolean =>
-    (successor !== undefined && clusterIdsOf(one).includes(successor)) ||
-    (takeoverOf(one)?.former === writer && !accessDenial(one, "reference", cluster));
+    (successor !== undefined && listClusterIds(one).includes(successor)) ||
+    (readForcedTakeover(one)?.former === writer && !findAccessDenial(one, "reference", cluster));
   const rival = (await listClusterMetadata(kube)).find(
-    (one) => qualifiedName(one) !== qualifiedName(cluster) && isRival(one),
+    (one) => formatQualifiedName(one) !== formatQualifiedName(cluster) && isRival(one),
   );
-  return rival && refusal(qualifiedName(rival), "it");
+  return rival && formatRejection(formatQualifiedName(rival), "it");
 }
 
-function writerNamedBySource(
+function findWriterNamedBySource(
   own: MySQLCluster,
-  { cluster: source, answers, far }: OtherNow,
+  { cluster: source, answers, far }: SourceClusterState,
   successor: string | undefined,
 ): string | undefined {
   if (!source) return far?.status === undefined ? undefined : successor;
-  const followed = placeNamed(source, source.spec.replicaOf);
+  const followed = resolveClusterReference(source, source.spec.replicaOf);
   const named = [
-    depositionOf(source)?.by,
-    followed && qualifiedName({ metadata: followed }),
+    readForcedDemotion(source)?.by,
+    followed && formatQualifiedName({ metadata: followed }),
     ...answers.map(({ site }) => site?.writer),
     successor,
   ];
-  const pair = [qualifiedName(own), ...clusterIdsOf(own), ...clusterIdsOf(source)];
+  const pair = [formatQualifiedName(own), ...listClusterIds(own), ...listClusterIds(source)];
   return named.find((writer) => writer !== undefined && !pair.includes(writer));
 }
 
-const refusal = (writer: string, toDelete: string): string =>
+const formatRejection = (writer: string, toDelete: string): string =>
   `The writer role has passed to cluster ${writer}, so this promotion would create a second writer. Send clients to that cluster. If it is lost too, delete ${toDelete}, then promote again.`;

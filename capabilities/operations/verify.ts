@@ -3,113 +3,141 @@
  * The comparison continues only while it is polled. After an election, the new primary starts again from the
  * beginning.
  */
-import type { VerifyFinding, VerifyReport, VerifyRequest } from "../../api/wire/verification";
-import { addressOf, OldAgent } from "../../agentClient/agents";
-import { errorText } from "../../api/kinds/errorText";
-import { movesIn } from "../../api/kinds/outside";
+import type {
+  DataVerificationFinding,
+  DataVerificationReport,
+  DataVerificationRequest,
+} from "../../api/wire/verification";
+import { getAgentAddress, AgentTooOldError } from "../../agentClient/agents";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { replicatesFromExternalServer } from "../../api/kinds/outside";
 import { formatCount } from "../../lib/formatCount";
-import type { Context } from "../run/context";
+import type { ReconcileContext } from "../run/context";
 import {
-  cancelled,
-  failed,
-  lacks,
-  succeeded,
-  type Decision,
-  type Procedure,
-  type Situation,
+  buildCancelledOutcome,
+  buildFailedOutcome,
+  describeReadinessWait,
+  buildSucceededOutcome,
+  type OperationDecision,
+  type OperationProcedure,
+  type OperationSituation,
 } from "./decision";
-import type { StepNow } from "./record";
+import type { OperationStepState } from "./record";
 
-const COMPARE = "compare";
+const COMPARE_STEP = "compare";
 /** Further findings are only counted. */
-const SHOWN_MAX = 10;
+const MAX_LISTED_FINDINGS = 10;
 
-interface Ask {
+interface PollComparison {
   readonly do: "ask";
 }
 
-const step = (phase: StepNow["phase"], message?: string): readonly StepNow[] => [
-  { name: COMPARE, phase, ...(message !== undefined && { message }) },
+const buildStep = (phase: OperationStepState["phase"], message?: string): readonly OperationStepState[] => [
+  { name: COMPARE_STEP, phase, ...(message !== undefined && { message }) },
 ];
 
-export const verify: Procedure<object, Ask> = {
+export const dataVerificationProcedure: OperationProcedure<object, PollComparison> = {
   begin(situation) {
-    const why = situation.members.all.map((one) => lacks(one, situation)).find((one) => one !== undefined);
-    return why === undefined ? { steps: step("Pending"), before: {} } : { waitsFor: why };
+    const why = situation.members.all
+      .map((one) => describeReadinessWait(one, situation))
+      .find((one) => one !== undefined);
+    return why === undefined ? { steps: buildStep("Pending"), before: {} } : { waitsFor: why };
   },
   next: ({ members }) =>
     members.leader
-      ? { steps: step("Running"), effect: { do: "ask" } }
-      : { steps: step("Running"), waitsFor: "a primary" },
-  isWhole: () => true, // The operation only reads data.
+      ? { steps: buildStep("Running"), effect: { do: "ask" } }
+      : { steps: buildStep("Running"), waitsFor: "a primary" },
+  canEndImmediately: () => true, // The operation only reads data.
   cancel({ operation }) {
     const { steps = [] } = operation.status ?? {};
-    const amount = steps[0]?.message;
-    return { steps, end: cancelled(amount === undefined ? "Cancelled." : `Cancelled at ${amount}.`) };
+    const progress = steps[0]?.message;
+    return {
+      steps,
+      end: buildCancelledOutcome(progress === undefined ? "Cancelled." : `Cancelled at ${progress}.`),
+    };
   },
-  act: ask,
+  act: pollComparison,
 };
 
-async function ask(context: Context, situation: Situation): Promise<Decision<Ask>> {
+async function pollComparison(
+  context: ReconcileContext,
+  situation: OperationSituation,
+): Promise<OperationDecision<PollComparison>> {
   const { credentials } = context.observed;
   const leader = situation.instances.find(({ name }) => name === situation.members.leader?.name);
-  const address = leader && addressOf(context, leader);
+  const address = leader && getAgentAddress(context, leader);
   if (!credentials || !address)
-    return { steps: step("Running"), waitsFor: "the primary to have an IP address" };
+    return { steps: buildStep("Running"), waitsFor: "the primary to have an IP address" };
   try {
-    const answer = await context.agents.verify(address, credentials, requestOf(situation));
+    const answer = await context.agents.verify(address, credentials, buildVerifyRequest(situation));
     if ("refused" in answer)
-      return { steps: step("Running"), waitsFor: `the primary to run the comparison: ${answer.refused}` };
-    return decide(answer, situation.operation.spec.verify?.databases);
+      return {
+        steps: buildStep("Running"),
+        waitsFor: `the primary to run the comparison: ${answer.refused}`,
+      };
+    return evaluateVerifyReport(answer, situation.operation.spec.verify?.databases);
   } catch (error) {
-    if (!(error instanceof OldAgent))
-      return { steps: step("Running"), waitsFor: `the primary to respond: ${errorText(error)}` };
+    if (!(error instanceof AgentTooOldError))
+      return { steps: buildStep("Running"), waitsFor: `the primary to respond: ${getErrorMessage(error)}` };
     const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
     return {
-      steps: step("Failed"),
-      end: failed(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
+      steps: buildStep("Failed"),
+      end: buildFailedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
     };
   }
 }
 
 /** During a migration, the cluster is compared with the external source. */
-function requestOf({ operation: { metadata, spec }, cluster, members }: Situation): VerifyRequest {
-  const outside = movesIn(cluster.spec) && members.leader?.site?.phase === "follows";
+function buildVerifyRequest({
+  operation: { metadata, spec },
+  cluster,
+  members,
+}: OperationSituation): DataVerificationRequest {
+  const outside = replicatesFromExternalServer(cluster.spec) && members.leader?.site?.phase === "follows";
   const { databases = outside ? cluster.spec.replicaOf?.databases : undefined } = spec.verify ?? {};
   return { id: metadata.uid ?? metadata.name, ...(databases && { databases }), ...(outside && { outside }) };
 }
 
 /** Pure. `databases` are those that the operation names. */
-export function decide(report: VerifyReport, databases?: readonly string[]): Decision<Ask> {
+export function evaluateVerifyReport(
+  report: DataVerificationReport,
+  databases?: readonly string[],
+): OperationDecision<PollComparison> {
   const { failure, done, different, skipped, instances, tables, tablesDone, rows, at } = report;
-  const amount = `${tablesDone} of ${formatCount(tables, "table")}, ${formatCount(rows, "row")}`;
+  const progress = `${tablesDone} of ${formatCount(tables, "table")}, ${formatCount(rows, "row")}`;
   if (different.length > 0 && (done || failure !== undefined)) {
     const rest = failure === undefined ? "" : ` The remaining tables were not compared: ${failure}.`;
     return {
-      steps: step("Failed", amount),
-      end: failed(`Found differences in ${listed(different)}.${rest}`),
+      steps: buildStep("Failed", progress),
+      end: buildFailedOutcome(`Found differences in ${formatFindings(different)}.${rest}`),
     };
   }
   if (failure !== undefined)
-    return { steps: step("Failed", amount), end: failed(`The comparison failed: ${failure}.`) };
+    return {
+      steps: buildStep("Failed", progress),
+      end: buildFailedOutcome(`The comparison failed: ${failure}.`),
+    };
   if (!done) {
     const found = different.length === 0 ? "" : `, ${formatCount(different.length, "difference")}`;
-    const message = `${at ?? "the list of tables"}, ${amount}${found}`;
+    const message = `${at ?? "the list of tables"}, ${progress}${found}`;
     return {
-      steps: step("Running", message),
+      steps: buildStep("Running", message),
       waitsFor: `${instances[0] ?? "the primary"} to compare ${message}`,
     };
   }
-  const nothing = whyNothingCompared(report, databases);
+  const nothing = explainEmptyComparison(report, databases);
   if (nothing !== undefined)
-    return { steps: step("Failed", amount), end: failed(`Nothing was compared: ${nothing}.`) };
-  const left = skipped.length === 0 ? "" : ` Not compared: ${listed(skipped)}.`;
-  const result = `The data is identical on ${instances.join(", ")}: compared ${formatCount(tables, "table")} and ${formatCount(rows, "row")}.${left}`;
-  return { steps: step("Succeeded", amount), end: succeeded(result) };
+    return {
+      steps: buildStep("Failed", progress),
+      end: buildFailedOutcome(`Nothing was compared: ${nothing}.`),
+    };
+  const skippedNote = skipped.length === 0 ? "" : ` Not compared: ${formatFindings(skipped)}.`;
+  const result = `The data is identical on ${instances.join(", ")}: compared ${formatCount(tables, "table")} and ${formatCount(rows, "row")}.${skippedNote}`;
+  return { steps: buildStep("Succeeded", progress), end: buildSucceededOutcome(result) };
 }
 
-function whyNothingCompared(
-  { tables, rows, skipped }: VerifyReport,
+function explainEmptyComparison(
+  { tables, rows, skipped }: DataVerificationReport,
   databases: readonly string[] = [],
 ): string | undefined {
   if (tables === 0)
@@ -117,11 +145,13 @@ function whyNothingCompared(
       ? undefined
       : `there are no InnoDB tables in ${databases.join(", ")}. Check spec.verify.databases`;
   const skippedTables = new Set(skipped.map(({ table }) => table));
-  return rows === 0 && skippedTables.size === tables ? listed(skipped) : undefined;
+  return rows === 0 && skippedTables.size === tables ? formatFindings(skipped) : undefined;
 }
 
-function listed(findings: readonly VerifyFinding[]): string {
-  const shown = findings.slice(0, SHOWN_MAX).map(({ table, part, what }) => `${table}, ${part}: ${what}`);
+function formatFindings(findings: readonly DataVerificationFinding[]): string {
+  const shown = findings
+    .slice(0, MAX_LISTED_FINDINGS)
+    .map(({ table, part, what }) => `${table}, ${part}: ${what}`);
   const more = findings.length - shown.length;
   return `${shown.join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
 }

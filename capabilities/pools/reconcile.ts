@@ -1,47 +1,57 @@
 /** Applies each MySQLReadPool's size to the cluster's spec, and updates its status. */
 import { isDeepStrictEqual } from "node:util";
-import { refOf } from "../../kube/objects";
-import { rfc3339 } from "../../kube/time";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import type { PoolBook, ReadPool } from "./book";
-import { sized, statusOf } from "./decide";
+import { toObjectRef } from "../../kube/objects";
+import { formatRfc3339 } from "../../kube/time";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import type { ReadPoolCache, ReadPoolObject } from "./book";
+import { applyReadPoolSizes, buildReadPoolStatus } from "./decide";
 
-export async function reconcilePools(context: Context, book: PoolBook): Promise<Partial<Observed>> {
+export async function reconcileReadPools(
+  context: ReconcileContext,
+  cache: ReadPoolCache,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, kube, namespace, name, now } = context;
-  const noted = book.of(`${namespace}/${name}`);
-  if (noted.length === 0) return {};
-  const isDue = sized(cluster.spec.readReplicas, noted) !== undefined;
+  const cached = cache.listForCluster(`${namespace}/${name}`);
+  if (cached.length === 0) return {};
+  const isDue = applyReadPoolSizes(cluster.spec.readReplicas, cached) !== undefined;
   // The spec is never changed from cached data, because the object may have been deleted since.
-  const pools = isDue ? await readAgain(context, book, noted) : noted;
-  const readReplicas = sized(cluster.spec.readReplicas, pools);
+  const pools = isDue ? await refreshPools(context, cache, cached) : cached;
+  const readReplicas = applyReadPoolSizes(cluster.spec.readReplicas, pools);
   if (readReplicas) {
     const { resourceVersion } = cluster.metadata;
-    await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec: { readReplicas } });
+    await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { readReplicas } });
   }
-  const found = { cluster: name, there: thereIn(context), pools, now: rfc3339(now) };
+  const found = { cluster: name, there: countPoolInstances(context), pools, now: formatRfc3339(now) };
   for (const pool of pools) {
-    const status = statusOf(pool, found);
-    if (!isDeepStrictEqual(status, pool.status)) await kube.patchStatus(refOf(pool), status);
+    const status = buildReadPoolStatus(pool, found);
+    if (!isDeepStrictEqual(status, pool.status)) await kube.patchStatus(toObjectRef(pool), status);
   }
   return {};
 }
 
-async function readAgain({ kube }: Context, book: PoolBook, noted: readonly ReadPool[]): Promise<ReadPool[]> {
-  const read = await Promise.all(noted.map((pool) => kube.get<ReadPool>(refOf(pool))));
-  noted.filter((_, at) => read[at] === undefined).forEach((pool) => book.forget(pool));
+async function refreshPools(
+  { kube }: ReconcileContext,
+  cache: ReadPoolCache,
+  cached: readonly ReadPoolObject[],
+): Promise<ReadPoolObject[]> {
+  const read = await Promise.all(cached.map((pool) => kube.get<ReadPoolObject>(toObjectRef(pool))));
+  cached.filter((_, at) => read[at] === undefined).forEach((pool) => cache.remove(pool));
   return read.filter(
     (pool) => pool !== undefined && pool.metadata.deletionTimestamp === undefined,
-  ) as ReadPool[];
+  ) as ReadPoolObject[];
 }
 
 /** Counts the pods of each pool in the spec. */
-function thereIn({ cluster, observed }: Context): Parameters<typeof statusOf>[1]["there"] {
-  const of = (pool: string) =>
+function countPoolInstances({
+  cluster,
+  observed,
+}: ReconcileContext): Parameters<typeof buildReadPoolStatus>[1]["there"] {
+  const listPoolInstances = (pool: string) =>
     (observed.instances ?? []).filter(({ group, pod }) => group === pool && pod !== undefined);
   return Object.fromEntries(
     (cluster.spec.readReplicas ?? []).map(({ name }) => {
-      const all = of(name);
+      const all = listPoolInstances(name);
       return [name, { all: all.length, ready: all.filter(({ member }) => member?.ready === true).length }];
     }),
   );

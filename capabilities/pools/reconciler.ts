@@ -2,11 +2,11 @@
 import { MYSQLREADPOOL_KIND } from "../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../api/kinds/names";
 import type { Reconciler } from "../run/reconciler";
-import type { PoolBook } from "./book";
-import { reconcilePools } from "./reconcile";
+import type { ReadPoolCache } from "./book";
+import { reconcileReadPools } from "./reconcile";
 
 /** Runs before scale-in, so that a spec that briefly lacks the size removes no instances. */
-export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
+export const createReadPoolReconciler = (cache: ReadPoolCache): Reconciler => ({
   name: "pools",
   rights: [
     {
@@ -23,5 +23,5 @@ export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
       why: "reports the pool's current size",
     },
   ],
-  reconcile: (context) => reconcilePools(context, book),
+  reconcile: (context) => reconcileReadPools(context, cache),
 });

@@ -5,13 +5,13 @@
 import type { FailoverRecord } from "../../api/wire/memberStatus";
 
 /** Long enough for a crash loop to become visible. */
-const SETTLED_MS = 600_000;
+const STABILITY_PERIOD_MS = 600_000;
 /** Applies after the preferred instance failed as the primary, which limits failbacks to one per hour. */
-const DISTRUSTED_MS = 3_600_000;
+const FAILBACK_COOLDOWN_MS = 3_600_000;
 /** An instance with weight 0 is the primary only as a last resort. */
-const UNWANTED_MS = 60_000;
+const ZERO_WEIGHT_DELAY_MS = 60_000;
 
-export interface Voter {
+export interface WeightedVoter {
   readonly name: string;
   readonly weight: number;
   /** The instance's health problem, if any. */
@@ -20,9 +20,9 @@ export interface Voter {
   readonly readySinceMs: number | undefined;
 }
 
-export interface PreferenceInput {
+export interface PreferredPrimaryInput {
   /** The voters, excluding the witness. */
-  readonly voters: readonly Voter[];
+  readonly voters: readonly WeightedVoter[];
   /** The writable primary. */
   readonly leader: string | undefined;
   /** The failover or switchover that elected the primary. */
@@ -32,32 +32,47 @@ export interface PreferenceInput {
   readonly nowMs: number;
 }
 
-export type PreferenceStep =
+export type PreferredPrimaryStep =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly to: string; readonly waitsFor: string; readonly againMs?: number }
   | { readonly do: "handOver"; readonly to: string };
 
 /** Returns undefined if the current primary has the highest weight, so that a tie causes no switchover. */
-export function preferredOf(voters: readonly Voter[], leader: string): Voter | undefined {
-  const most = Math.max(...voters.map(({ weight }) => weight));
-  const heaviest = voters.filter(({ weight }) => weight === most);
+export function findPreferredPrimary(
+  voters: readonly WeightedVoter[],
+  leader: string,
+): WeightedVoter | undefined {
+  const maxWeight = Math.max(...voters.map(({ weight }) => weight));
+  const heaviest = voters.filter(({ weight }) => weight === maxWeight);
   return heaviest.some(({ name }) => name === leader) ? undefined : heaviest[0];
 }
 
-export function decidePreference(input: PreferenceInput): PreferenceStep {
+export function decidePreferredPrimaryStep(input: PreferredPrimaryInput): PreferredPrimaryStep {
   const { voters, leader, last, busy, nowMs } = input;
   const leading = voters.find(({ name }) => name === leader);
-  const preferred = leading && preferredOf(voters, leading.name);
+  const preferred = leading && findPreferredPrimary(voters, leading.name);
   if (!leading || !preferred) return { do: "nothing" };
   const to = preferred.name;
   if (busy !== undefined) return { do: "wait", to, waitsFor: busy };
-  const ill = voters.find(({ lacks, readySinceMs }) => lacks !== undefined || readySinceMs === undefined);
-  if (ill)
-    return { do: "wait", to, waitsFor: `${ill.name} to become healthy (${ill.lacks ?? "pod is not ready"})` };
+  const unhealthy = voters.find(
+    ({ lacks, readySinceMs }) => lacks !== undefined || readySinceMs === undefined,
+  );
+  if (unhealthy)
+    return {
+      do: "wait",
+      to,
+      waitsFor: `${unhealthy.name} to become healthy (${unhealthy.lacks ?? "pod is not ready"})`,
+    };
   const isLost = last?.from === to && last.reason !== "transfer" && last.reason !== "restart";
-  const restMs = isLost ? DISTRUSTED_MS : leading.weight === 0 ? UNWANTED_MS : SETTLED_MS;
-  const readyMs = voters.map(({ readySinceMs = nowMs }) => readySinceMs + Math.min(restMs, SETTLED_MS));
-  const dueMs = Math.max(...readyMs, last === undefined ? 0 : Date.parse(last.at) + restMs);
+  const delayMs = isLost
+    ? FAILBACK_COOLDOWN_MS
+    : leading.weight === 0
+      ? ZERO_WEIGHT_DELAY_MS
+      : STABILITY_PERIOD_MS;
+  const readyMs = voters.map(
+    ({ readySinceMs = nowMs }) => readySinceMs + Math.min(delayMs, STABILITY_PERIOD_MS),
+  );
+  const dueMs = Math.max(...readyMs, last === undefined ? 0 : Date.parse(last.at) + delayMs);
   if (nowMs >= dueMs) return { do: "handOver", to };
   const waitsFor = `all instances to stay healthy until ${new Date(dueMs).toISOString().slice(0, 19)}Z`;
   return { do: "wait", to, waitsFor, againMs: dueMs - nowMs };

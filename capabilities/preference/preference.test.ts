@@ -1,19 +1,28 @@
 import { expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
 import type { KubeObject } from "../../kube/objects";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { decidePreference, type PreferenceInput, type PreferenceStep, type Voter } from "./decide";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import {
+  decidePreferredPrimaryStep,
+  type PreferredPrimaryInput,
+  type PreferredPrimaryStep,
+  type WeightedVoter,
+} from "./decide";
 
 const NOON = Date.parse("2026-11-23T12:00:00Z");
 const minutesAgo = (minutes: number): number => NOON - minutes * 60_000;
-const voter = (name: string, weight: number, more: Partial<Voter> = {}): Voter => ({
+const voter = (name: string, weight: number, more: Partial<WeightedVoter> = {}): WeightedVoter => ({
   name,
   weight,
   lacks: undefined,
   readySinceMs: minutesAgo(90),
   ...more,
 });
-const came = (minutes: number, reason: NonNullable<PreferenceInput["last"]>["reason"], from = "a") => ({
+const buildFailover = (
+  minutes: number,
+  reason: NonNullable<PreferredPrimaryInput["last"]>["reason"],
+  from = "a",
+) => ({
   at: new Date(minutesAgo(minutes)).toISOString(),
   reason,
   from,
@@ -21,29 +30,29 @@ const came = (minutes: number, reason: NonNullable<PreferenceInput["last"]>["rea
 const A = voter("a", 90);
 const B = voter("b", 50);
 const C = voter("c", 50);
-const handOver: PreferenceStep = { do: "handOver", to: "a" };
-const until = (time: string, againMs: number): PreferenceStep => ({
+const handOver: PreferredPrimaryStep = { do: "handOver", to: "a" };
+const until = (time: string, againMs: number): PreferredPrimaryStep => ({
   do: "wait",
   to: "a",
   againMs,
   waitsFor: `all instances to stay healthy until 2026-11-23T${time}:00Z`,
 });
 
-test.each<[what: string, input: Partial<PreferenceInput>, step: PreferenceStep]>([
+test.each<[what: string, input: Partial<PreferredPrimaryInput>, step: PreferredPrimaryStep]>([
   ["switches over when all instances have long been healthy", {}, handOver],
   ["does nothing if it is already the primary", { leader: "a" }, { do: "nothing" }],
   ["does nothing without a primary", { leader: undefined }, { do: "nothing" }],
   ["does nothing with equal weights", { voters: [B, C], leader: "c" }, { do: "nothing" }],
-  ["waits after a rolling restart", { last: came(4, "transfer") }, until("12:06", 360_000)],
+  ["waits after a rolling restart", { last: buildFailover(4, "transfer") }, until("12:06", 360_000)],
   [
     "waits an hour after it failed as the primary",
-    { last: came(20, "mysqld-died") },
+    { last: buildFailover(20, "mysqld-died") },
     until("12:40", 2_400_000),
   ],
-  ["switches over an hour after its failure", { last: came(61, "leader-silent") }, handOver],
+  ["switches over an hour after its failure", { last: buildFailover(61, "leader-silent") }, handOver],
   [
     "does not extend the wait for another instance's failure",
-    { last: came(20, "mysqld-died", "c") },
+    { last: buildFailover(20, "mysqld-died", "c") },
     handOver,
   ],
   [
@@ -59,20 +68,26 @@ test.each<[what: string, input: Partial<PreferenceInput>, step: PreferenceStep]>
   ["waits for a backup", { busy: "MySQLBackup x" }, { do: "wait", to: "a", waitsFor: "MySQLBackup x" }],
   [
     "switches away from a primary with weight 0 sooner",
-    { voters: [voter("a", 50), voter("b", 0)], last: came(2, "stalled", "c") },
+    { voters: [voter("a", 50), voter("b", 0)], last: buildFailover(2, "stalled", "c") },
     handOver,
   ],
 ])("preferred primary: %s", (_, input, step) => {
-  const usual = { voters: [A, B, C], leader: "b", last: came(80, "transfer"), busy: undefined, nowMs: NOON };
-  expect(decidePreference({ ...usual, ...input })).toEqual(step);
+  const usual = {
+    voters: [A, B, C],
+    leader: "b",
+    last: buildFailover(80, "transfer"),
+    busy: undefined,
+    nowMs: NOON,
+  };
+  expect(decidePreferredPrimaryStep({ ...usual, ...input })).toEqual(step);
 });
 
-const transfers = ({ agents }: PlayedCluster): string[] =>
+const transfers = ({ agents }: ClusterTestHarness): string[] =>
   agents.asked.filter((one) => one.startsWith("transfer "));
 
-async function ledByAnother(): Promise<PlayedCluster> {
-  const played = new PlayedCluster();
-  await played.ready({ overrides: [{ ordinals: [1], weight: 90 }] });
+async function ledByAnother(): Promise<ClusterTestHarness> {
+  const played = new ClusterTestHarness();
+  await played.createReadyCluster({ overrides: [{ ordinals: [1], weight: 90 }] });
   await played.run();
   expect(transfers(played)).toEqual([]);
   expect(played.cluster().status?.pending?.[0]).toMatch(

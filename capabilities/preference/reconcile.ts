@@ -1,53 +1,65 @@
 /** Switches over to the preferred primary. */
-import { membersOf, VOTERS } from "../../api/kinds/members";
+import { listDeclaredMembers, INSTANCES_GROUP } from "../../api/kinds/members";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
-import { errorText } from "../../api/kinds/errorText";
-import { weightOf } from "../../api/plan/groups";
-import { isOpen } from "../../api/plan/windows";
-import { addressOf } from "../../agentClient/agents";
-import { isNextAfter } from "../cluster/members/leadership";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { pendingEffect } from "../run/pendingEffects";
-import { scaling } from "../run/status/scaling";
-import { decidePreference, type Voter } from "./decide";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { getInstanceWeight } from "../../api/plan/groups";
+import { isAnyWindowOpen } from "../../api/plan/windows";
+import { getAgentAddress } from "../../agentClient/agents";
+import { wasElectedInNextTerm } from "../cluster/members/leadership";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { describePendingDisruption } from "../run/pendingEffects";
+import { describeScalingWait } from "../run/status/scaling";
+import { decidePreferredPrimaryStep, type WeightedVoter } from "./decide";
 
 /** Runs after the rollout reconciler, whose own switchovers take precedence. */
-export async function reconcilePreference(context: Context): Promise<Partial<Observed>> {
+export async function reconcilePreferredPrimary(
+  context: ReconcileContext,
+): Promise<Partial<ObservedClusterState>> {
   const { members, now } = context;
   const { leader } = members;
   if (!leader || !context.cluster.spec.overrides?.some(({ weight }) => weight !== undefined)) return {};
-  const step = decidePreference({
-    voters: votersIn(context),
+  const step = decidePreferredPrimaryStep({
+    voters: listWeightedVoters(context),
     leader: leader.name,
     last: leader.lastFailover,
-    busy: busyWith(context),
+    busy: findConflictingWork(context),
     nowMs: now.getTime(),
   });
   if (step.do === "nothing") return {};
   const { to } = step;
-  if (step.do === "wait") return { preference: without(step) };
+  if (step.do === "wait") return { preference: toObservation(step) };
   // A user's switchover holds until the next failover. This check needs an API request, so it comes last.
-  const asked = await switchoverBefore(context, leader);
-  if (asked !== undefined) return {};
-  const refusal = await handOver(context, to);
+  const manualSwitchover = await findManualSwitchover(context, leader);
+  if (manualSwitchover !== undefined) return {};
+  const refusal = await requestSwitchover(context, to);
   return { preference: { to, ...(refusal !== undefined && { waitsFor: refusal }) } };
 }
 
-const without = ({ do: _, ...rest }: { readonly do: "wait" } & NonNullable<Observed["preference"]>) => rest;
+const toObservation = ({
+  do: _,
+  ...rest
+}: { readonly do: "wait" } & NonNullable<ObservedClusterState["preference"]>) => rest;
 
-const votersIn = ({ cluster, members }: Context): readonly Voter[] =>
-  membersOf(cluster).flatMap(({ group, name, ordinal }) => {
+const listWeightedVoters = ({ cluster, members }: ReconcileContext): readonly WeightedVoter[] =>
+  listDeclaredMembers(cluster).flatMap(({ group, name, ordinal }) => {
     const one = members.all.find((each) => each.name === name);
-    if (group !== VOTERS || !one || !members.hasVote(name)) return [];
+    if (group !== INSTANCES_GROUP || !one || !members.hasVote(name)) return [];
     const { readySince } = one.pod ?? {};
     const readySinceMs = readySince === undefined ? undefined : Date.parse(readySince);
-    return [{ name, weight: weightOf(cluster.spec, ordinal), lacks: members.lacks(one), readySinceMs }];
+    return [
+      {
+        name,
+        weight: getInstanceWeight(cluster.spec, ordinal),
+        lacks: members.findHealthProblem(one),
+        readySinceMs,
+      },
+    ];
   });
 
 /** Returns a `waitsFor` phrase for work that a switchover must not overlap with. */
-function busyWith(context: Context): string | undefined {
+function findConflictingWork(context: ReconcileContext): string | undefined {
   const { cluster, observed, now } = context;
   const { maintenance } = cluster.spec;
   const { operation, exchange, backups, rollout } = observed;
@@ -55,14 +67,18 @@ function busyWith(context: Context): string | undefined {
   if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
   if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to complete`;
   if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
-  const isClosed = maintenance?.restarts === "window" && !isOpen(maintenance.windows, now);
-  return scaling(context) ?? pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
+  const isClosed = maintenance?.restarts === "window" && !isAnyWindowOpen(maintenance.windows, now);
+  return (
+    describeScalingWait(context) ??
+    describePendingDisruption(context) ??
+    (isClosed ? "a maintenance window" : undefined)
+  );
 }
 
 /** Returns the name of the MySQLOperation that made this member the primary, if any. */
-async function switchoverBefore(
-  { kube, namespace, name }: Context,
-  leader: NonNullable<Context["members"]["leader"]>,
+async function findManualSwitchover(
+  { kube, namespace, name }: ReconcileContext,
+  leader: NonNullable<ReconcileContext["members"]["leader"]>,
 ): Promise<string | undefined> {
   const all = await kube.list<MySQLOperation>({
     apiVersion: API_VERSION,
@@ -71,18 +87,18 @@ async function switchoverBefore(
   });
   const mine = all.filter(({ spec }) => spec.cluster === name && /^(switchover|failover)$/.test(spec.type));
   return mine.find(
-    ({ status }) => status?.phase === "Succeeded" && isNextAfter(leader, status.before?.["term"]),
+    ({ status }) => status?.phase === "Succeeded" && wasElectedInNextTerm(leader, status.before?.["term"]),
   )?.metadata.name;
 }
 
 /** Returns a `waitsFor` phrase if the switchover did not start. */
-async function handOver(context: Context, to: string): Promise<string | undefined> {
+async function requestSwitchover(context: ReconcileContext, to: string): Promise<string | undefined> {
   const { credentials, instances = [] } = context.observed;
   const from = instances.find(({ name }) => name === context.members.leader?.name);
-  const address = from && addressOf(context, from);
+  const address = from && getAgentAddress(context, from);
   if (!credentials || !address) return "the primary to become reachable";
   const wanted = { to, reason: `${to} is preferred`, spare: true };
-  const answer = await context.agents.transfer(address, credentials, wanted).catch(errorText);
+  const answer = await context.agents.transfer(address, credentials, wanted).catch(getErrorMessage);
   if (typeof answer === "string") return `the primary to respond (${answer})`;
   return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;
 }

@@ -1,7 +1,7 @@
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
 import type { Reconciler } from "../run/reconciler";
-import { reconcilePreference } from "./reconcile";
+import { reconcilePreferredPrimary } from "./reconcile";
 
 export const preferredPrimaryReconciler: Reconciler = {
   name: "preference",
@@ -14,7 +14,7 @@ export const preferredPrimaryReconciler: Reconciler = {
     },
   ],
   only: "running",
-  reconcile: reconcilePreference,
+  reconcile: reconcilePreferredPrimary,
   events({ observed }) {
     const { to, waitsFor } = observed.preference ?? {};
     if (to === undefined || waitsFor !== undefined) return [];

@@ -5,37 +5,42 @@
  */
 import type { V1PodSpec } from "@kubernetes/client-node";
 import { LABEL } from "../../api/kinds/labels";
-import type { Right } from "../../api/kinds/rights";
-import { packageConfigMap, piecesOf, type PackagePiece, type ProgramPackage } from "../../api/wire/packages";
+import type { RbacPermission } from "../../api/kinds/rights";
+import {
+  buildBundleConfigMap,
+  listBundleChunks,
+  type BundleChunk,
+  type ProgramBundle,
+} from "../../api/wire/packages";
 import type { KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { wrapKube } from "../../kube/wrap";
+import type { KubeClient } from "../../kube/port";
+import { overrideKubeMethods } from "../../kube/wrap";
 
 /** How often pending pods are checked for missing ConfigMaps, as after their namespace was recreated. */
-export const LOOK_MS = 30_000;
+export const PACKAGE_CHECK_INTERVAL_MS = 30_000;
 /** How long a ConfigMap is assumed to exist after it was last seen. */
-export const KNOWN_MS = 300_000;
+export const PACKAGE_CACHE_TTL_MS = 300_000;
 /** Pruning is infrequent, because it reads all workloads and pods. */
-const TIDY_MS = 3_600_000;
+const PRUNE_INTERVAL_MS = 3_600_000;
 /** A recently created or requested ConfigMap is not pruned, because its workload may not exist yet. */
-const SPARED_MS = 600_000;
+const PRUNE_GRACE_MS = 600_000;
 
 const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" } as const;
-const OWNERS = [
+const WORKLOAD_KINDS = [
   { apiVersion: "apps/v1", kind: "StatefulSet" },
   { apiVersion: "apps/v1", kind: "Deployment" },
   { apiVersion: "batch/v1", kind: "Job" },
   { apiVersion: "v1", kind: "Pod" },
 ] as const;
 
-export const PACKAGE_RIGHTS: readonly Right[] = [
+export const PACKAGE_CONFIGMAP_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "v1",
     kinds: ["ConfigMap"],
     verbs: ["list", "create", "delete"],
     why: "delivers Porpoise's code to pods when there is no Porpoise image, and deletes the code of earlier releases",
   },
-  ...OWNERS.map(({ apiVersion, kind }): Right => ({
+  ...WORKLOAD_KINDS.map(({ apiVersion, kind }): RbacPermission => ({
     apiVersion,
     kinds: [kind],
     verbs: ["list"],
@@ -43,62 +48,63 @@ export const PACKAGE_RIGHTS: readonly Right[] = [
   })),
 ];
 
-export interface PackageSource {
-  readonly packages: readonly ProgramPackage[];
+export interface CodePackageSource {
+  readonly packages: readonly ProgramBundle[];
   /** Reads a package file of the installation. */
   read(file: string): Buffer;
   nowMs(): number;
 }
 
-export class PackageMaps {
-  private readonly pieces: ReadonlyMap<string, PackagePiece>;
+export class PackageConfigMapManager {
+  private readonly pieces: ReadonlyMap<string, BundleChunk>;
   /** Keyed by "namespace/name". */
-  private readonly known = new Map<string, number>();
-  private tidiedMs: number;
+  private readonly lastSeenMs = new Map<string, number>();
+  private lastPrunedMs: number;
 
   constructor(
-    private readonly kube: Kube,
-    private readonly source: PackageSource,
+    private readonly kube: KubeClient,
+    private readonly source: CodePackageSource,
   ) {
-    this.tidiedMs = source.nowMs();
-    this.pieces = new Map(source.packages.flatMap(piecesOf).map((piece) => [piece.configMap, piece]));
+    this.lastPrunedMs = source.nowMs();
+    this.pieces = new Map(source.packages.flatMap(listBundleChunks).map((piece) => [piece.configMap, piece]));
   }
 
   /** Returns a client that creates a workload's ConfigMaps before it writes the workload. */
-  door(): Kube {
+  wrapClient(): KubeClient {
     const { kube } = this;
-    return wrapKube(kube, {
+    return overrideKubeMethods(kube, {
       apply: async (object) => {
-        await this.provideFor(object);
+        await this.ensureForWorkload(object);
         return kube.apply(object);
       },
       create: async (object) => {
-        await this.provideFor(object);
+        await this.ensureForWorkload(object);
         return kube.create(object);
       },
     });
   }
 
   /** Throws a KubeError if a ConfigMap is rejected, for example by a quota or RBAC. */
-  private async provideFor(object: KubeObject): Promise<void> {
+  private async ensureForWorkload(object: KubeObject): Promise<void> {
     const { namespace = "" } = object.metadata;
-    const wanted = namedBy(object).filter((name) => this.pieces.has(name));
+    const wanted = listProjectedConfigMaps(object).filter((name) => this.pieces.has(name));
     const nowMs = this.source.nowMs();
-    const isKnown = (name: string) => nowMs - (this.known.get(`${namespace}/${name}`) ?? 0) < KNOWN_MS;
+    const isKnown = (name: string) =>
+      nowMs - (this.lastSeenMs.get(`${namespace}/${name}`) ?? 0) < PACKAGE_CACHE_TTL_MS;
     if (wanted.every(isKnown)) return;
-    const there = await this.namesIn(namespace);
-    for (const name of wanted) await this.provide(namespace, name, there.has(name));
+    const existing = await this.listExistingNames(namespace);
+    for (const name of wanted) await this.ensureConfigMap(namespace, name, existing.has(name));
   }
 
-  private async provide(namespace: string, name: string, isThere: boolean): Promise<void> {
+  private async ensureConfigMap(namespace: string, name: string, exists: boolean): Promise<void> {
     const piece = this.pieces.get(name);
     if (!piece) return;
-    const data = isThere ? "" : this.source.read(piece.file).toString("base64");
-    if (!isThere) await this.kube.create(packageConfigMap(piece, { data, namespace }));
-    this.known.set(`${namespace}/${name}`, this.source.nowMs());
+    const data = exists ? "" : this.source.read(piece.file).toString("base64");
+    if (!exists) await this.kube.create(buildBundleConfigMap(piece, { data, namespace }));
+    this.lastSeenMs.set(`${namespace}/${name}`, this.source.nowMs());
   }
 
-  private async namesIn(namespace: string): Promise<ReadonlySet<string>> {
+  private async listExistingNames(namespace: string): Promise<ReadonlySet<string>> {
     const maps = await this.kube.list({
       ...CONFIG_MAP,
       namespace,
@@ -109,23 +115,23 @@ export class PackageMaps {
   }
 
   /** Recreates the ConfigMaps that pending pods need, and prunes unused ones. */
-  async look(): Promise<void> {
+  async maintain(): Promise<void> {
     await this.restore();
     const nowMs = this.source.nowMs();
-    if (nowMs - this.tidiedMs < TIDY_MS) return;
-    this.tidiedMs = nowMs;
-    await this.tidy();
+    if (nowMs - this.lastPrunedMs < PRUNE_INTERVAL_MS) return;
+    this.lastPrunedMs = nowMs;
+    await this.prune();
   }
 
-  private async tidy(): Promise<void> {
+  private async prune(): Promise<void> {
     const maps = await this.kube.list({ ...CONFIG_MAP, labelled: [LABEL.package], metadataOnly: true });
     const spaces = new Set(maps.map(({ metadata }) => metadata.namespace ?? ""));
     for (const namespace of spaces) {
       const old = maps.filter(({ metadata }) => metadata.namespace === namespace && this.isOld(metadata));
       if (old.length === 0) continue;
-      const named = await this.namedIn(namespace);
+      const named = await this.listReferencedNames(namespace);
       for (const { metadata } of old.filter(({ metadata: { name } }) => !named.has(name))) {
-        this.known.delete(`${namespace}/${metadata.name}`);
+        this.lastSeenMs.delete(`${namespace}/${metadata.name}`);
         await this.kube.delete({ ...CONFIG_MAP, namespace, name: metadata.name }, metadata.uid);
       }
     }
@@ -133,13 +139,13 @@ export class PackageMaps {
 
   private isOld({ namespace = "", name, creationTimestamp }: KubeObject["metadata"]): boolean {
     const madeMs = creationTimestamp === undefined ? 0 : Date.parse(creationTimestamp);
-    const lastMs = Math.max(madeMs, this.known.get(`${namespace}/${name}`) ?? 0);
-    return this.source.nowMs() - lastMs > SPARED_MS;
+    const lastMs = Math.max(madeMs, this.lastSeenMs.get(`${namespace}/${name}`) ?? 0);
+    return this.source.nowMs() - lastMs > PRUNE_GRACE_MS;
   }
 
-  private async namedIn(namespace: string): Promise<ReadonlySet<string>> {
-    const lists = await Promise.all(OWNERS.map((kind) => this.kube.list({ ...kind, namespace })));
-    return new Set(lists.flat().flatMap(namedBy));
+  private async listReferencedNames(namespace: string): Promise<ReadonlySet<string>> {
+    const lists = await Promise.all(WORKLOAD_KINDS.map((kind) => this.kube.list({ ...kind, namespace })));
+    return new Set(lists.flat().flatMap(listProjectedConfigMaps));
   }
 
   /** If a ConfigMap in use was deleted, the next pod that needs it stays Pending. */
@@ -152,19 +158,20 @@ export class PackageMaps {
       fields,
     });
     for (const pod of waiting) {
-      for (const name of namedBy(pod)) this.known.delete(`${pod.metadata.namespace ?? ""}/${name}`);
-      await this.provideFor(pod);
+      for (const name of listProjectedConfigMaps(pod))
+        this.lastSeenMs.delete(`${pod.metadata.namespace ?? ""}/${name}`);
+      await this.ensureForWorkload(pod);
     }
   }
 }
 
-interface WithPods extends KubeObject {
+interface Workload extends KubeObject {
   readonly spec?: V1PodSpec & { readonly template?: { readonly spec?: V1PodSpec } };
 }
 
 /** Packages are always mounted through projected volumes. */
-function namedBy(object: KubeObject): readonly string[] {
-  const { spec } = object as WithPods;
+function listProjectedConfigMaps(object: KubeObject): readonly string[] {
+  const { spec } = object as Workload;
   const volumes = (spec?.template?.spec ?? spec)?.volumes ?? [];
   const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
   return sources.flatMap(({ configMap }) => configMap?.name ?? []);

@@ -9,25 +9,25 @@ import type {
   V1PodDisruptionBudget,
   V1ResourceRequirements,
 } from "@kubernetes/client-node";
-import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
-import { PROXY_PATHS, PROXY_PORTS, type GuideConfig } from "../../api/wire/proxy";
-import { ownerOf, type Built } from "../../kube/objects";
-import { isStopped, type Cluster } from "../cluster/cluster";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
+import { PROXY_PATHS, PROXY_PORTS, type ProxySidecarConfig } from "../../api/wire/proxy";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
+import { isStopRequested, type DefaultedCluster } from "../cluster/cluster";
 import {
-  buildPod,
-  leavesLostNode,
-  optionsBeside,
-  type ContainerRecipe,
-  type PodOptions,
+  buildPodTemplate,
+  buildLostNodeTolerations,
+  inheritMemberPodOptions,
+  type BundleContainerDefinition,
+  type UserPodOptions,
 } from "../cluster/pods/pod";
-import type { Settings } from "../cluster/settings";
-import { GUIDE, type Proxy, type ProxyInput, type ProxyKind } from "./kind";
+import type { ControllerSettings } from "../cluster/settings";
+import { PROXY_SIDECAR_NAME, type ProxySpec, type ProxyDeploymentInput, type ProxyKind } from "./kind";
 
-export type Deployment = Built<V1Deployment>;
+export type Deployment = TypedKubeObject<V1Deployment>;
 
-export const COMPONENT = "proxy";
+export const PROXY_COMPONENT = "proxy";
 /** Draining client connections takes at most 13 s. */
 const GRACE_SECONDS = 30;
 /**
@@ -35,9 +35,9 @@ const GRACE_SECONDS = 30;
  * gone before the next one begins to drain.
  */
 const MIN_READY_SECONDS = GRACE_SECONDS + 10;
-const INSTANCES = 2;
+const DEFAULT_PROXY_INSTANCES = 2;
 
-const GUIDE_RESOURCES: V1ResourceRequirements = {
+const SIDECAR_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "10m", memory: "48Mi" },
   limits: { cpu: "500m", memory: "128Mi" },
 };
@@ -45,48 +45,56 @@ const GUIDE_RESOURCES: V1ResourceRequirements = {
 /**
  * During the Kubernetes default of five minutes, a second node failure could take down the remaining proxy.
  */
-const LOST_NODE = leavesLostNode(30);
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
 
-export const podLabels = (c: string) => ({ [LABEL.cluster]: c, [LABEL.component]: COMPONENT });
+export const buildProxyPodLabels = (clusterName: string) => ({
+  [LABEL.cluster]: clusterName,
+  [LABEL.component]: PROXY_COMPONENT,
+});
 
-export function guideConfig(input: ProxyInput): GuideConfig {
+export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidecarConfig {
   const { cluster, clusterId, kind } = input;
-  const { name: c, namespace = "" } = cluster.metadata;
+  const { name: clusterName, namespace = "" } = cluster.metadata;
   return {
     clusterId,
-    hosts: [`${names.instancesService(c)}.${namespace}.svc`],
-    healthPort: HEALTH_PORT,
+    hosts: [`${resourceNames.instancesService(clusterName)}.${namespace}.svc`],
+    healthPort: AGENT_HEALTH_PORT,
     mysqlPort: MYSQL_PORT,
-    ...kind.guide(input),
+    ...kind.buildSidecarSettings(input),
     listen: { port: PROXY_PORTS.guide },
   };
 }
 
-export function deploymentOf(input: ProxyInput, settings: Settings): Deployment {
+export function buildProxyDeployment(input: ProxyDeploymentInput, settings: ControllerSettings): Deployment {
   const { cluster, proxy, kind } = input;
-  const { name: c, namespace } = cluster.metadata;
-  const labels = clusterLabels(c, COMPONENT);
+  const { name: clusterName, namespace } = cluster.metadata;
+  const labels = buildClusterLabels(clusterName, PROXY_COMPONENT);
   const { pod = {} } = proxy;
-  const { tolerations = [], ...options } = optionsBeside(cluster, pod);
-  const [container, ...beside] = kind.containers(input, settings.images);
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster, pod);
+  const [container, ...beside] = kind.buildContainers(input, settings.images);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: names.proxy(c), namespace, labels, ownerReferences: [ownerOf(cluster)] },
+    metadata: {
+      name: resourceNames.proxy(clusterName),
+      namespace,
+      labels,
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
     spec: {
-      replicas: isStopped(cluster) ? 0 : (proxy.instances ?? INSTANCES),
+      replicas: isStopRequested(cluster) ? 0 : (proxy.instances ?? DEFAULT_PROXY_INSTANCES),
       revisionHistoryLimit: 0,
       minReadySeconds: MIN_READY_SECONDS,
       // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector: { matchLabels: podLabels(c) },
-      template: buildPod({
+      selector: { matchLabels: buildProxyPodLabels(clusterName) },
+      template: buildPodTemplate({
         settings,
         metadata: {
           labels,
           annotations: {
-            [ANNOTATION.job]: JSON.stringify(guideConfig(input)),
-            ...kind.files(input),
+            [ANNOTATION.job]: JSON.stringify(buildProxySidecarConfig(input)),
+            ...kind.buildConfigFiles(input),
             "prometheus.io/scrape": "true",
             "prometheus.io/port": String(PROXY_PORTS.metrics),
             "prometheus.io/path": "/metrics",
@@ -94,11 +102,12 @@ export function deploymentOf(input: ProxyInput, settings: Settings): Deployment 
         },
         recipe: {
           cluster,
-          ...scheduling(c, pod),
+          ...buildAffinity(clusterName, pod),
           options: {
             ...options,
-            tolerations: [...tolerations, ...LOST_NODE],
-            topologySpreadConstraints: pod.topologySpreadConstraints ?? spread(c, pod),
+            tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
+            topologySpreadConstraints:
+              pod.topologySpreadConstraints ?? buildSpreadConstraints(clusterName, pod),
           },
           account: {
             automountServiceAccountToken: false,
@@ -106,41 +115,44 @@ export function deploymentOf(input: ProxyInput, settings: Settings): Deployment 
           },
           graceSeconds: pod.terminationGracePeriodSeconds ?? GRACE_SECONDS,
           container,
-          beside: [...beside, guideContainer(kind)],
+          beside: [...beside, buildSidecarContainer(kind)],
         },
       }),
     },
   };
 }
 
-type Pod = NonNullable<Proxy["pod"]>;
+type ProxyPodSpec = NonNullable<ProxySpec["pod"]>;
 
-const HOST = "kubernetes.io/hostname";
+const HOSTNAME_LABEL = "kubernetes.io/hostname";
 
-const termOf = (c: string, { topologyKey = HOST }: Pod) => ({
-  labelSelector: { matchLabels: podLabels(c) },
+const buildAffinityTerm = (clusterName: string, { topologyKey = HOSTNAME_LABEL }: ProxyPodSpec) => ({
+  labelSelector: { matchLabels: buildProxyPodLabels(clusterName) },
   topologyKey,
 });
 
 /** Spreading is only preferred, so the proxies can also run on a single node. */
-function spread(c: string, pod: Pod): PodOptions["topologySpreadConstraints"] {
+function buildSpreadConstraints(
+  clusterName: string,
+  pod: ProxyPodSpec,
+): UserPodOptions["topologySpreadConstraints"] {
   if ((pod.antiAffinity ?? "preferred") !== "preferred") return undefined;
-  return [{ ...termOf(c, pod), maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" }];
+  return [{ ...buildAffinityTerm(clusterName, pod), maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" }];
 }
 
-function scheduling(c: string, pod: Pod): { readonly affinity?: V1Affinity } {
+function buildAffinity(clusterName: string, pod: ProxyPodSpec): { readonly affinity?: V1Affinity } {
   const own = pod.affinity as V1Affinity | undefined;
   if (pod.antiAffinity !== "required") return own ? { affinity: own } : {};
   const { requiredDuringSchedulingIgnoredDuringExecution: required = [] } = own?.podAntiAffinity ?? {};
   const podAntiAffinity = {
     ...own?.podAntiAffinity,
-    requiredDuringSchedulingIgnoredDuringExecution: [termOf(c, pod), ...required],
+    requiredDuringSchedulingIgnoredDuringExecution: [buildAffinityTerm(clusterName, pod), ...required],
   };
   return { affinity: { ...own, podAntiAffinity } };
 }
 
-const guideContainer = ({ forGuide = [] }: ProxyKind): ContainerRecipe => ({
-  name: GUIDE,
+const buildSidecarContainer = ({ forGuide = [] }: ProxyKind): BundleContainerDefinition => ({
+  name: PROXY_SIDECAR_NAME,
   runsOn: "porpoise",
   program: {
     bundle: "guide.js",
@@ -149,7 +161,7 @@ const guideContainer = ({ forGuide = [] }: ProxyKind): ContainerRecipe => ({
     files: ["node", "guide.js"],
   },
   env: [],
-  resources: GUIDE_RESOURCES,
+  resources: SIDECAR_RESOURCES,
   probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.guide }, periodSeconds: 2 } },
   ending: { terminationMessagePolicy: "FallbackToLogsOnError" },
   volumes: [
@@ -159,17 +171,19 @@ const guideContainer = ({ forGuide = [] }: ProxyKind): ContainerRecipe => ({
 });
 
 /** Lets a node drain evict only one proxy at a time. */
-export function buildProxyDisruptionBudget(cluster: Cluster): Built<V1PodDisruptionBudget> {
+export function buildProxyDisruptionBudget(
+  cluster: DefaultedCluster,
+): TypedKubeObject<V1PodDisruptionBudget> {
   const { name: clusterName, namespace } = cluster.metadata;
   return {
     apiVersion: "policy/v1",
     kind: "PodDisruptionBudget",
     metadata: {
-      name: names.proxy(clusterName),
+      name: resourceNames.proxy(clusterName),
       namespace,
-      labels: clusterLabels(clusterName, COMPONENT),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(clusterName, PROXY_COMPONENT),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
-    spec: { maxUnavailable: 1, selector: { matchLabels: podLabels(clusterName) } },
+    spec: { maxUnavailable: 1, selector: { matchLabels: buildProxyPodLabels(clusterName) } },
   };
 }

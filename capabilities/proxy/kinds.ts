@@ -1,10 +1,14 @@
 /** The supported proxy types. Each has its own folder. */
-import { haproxy } from "./haproxy/pod";
-import type { Proxy, ProxyKind } from "./kind";
-import { proxysql } from "./proxysql/pod";
-import { router } from "./router/pod";
+import { haproxyKind } from "./haproxy/pod";
+import type { ProxySpec, ProxyKind } from "./kind";
+import { proxysqlKind } from "./proxysql/pod";
+import { routerKind } from "./router/pod";
 
-const KINDS: Readonly<Partial<Record<NonNullable<Proxy["type"]>, ProxyKind>>> = { haproxy, router, proxysql };
+const PROXY_KINDS: Readonly<Partial<Record<NonNullable<ProxySpec["type"]>, ProxyKind>>> = {
+  haproxy: haproxyKind,
+  router: routerKind,
+  proxysql: proxysqlKind,
+};
 
 /** Returns undefined if the cluster has no proxy. */
-export const kindOf = ({ type = "none" }: Proxy = {}): ProxyKind | undefined => KINDS[type];
+export const getProxyKind = ({ type = "none" }: ProxySpec = {}): ProxyKind | undefined => PROXY_KINDS[type];

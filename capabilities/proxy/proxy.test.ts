@@ -2,36 +2,40 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject, Pod, Secret } from "../../kube/objects";
-import { expectGolden, sample, settings } from "../../testkit/controller/fakes";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
-import { CLIENTS_KEY } from "../cluster/authorities";
-import { buildProxyDisruptionBudget, deploymentOf, type Deployment } from "./deployment";
-import { haproxyConfig, refusalIn } from "./haproxy/config";
-import type { Proxy } from "./kind";
-import { kindOf } from "./kinds";
-import { inPod, proxysqlConfig } from "./proxysql/config";
-import { certificateIn, LINGER_MS } from "./reconcile";
+import {
+  expectToMatchGoldenFile,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { CLIENT_CA_BUNDLE_KEY } from "../cluster/authorities";
+import { buildProxyDisruptionBudget, buildProxyDeployment, type Deployment } from "./deployment";
+import { buildHaproxyConfig, parseHaproxyConfigError } from "./haproxy/config";
+import type { ProxySpec } from "./kind";
+import { getProxyKind } from "./kinds";
+import { buildProxysqlPodEnvironment, buildProxysqlConfig } from "./proxysql/config";
+import { readProxyCertificateInfo, PROXY_REMOVAL_DELAY_MS } from "./reconcile";
 
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 
-const built = (proxy: Proxy, spec: MySQLClusterSpec = {}) => {
-  const kind = kindOf(proxy);
+const buildObjects = (proxy: ProxySpec, spec: MySQLClusterSpec = {}) => {
+  const kind = getProxyKind(proxy);
   if (kind === undefined) throw new Error("no such proxy");
-  const cluster = sample({ ...spec, proxy });
+  const cluster = buildSampleCluster({ ...spec, proxy });
   const certificate = { digest: "5e884898da280471", isOthers: false, hasRsaKey: false };
   return [
-    deploymentOf({ cluster, clusterId: ID, proxy, kind, certificate }, settings),
+    buildProxyDeployment({ cluster, clusterId: ID, proxy, kind, certificate }, SAMPLE_CONTROLLER_SETTINGS),
     buildProxyDisruptionBudget(cluster),
   ];
 };
 
 test("builds two pods with HAProxy and the sidecar by default", () => {
-  expectGolden(built({ type: "haproxy" }), golden("plain.yaml"));
+  expectToMatchGoldenFile(buildObjects({ type: "haproxy" }), golden("plain.yaml"));
 });
 
 test("applies every proxy option to the Deployment", () => {
-  const proxy: Proxy = {
+  const proxy: ProxySpec = {
     type: "haproxy",
     instances: 3,
     maxConnections: 200,
@@ -41,19 +45,25 @@ test("applies every proxy option to the Deployment", () => {
     resources: { requests: { cpu: 1 }, limits: { memory: "1Gi" } },
     pod: { antiAffinity: "required", labels: { team: "shop" }, env: [{ name: "TZ", value: "UTC" }] },
   };
-  expectGolden(built(proxy), golden("whole.yaml"));
+  expectToMatchGoldenFile(buildObjects(proxy), golden("whole.yaml"));
 });
 
 test("builds a MySQL Router pod that includes HAProxy", () => {
-  expectGolden(built({ type: "router", config: "client_connect_timeout=5" }), golden("router.yaml"));
+  expectToMatchGoldenFile(
+    buildObjects({ type: "router", config: "client_connect_timeout=5" }),
+    golden("router.yaml"),
+  );
 });
 
 test("builds a ProxySQL pod that reads passwords only from a Secret", () => {
-  expectGolden(built({ type: "proxysql", config: "default_query_timeout=3600000" }), golden("proxysql.yaml"));
+  expectToMatchGoldenFile(
+    buildObjects({ type: "proxysql", config: "default_query_timeout=3600000" }),
+    golden("proxysql.yaml"),
+  );
 });
 
 describe("ProxySQL query rules", () => {
-  const rules = proxysqlConfig({}, inPod({}))
+  const rules = buildProxysqlConfig({}, buildProxysqlPodEnvironment({}))
     .split("\n")
     .filter((line) => line.includes("rule_id"));
 
@@ -69,80 +79,85 @@ describe("ProxySQL query rules", () => {
 });
 
 describe("ProxySQL configuration errors", () => {
-  const proxy: Proxy = { type: "proxysql", config: "default_query_timeout=1000\nwait_timeuot=5" };
-  const refusal = (container: string, said: string): string | undefined =>
-    kindOf(proxy)?.refusal((one) => (one === container ? said : ""), proxy);
+  const proxy: ProxySpec = { type: "proxysql", config: "default_query_timeout=1000\nwait_timeuot=5" };
+  const refusal = (container: string, output: string): string | undefined =>
+    getProxyKind(proxy)?.findConfigError((one) => (one === container ? output : ""), proxy);
 
   test("reports the line of a syntax error", () => {
-    const at = proxysqlConfig(proxy, inPod(proxy)).split("\n").indexOf("wait_timeuot=5") + 1;
+    const at =
+      buildProxysqlConfig(proxy, buildProxysqlPodEnvironment(proxy)).split("\n").indexOf("wait_timeuot=5") +
+      1;
     expect(refusal("proxy", `Parse error at /etc/porpoise/proxy/proxysql.cnf:${at} - syntax error`)).toBe(
       'line 2 of spec.proxy.config, "wait_timeuot=5": syntax error',
     );
   });
 
   test("reports the line of an unknown variable that ProxySQL would ignore", () => {
-    const said = '{"message":"ends: ProxySQL has no such variable","variable":"wait_timeuot"}';
-    expect(refusal("guide", said)).toBe("line 2 of spec.proxy.config: ProxySQL has no variable wait_timeuot");
+    const output = '{"message":"ends: ProxySQL has no such variable","variable":"wait_timeuot"}';
+    expect(refusal("guide", output)).toBe(
+      "line 2 of spec.proxy.config: ProxySQL has no variable wait_timeuot",
+    );
   });
 });
 
 describe("HAProxy configuration errors", () => {
-  const proxy: Proxy = { config: "timeout client 1h\n  timeout cliend 1h" };
-  const lines = haproxyConfig(proxy).split("\n");
-  const said = (line: string, why: string): string =>
+  const proxy: ProxySpec = { config: "timeout client 1h\n  timeout cliend 1h" };
+  const lines = buildHaproxyConfig(proxy).split("\n");
+  const output = (line: string, why: string): string =>
     `[NOTICE]   (1) : haproxy version is 3.2.26\n[ALERT]    (1) : config : parsing [/x/haproxy.cfg:${lines.indexOf(line) + 1}] : ${why}\n[ALERT] (1) : config : Error(s) found`;
 
   test("reports the line number within spec.proxy.config", () => {
-    expect(refusalIn(said("  timeout cliend 1h", "unknown 'cliend'"), proxy)).toBe(
+    expect(parseHaproxyConfigError(output("  timeout cliend 1h", "unknown 'cliend'"), proxy)).toBe(
       `line 2 of spec.proxy.config, "timeout cliend 1h": unknown 'cliend'`,
     );
   });
 
   test("reports only HAProxy's message for an error in a generated line", () => {
-    expect(refusalIn(said("frontend writes from porpoise", "twice"), proxy)).toBe("twice");
+    expect(parseHaproxyConfigError(output("frontend writes from porpoise", "twice"), proxy)).toBe("twice");
   });
 
   test("reports nothing if HAProxy exited for another reason", () => {
-    expect(refusalIn("[NOTICE] (1) : exiting", proxy)).toBeUndefined();
+    expect(parseHaproxyConfigError("[NOTICE] (1) : exiting", proxy)).toBeUndefined();
   });
 });
 
-let w: PlayedCluster;
-beforeEach(() => void (w = new PlayedCluster()));
+let w: ClusterTestHarness;
+beforeEach(() => void (w = new ClusterTestHarness()));
 
 const DEPLOYMENT = "Deployment retail/shop-proxy";
-const front = () =>
+const readMainServiceTarget = () =>
   w.kube.find<KubeObject & { spec: { externalName: string } }>("Service retail/shop")?.spec.externalName;
-const mine = (): string[] =>
+const listProxyObjects = (): string[] =>
   [...w.kube.objects.values()]
     .filter(({ metadata: { name } }) => name === "shop-proxy")
     .map(({ kind }) => kind)
     .sort();
-const available = (count: number): void => {
+const setAvailableProxies = (count: number): void => {
   const stored = w.kube.find<Deployment>(DEPLOYMENT)!;
   w.kube.put({ ...stored, status: { availableReplicas: count, readyReplicas: count } } as KubeObject);
 };
-const mysqlPods = () => JSON.stringify(w.sets().map((name) => w.kube.find(`StatefulSet retail/${name}`)));
+const mysqlPods = () =>
+  JSON.stringify(w.listStatefulSetNames().map((name) => w.kube.find(`StatefulSet retail/${name}`)));
 
 test("the main Service switches to the proxies once they are ready, and back before they are deleted", async () => {
-  await w.ready();
+  await w.createReadyCluster();
   const before = mysqlPods();
-  w.change({ proxy: { type: "haproxy" }, networkPolicy: {} });
+  w.applySpec({ proxy: { type: "haproxy" }, networkPolicy: {} });
   await w.run();
-  expect(front()).toMatch(/^shop-primary\./);
-  expect(mine()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
-  available(1);
+  expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
+  expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
+  setAvailableProxies(1);
   await w.run();
-  expect(front()).toMatch(/^shop-proxy\./);
+  expect(readMainServiceTarget()).toMatch(/^shop-proxy\./);
   expect(w.cluster().status?.proxy).toEqual({ instances: 2, ready: 1 });
-  w.change({ proxy: { type: "none" }, networkPolicy: {} });
+  w.applySpec({ proxy: { type: "none" }, networkPolicy: {} });
   await w.run();
-  expect(front()).toMatch(/^shop-primary\./);
-  expect(mine()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
-  w.nowMs += LINGER_MS;
+  expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
+  expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
+  w.nowMs += PROXY_REMOVAL_DELAY_MS;
   await w.run();
   await w.run();
-  expect(mine()).toEqual([]);
+  expect(listProxyObjects()).toEqual([]);
   expect(w.cluster().status?.proxy).toBeUndefined();
   expect(mysqlPods()).toBe(before);
 });
@@ -150,7 +165,7 @@ test("the main Service switches to the proxies once they are ready, and back bef
 const template = (): string => JSON.stringify(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
 
 /** Returns the distinct pod templates seen over several reconciles. */
-async function templatesIn(runs: number): Promise<ReadonlySet<string>> {
+async function collectTemplates(runs: number): Promise<ReadonlySet<string>> {
   const seen = new Set<string>();
   for (let run = 0; run < runs; run += 1) {
     await w.run();
@@ -161,21 +176,21 @@ async function templatesIn(runs: number): Promise<ReadonlySet<string>> {
 
 describe.each(["haproxy", "router", "proxysql"] as const)("%s is rolled out once", (type) => {
   test("when enabled, although that adds a name to the server certificate", async () => {
-    await w.ready();
-    w.change({ proxy: { type } });
-    expect((await templatesIn(4)).size).toBe(1);
+    await w.createReadyCluster();
+    w.applySpec({ proxy: { type } });
+    expect((await collectTemplates(4)).size).toBe(1);
   });
 
   test("in a new cluster, whose certificate is issued in the same reconcile", async () => {
-    w.kube.put(sample({ proxy: { type } }));
-    expect((await templatesIn(4)).size).toBe(1);
+    w.kube.put(buildSampleCluster({ proxy: { type } }));
+    expect((await collectTemplates(4)).size).toBe(1);
   });
 });
 
 describe("MySQL Router certificate handling", () => {
   const found = (values: Readonly<Record<string, string>>) => {
     const data = Object.entries({ "tls.crt": "same", ...values }).map(([key, text]) => [key, btoa(text)]);
-    return certificateIn({ metadata: {}, data: Object.fromEntries(data) } as Secret);
+    return readProxyCertificateInfo({ metadata: {}, data: Object.fromEntries(data) } as Secret);
   };
 
   test("restarts Router when a new CA is trusted, before that CA signs anything", () => {
@@ -184,7 +199,7 @@ describe("MySQL Router certificate handling", () => {
 
   test("disables verification while some members may still serve an external certificate", () => {
     expect(found({}).isOthers).toBe(false);
-    expect(found({ [CLIENTS_KEY]: "another's" }).isOthers).toBe(true);
+    expect(found({ [CLIENT_CA_BUNDLE_KEY]: "another's" }).isOthers).toBe(true);
   });
 });
 
@@ -201,13 +216,13 @@ const proxyPod = (message: string): Pod => {
 };
 
 test("reports an invalid HAProxy configuration line while the cluster stays available", async () => {
-  await w.ready();
-  w.change({ proxy: { type: "haproxy", config: "nonsense" } });
+  await w.createReadyCluster();
+  w.applySpec({ proxy: { type: "haproxy", config: "nonsense" } });
   await w.run();
-  available(2);
-  const at = haproxyConfig({ config: "nonsense" }).split("\n").indexOf("nonsense") + 1;
+  setAvailableProxies(2);
+  const at = buildHaproxyConfig({ config: "nonsense" }).split("\n").indexOf("nonsense") + 1;
   w.kube.put(proxyPod(`[ALERT] (1) : config : parsing [/x/haproxy.cfg:${at}] : unknown keyword 'nonsense'`));
-  w.serve(VOTERS);
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({
     status: "False",
@@ -218,13 +233,13 @@ test("reports an invalid HAProxy configuration line while the cluster stays avai
 });
 
 test("reports the cluster as unavailable when no proxy accepts connections", async () => {
-  await w.ready();
-  w.change({ proxy: { type: "haproxy" } });
+  await w.createReadyCluster();
+  w.applySpec({ proxy: { type: "haproxy" } });
   await w.run();
-  available(2);
+  setAvailableProxies(2);
   await w.run();
-  available(0);
+  setAvailableProxies(0);
   await w.run();
-  expect(front()).toMatch(/^shop-proxy\./);
+  expect(readMainServiceTarget()).toMatch(/^shop-proxy\./);
   expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
 });

@@ -2,82 +2,98 @@
  * Reconciles a cluster's proxies. The Services reconciler decides whether the main Service routes to them.
  */
 import { createHash, X509Certificate } from "node:crypto";
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 import type { Pod, Secret } from "../../kube/objects";
-import { CLIENTS_KEY, isOthers } from "../cluster/authorities";
-import { podTrouble } from "../cluster/podTrouble";
-import { valueOf } from "../cluster/secrets";
-import type { Context } from "../run/context";
-import { withForeign, type Observed } from "../run/observed";
-import { removeOwn } from "../run/ownObject";
-import { frontLeadsToProxies, proxiesRef, readProxies } from "../run/proxies";
-import { buildProxyDisruptionBudget, deploymentOf, podLabels } from "./deployment";
-import type { Certificate, Proxy, ProxyKind } from "./kind";
-import { kindOf } from "./kinds";
+import { CLIENT_CA_BUNDLE_KEY, hasExternalCertificate } from "../cluster/authorities";
+import { findPodProblem } from "../cluster/podTrouble";
+import { decodeSecretValue } from "../cluster/secrets";
+import type { ReconcileContext } from "../run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../run/observed";
+import { deleteOwnedObject } from "../run/ownObject";
+import { isMainServiceRoutedToProxies, getProxyDeploymentRef, readProxyDeployment } from "../run/proxies";
+import { buildProxyDisruptionBudget, buildProxyDeployment, buildProxyPodLabels } from "./deployment";
+import type { ProxyCertificateInfo, ProxySpec, ProxyKind } from "./kind";
+import { getProxyKind } from "./kinds";
 
 /**
  * How long disabled proxies keep running after the main Service stops routing to them. DNS resolvers cache
  * names for 30 s, and some clients for longer.
  */
-export const LINGER_MS = 120_000;
+export const PROXY_REMOVAL_DELAY_MS = 120_000;
 
 /** When each cluster's proxies were disabled, in Unix milliseconds, by "namespace/name". */
-export type Turned = Map<string, number>;
+export type ProxyDisabledTimes = Map<string, number>;
 
-export async function reconcileProxies(context: Context, turned: Turned): Promise<Partial<Observed>> {
+export async function reconcileProxies(
+  context: ReconcileContext,
+  disabledTimes: ProxyDisabledTimes,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, name, namespace, now } = context;
   const { proxy = {} } = cluster.spec;
-  const kind = kindOf(proxy);
+  const kind = getProxyKind(proxy);
   const key = `${namespace}/${name}`;
   if (kind !== undefined) {
-    turned.delete(key);
-    return keep(context, proxy, kind);
+    disabledTimes.delete(key);
+    return applyProxies(context, proxy, kind);
   }
-  if ((await readProxies(context)) === undefined) return {};
-  const since = turned.get(key) ?? now.getTime();
-  turned.set(key, since);
-  if (now.getTime() - since < LINGER_MS) return {};
-  await removeOwn(context, { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.proxy(name) });
-  await forgetAccounts(context);
+  if ((await readProxyDeployment(context)) === undefined) return {};
+  const since = disabledTimes.get(key) ?? now.getTime();
+  disabledTimes.set(key, since);
+  if (now.getTime() - since < PROXY_REMOVAL_DELAY_MS) return {};
+  await deleteOwnedObject(context, {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    name: resourceNames.proxy(name),
+  });
+  await deleteAccountsSecret(context);
   // The Deployment is deleted last, because its presence is what triggers this cleanup.
-  await removeOwn(context, proxiesRef(name));
-  turned.delete(key);
+  await deleteOwnedObject(context, getProxyDeploymentRef(name));
+  disabledTimes.delete(key);
   return {};
 }
 
 /** Only ProxySQL needs this Secret. The other proxies do not check passwords. */
-async function forgetAccounts(context: Context): Promise<void> {
-  const name = names.proxy(context.name);
-  if (context.secrets.has(name)) await removeOwn(context, { apiVersion: "v1", kind: "Secret", name });
+async function deleteAccountsSecret(context: ReconcileContext): Promise<void> {
+  const name = resourceNames.proxy(context.name);
+  if (context.secrets.has(name)) await deleteOwnedObject(context, { apiVersion: "v1", kind: "Secret", name });
 }
 
-async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Partial<Observed>> {
+async function applyProxies(
+  context: ReconcileContext,
+  proxy: ProxySpec,
+  kind: ProxyKind,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, clusterId, settings, applier, kube, namespace, name } = context;
   // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
-  const tls = { apiVersion: "v1", kind: "Secret", namespace, name: names.tlsSecret(name) };
-  const certificate = certificateIn(await kube.get<Secret>(tls));
-  const wanted = deploymentOf({ cluster, clusterId, proxy, kind, certificate }, settings);
-  const foreign = await applier.all([wanted, buildProxyDisruptionBudget(cluster)]);
-  if (proxy.type !== "proxysql") await forgetAccounts(context);
-  const stored = await readProxies(context);
-  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels: podLabels(name) });
+  const tls = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.tlsSecret(name) };
+  const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
+  const wanted = buildProxyDeployment({ cluster, clusterId, proxy, kind, certificate }, settings);
+  const foreign = await applier.applyAll([wanted, buildProxyDisruptionBudget(cluster)]);
+  if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
+  const stored = await readProxyDeployment(context);
+  const pods = await kube.list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    labels: buildProxyPodLabels(name),
+  });
   return {
     proxies: {
       wanted: wanted.spec?.replicas ?? 0,
       ready: stored?.status?.readyReplicas ?? 0,
-      areUsed: await frontLeadsToProxies(context),
-      ...troubleOf(pods, proxy, kind),
+      areUsed: await isMainServiceRoutedToProxies(context),
+      ...findProxyProblem(pods, proxy, kind),
     },
-    ...withForeign(context, foreign),
+    ...appendNameConflicts(context, foreign),
   };
 }
 
-export function certificateIn(tls: Secret | undefined): Certificate {
-  const read = valueOf(tls, "tls.crt") + valueOf(tls, "ca.crt");
+export function readProxyCertificateInfo(tls: Secret | undefined): ProxyCertificateInfo {
+  const read = decodeSecretValue(tls, "tls.crt") + decodeSecretValue(tls, "ca.crt");
   return {
     digest: createHash("sha256").update(read).digest("hex").slice(0, 16),
-    isOthers: isOthers(tls) || valueOf(tls, CLIENTS_KEY) !== "",
-    hasRsaKey: hasRsaKey(valueOf(tls, "tls.crt")),
+    isOthers: hasExternalCertificate(tls) || decodeSecretValue(tls, CLIENT_CA_BUNDLE_KEY) !== "",
+    hasRsaKey: hasRsaKey(decodeSecretValue(tls, "tls.crt")),
   };
 }
 
@@ -89,21 +105,21 @@ export function hasRsaKey(certificate: string): boolean {
   }
 }
 
-type Trouble = Pick<Observed["proxies"], "refused" | "trouble">;
+type ProxyProblem = Pick<ObservedClusterState["proxies"], "refused" | "trouble">;
 
 /** Inspects only the newest pod, which has the current configuration. */
-export function troubleOf(pods: readonly Pod[], proxy: Proxy, kind: ProxyKind): Trouble {
-  const madeAt = ({ metadata }: Pod): string => String(metadata.creationTimestamp ?? "");
-  const [youngest] = [...pods].sort((a, b) => madeAt(b).localeCompare(madeAt(a)));
-  if (youngest === undefined) return {};
-  const refused = kind.refusal((container) => lastWords(youngest, container), proxy);
+export function findProxyProblem(pods: readonly Pod[], proxy: ProxySpec, kind: ProxyKind): ProxyProblem {
+  const createdAt = ({ metadata }: Pod): string => String(metadata.creationTimestamp ?? "");
+  const [newest] = [...pods].sort((a, b) => createdAt(b).localeCompare(createdAt(a)));
+  if (newest === undefined) return {};
+  const refused = kind.findConfigError((container) => readTerminationMessage(newest, container), proxy);
   if (refused !== undefined) return { refused };
-  const trouble = podTrouble(youngest);
+  const trouble = findPodProblem(newest);
   return trouble ? { trouble } : {};
 }
 
 /** Returns "" for a container that is ready. */
-function lastWords({ status }: Pod, container: string): string {
+function readTerminationMessage({ status }: Pod, container: string): string {
   const own = status?.containerStatuses?.find(({ name }) => name === container);
   if (own === undefined || own.ready) return "";
   return (own.state?.terminated ?? own.lastState?.terminated)?.message ?? "";

@@ -6,22 +6,22 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { ADMIN } from "../../api/wire/proxy";
-import { sample, settings } from "../../testkit/controller/fakes";
-import { deploymentOf } from "./deployment";
-import type { Proxy } from "./kind";
-import { kindOf } from "./kinds";
+import { PROXYSQL_ADMIN_LOGIN } from "../../api/wire/proxy";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
+import { buildProxyDeployment } from "./deployment";
+import type { ProxySpec } from "./kind";
+import { getProxyKind } from "./kinds";
 
-function buildPod(proxy: Proxy, spec: MySQLClusterSpec = {}) {
+function buildPod(proxy: ProxySpec, spec: MySQLClusterSpec = {}) {
   const certificate = { digest: "", isOthers: true, hasRsaKey: true };
   const input = {
-    cluster: sample({ ...spec, proxy }),
+    cluster: buildSampleCluster({ ...spec, proxy }),
     clusterId: "a",
     proxy,
-    kind: kindOf(proxy),
+    kind: getProxyKind(proxy),
     certificate,
   };
-  const { template } = deploymentOf(input, settings).spec;
+  const { template } = buildProxyDeployment(input, SAMPLE_CONTROLLER_SETTINGS).spec;
   const script = template.spec.containers.find(({ command }) => command[0] === "sh").command[2];
   return { files: template.metadata.annotations, script };
 }
@@ -42,7 +42,7 @@ function prepareProxysql(spec: MySQLClusterSpec = {}) {
       openssl,
       credentials: readFileSync(included, "utf8"),
       mode: statSync(included).mode & 0o777,
-      password: readFileSync(join(root, "run", ADMIN.passwordFile), "utf8"),
+      password: readFileSync(join(root, "run", PROXYSQL_ADMIN_LOGIN.passwordFile), "utf8"),
     };
   };
 }

@@ -2,8 +2,8 @@
  * MySQL Router and ProxySQL terminate TLS, so MySQL sees only their own encrypted connections. They have to
  * enforce the cluster's TLS rules themselves (docs/adr/0045). Pure.
  */
-import { bareOption } from "../../api/mysql/options";
-import { configOf, type Asked } from "../../api/plan/effectiveOptions";
+import { toBareOptionName } from "../../api/mysql/options";
+import { collectRequestedOptions, type MysqlOptionSources } from "../../api/plan/effectiveOptions";
 
 export interface TlsRules {
   readonly required: boolean;
@@ -13,9 +13,12 @@ export interface TlsRules {
 export const DEFAULT_TLS_RULES: TlsRules = { required: false, minVersion: "1.2" };
 
 /** The rules that mysqld is given, whether by `spec.tls`, `spec.config` or `spec.configFrom`. */
-export function tlsRulesOf(spec: Asked): TlsRules {
+export function getClusterTlsRules(spec: MysqlOptionSources): TlsRules {
   const options = new Map(
-    Object.entries(configOf(spec)).map(([name, value]) => [bareOption(name), String(value).trim()]),
+    Object.entries(collectRequestedOptions(spec)).map(([name, value]) => [
+      toBareOptionName(name),
+      String(value).trim(),
+    ]),
   );
   return {
     required: /^(on|true|1)$/i.test(options.get("require_secure_transport") ?? "off"),

@@ -2,7 +2,10 @@
 import type { KubeObject } from "../../kube/objects";
 
 /** Returns at most `limit` objects, preserving the order within each namespace. */
-export function fairly<T extends Pick<KubeObject, "metadata">>(objects: readonly T[], limit: number): T[] {
+export function takeRoundRobinByNamespace<T extends Pick<KubeObject, "metadata">>(
+  objects: readonly T[],
+  limit: number,
+): T[] {
   const byNamespace = new Map<string, T[]>();
   for (const object of objects) {
     const { namespace = "" } = object.metadata;

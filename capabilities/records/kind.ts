@@ -2,11 +2,11 @@
  * A record is a custom resource that refers to a cluster and reports its own outcome. This folder has the
  * logic that all such kinds share, and each capability describes its kind with a `RecordKindDefinition`.
  */
-import type { ApiObject, ClusterRef } from "../../api/kinds/object";
+import type { PorpoiseResource, ClusterRef } from "../../api/kinds/object";
 
-export type RecordObject = ApiObject<string, ClusterRef, { readonly phase?: string }>;
+export type ClusterRecordResource = PorpoiseResource<string, ClusterRef, { readonly phase?: string }>;
 
-export interface RecordKind<R extends RecordObject> {
+export interface RecordKindDefinition<R extends ClusterRecordResource> {
   readonly kind: string;
   /** The record has reached a terminal phase. */
   isEnded(record: R): boolean;

@@ -3,49 +3,49 @@
  * triggers individual objects. A periodic resync covers missed events and work that becomes due with time.
  */
 import { API_VERSION } from "../../api/kinds/names";
-import { isAbsentKind, isRefusal } from "../../kube/errors";
-import { type Log } from "../../kube/log";
+import { isUnknownKindError, isForbiddenError } from "../../kube/errors";
+import { type ControllerLogger } from "../../kube/log";
 import type { KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { WorkQueue, type RunResult } from "../run/queue";
-import { errorText } from "../../api/kinds/errorText";
+import type { KubeClient } from "../../kube/port";
+import { WorkQueue, type ReconcileResult } from "../run/queue";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
 /** Failures are retried with a backoff from 5 s to 10 min. */
 const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 5_000, maxMs: 600_000 } as const;
 
-export interface LoopKind<O extends KubeObject> {
+export interface ObjectControllerDefinition<O extends KubeObject> {
   readonly kind: string;
   /** Reduces an object to the fields that `isDue` needs. */
   trim(object: KubeObject): KubeObject;
   /** Checks whether the object needs to be reconciled now. */
   isDue(object: O, now: Date): boolean;
   /** Reconciles the object, which may no longer be due. Returns when to requeue it, if work remains. */
-  run(object: O, now: Date): Promise<RunResult | undefined>;
+  run(object: O, now: Date): Promise<ReconcileResult | undefined>;
 }
 
-export interface LoopPorts {
-  readonly kube: Kube;
-  readonly log?: Log;
+export interface ObjectControllerDependencies {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
   readonly now: () => Date;
 }
 
-export class ObjectLoop<O extends KubeObject> {
+export class PerObjectController<O extends KubeObject> {
   private readonly queue: WorkQueue;
 
   constructor(
-    readonly kind: LoopKind<O>,
-    private readonly ports: LoopPorts,
+    readonly kind: ObjectControllerDefinition<O>,
+    private readonly ports: ObjectControllerDependencies,
   ) {
     const failed = (object: string, _failures: number, error: unknown, retryMs: number): void =>
       ports.log?.warn(
-        { object: `${kind.kind} ${object}`, retryMs, error: errorText(error) },
+        { object: `${kind.kind} ${object}`, retryMs, error: getErrorMessage(error) },
         "failed to reconcile the object; retrying",
       );
-    this.queue = new WorkQueue({ run: (key) => this.look(key), failed }, QUEUE);
+    this.queue = new WorkQueue({ run: (key) => this.reconcileKey(key), failed }, QUEUE);
   }
 
   /** Called for each object from a watch or a list. */
-  note(object: KubeObject): void {
+  enqueueIfDue(object: KubeObject): void {
     if (this.kind.isDue(object as O, this.ports.now())) this.add(object);
   }
 
@@ -61,15 +61,15 @@ export class ObjectLoop<O extends KubeObject> {
       .list<O>({ apiVersion: API_VERSION, kind, trim })
       .catch((error: unknown) => {
         // The CRD or its permissions may be missing in an installation from an earlier release.
-        if (isAbsentKind(error) || isRefusal(error)) return [];
+        if (isUnknownKindError(error) || isForbiddenError(error)) return [];
         throw error;
       });
-    all.forEach((object) => this.note(object));
+    all.forEach((object) => this.enqueueIfDue(object));
     return all;
   }
 
   /** Reads the object from the API server and reconciles it once. */
-  async look(key: string): Promise<RunResult | undefined> {
+  async reconcileKey(key: string): Promise<ReconcileResult | undefined> {
     const { kube, now } = this.ports;
     const [namespace = "", name = ""] = key.split("/");
     const object = await kube.get<O>({ apiVersion: API_VERSION, kind: this.kind.kind, namespace, name });

@@ -1,77 +1,96 @@
 /** Reads and writes records of any kind, and emits their events. */
-import { admits, type Admitting } from "../../api/kinds/allowedNamespaces";
+import { allowsNamespace, type NamespaceRestrictedObject } from "../../api/kinds/allowedNamespaces";
 import type { EventReason } from "../../api/kinds/events";
-import { FINALIZER } from "../../api/kinds/labels";
+import { CLEANUP_FINALIZER } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
-import { recordEvents } from "../../kube/events";
-import type { Log } from "../../kube/log";
-import { ownerOf, refOf, type KubeObject, type Metadata } from "../../kube/objects";
-import { mergePatch } from "../../kube/patch";
-import type { Context } from "../run/context";
-import type { RecordObject } from "./kind";
-import { clusterKeyOf, isOpen, type Admits, type OpenRecords, type RecordName } from "./openRecords";
-import type { Kube } from "../../kube/port";
+import { recordKubeEvents } from "../../kube/events";
+import type { ControllerLogger } from "../../kube/log";
+import {
+  buildClusterOwnerReference,
+  toObjectRef,
+  type KubeObject,
+  type KubernetesMetadata,
+} from "../../kube/objects";
+import { computeMergePatch } from "../../kube/patch";
+import type { ReconcileContext } from "../run/context";
+import type { ClusterRecordResource } from "./kind";
+import {
+  getRecordClusterKey,
+  isRecordOpen,
+  type NamespacePredicate,
+  type OpenRecordIndex,
+  type NamespacedRecordName,
+} from "./openRecords";
+import type { KubeClient } from "../../kube/port";
 
 /** Access to one cluster's records of one kind. */
-export interface RecordStore<R extends RecordObject> {
-  readonly kube: Kube;
-  readonly log?: Log;
-  readonly open: OpenRecords<R>;
+export interface ClusterRecordStore<R extends ClusterRecordResource> {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly open: OpenRecordIndex<R>;
   readonly now: Date;
   /** The cluster's "namespace/name". */
   readonly cluster: string;
   /** The namespaces that the cluster currently allows. Records from others are neither read nor counted. */
-  readonly isAdmitted: Admits;
+  readonly isAdmitted: NamespacePredicate;
 }
 
 /** A cluster that does not exist allows only its own namespace. */
-export function admittedBy(key: string, cluster?: Admitting): Admits {
+export function createAllowedNamespaceCheck(
+  key: string,
+  cluster?: NamespaceRestrictedObject,
+): NamespacePredicate {
   const [namespace = ""] = key.split("/");
-  return (asking) => admits(cluster ?? { metadata: { namespace } }, asking);
+  return (requester) => allowsNamespace(cluster ?? { metadata: { namespace } }, requester);
 }
 
 /** Returns undefined if the cluster has no open records of this kind. Makes no API request. */
-export function openStore<R extends RecordObject>(
-  { kube, log }: Pick<RecordStore<R>, "kube" | "log">,
-  open: OpenRecords<R>,
-  { key, cluster, now }: { readonly key: string; readonly cluster?: Admitting; readonly now: Date },
-): RecordStore<R> | undefined {
-  const isAdmitted = admittedBy(key, cluster);
-  if (open.of(key, isAdmitted).length === 0) return undefined;
+export function getRecordStore<R extends ClusterRecordResource>(
+  { kube, log }: Pick<ClusterRecordStore<R>, "kube" | "log">,
+  open: OpenRecordIndex<R>,
+  {
+    key,
+    cluster,
+    now,
+  }: { readonly key: string; readonly cluster?: NamespaceRestrictedObject; readonly now: Date },
+): ClusterRecordStore<R> | undefined {
+  const isAdmitted = createAllowedNamespaceCheck(key, cluster);
+  if (open.listForCluster(key, isAdmitted).length === 0) return undefined;
   return { kube, open, now, cluster: key, isAdmitted, ...(log && { log }) };
 }
 
-export function openStoreIn<R extends RecordObject>(
-  context: Context,
-  open: OpenRecords<R>,
-): RecordStore<R> | undefined {
+export function getRecordStoreFromContext<R extends ClusterRecordResource>(
+  context: ReconcileContext,
+  open: OpenRecordIndex<R>,
+): ClusterRecordStore<R> | undefined {
   const { cluster, now, namespace, name } = context;
-  return openStore(context, open, { key: `${namespace}/${name}`, cluster, now });
+  return getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
 }
 
 /**
  * Reads the cluster's open records from the API server, oldest first. A Running phase does not bypass the
  * namespace check, because anyone who can write a status could claim it.
  */
-export async function readOpen<R extends RecordObject>({
+export async function readOpenRecords<R extends ClusterRecordResource>({
   kube,
   open,
   cluster,
   isAdmitted,
-}: Omit<RecordStore<R>, "now">): Promise<readonly R[]> {
-  const read = async (name: RecordName): Promise<R[]> => {
+}: Omit<ClusterRecordStore<R>, "now">): Promise<readonly R[]> {
+  const read = async (name: NamespacedRecordName): Promise<R[]> => {
     const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
-    if (stored && isOpen(open.kind, stored) && clusterKeyOf(stored) === cluster) return [stored];
+    if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) return [stored];
     open.forget(cluster, name);
     return [];
   };
-  const all = await Promise.all(open.of(cluster, isAdmitted).map(read));
-  return all.flat().sort(byAge);
+  const all = await Promise.all(open.listForCluster(cluster, isAdmitted).map(read));
+  return all.flat().sort(compareByCreationTime);
 }
 
 /** Records are executed in this order. */
-export function byAge(a: RecordObject, b: RecordObject): number {
-  const at = ({ metadata }: RecordObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
+export function compareByCreationTime(a: ClusterRecordResource, b: ClusterRecordResource): number {
+  const at = ({ metadata }: ClusterRecordResource): number =>
+    Date.parse(metadata.creationTimestamp ?? "") || 0;
   return at(a) - at(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
 }
 
@@ -80,53 +99,63 @@ export function byAge(a: RecordObject, b: RecordObject): number {
  * changed since it was read. An old controller can briefly run on a recovered node, and both would otherwise
  * start the same action.
  */
-export async function writeRecord<R extends RecordObject>(
-  { kube, open }: Pick<RecordStore<R>, "kube" | "open">,
+export async function writeRecordStatus<R extends ClusterRecordResource>(
+  { kube, open }: Pick<ClusterRecordStore<R>, "kube" | "open">,
   record: R,
   status: NonNullable<R["status"]>,
 ): Promise<R> {
-  const patch = mergePatch(record.status, status);
+  const patch = computeMergePatch(record.status, status);
   if (!patch) return { ...record, status };
-  const stored = await kube.patchStatus(refOf(record), patch, record.metadata.resourceVersion);
-  const written = { ...asStored(record, stored), status };
-  open.note(written); // Keeps a running record within the per-reconcile limit.
+  const stored = await kube.patchStatus(toObjectRef(record), patch, record.metadata.resourceVersion);
+  const written = { ...withResourceVersion(record, stored), status };
+  open.update(written); // Keeps a running record within the per-reconcile limit.
   return written;
 }
 
-const asStored = <R extends RecordObject>(record: R, { metadata: { resourceVersion } }: KubeObject): R => ({
+const withResourceVersion = <R extends ClusterRecordResource>(
+  record: R,
+  { metadata: { resourceVersion } }: KubeObject,
+): R => ({
   ...record,
   metadata: { ...record.metadata, ...(resourceVersion !== undefined && { resourceVersion }) },
 });
 
-export async function recordEvent(
-  { kube, log, now }: Pick<RecordStore<RecordObject>, "kube" | "log" | "now">,
-  record: RecordObject,
+export async function emitRecordEvent(
+  { kube, log, now }: Pick<ClusterRecordStore<ClusterRecordResource>, "kube" | "log" | "now">,
+  record: ClusterRecordResource,
   reason: EventReason,
   message: string,
 ): Promise<void> {
-  await recordEvents({ kube, ...(log && { log }) }, record, [{ reason, message }], now);
+  await recordKubeEvents({ kube, ...(log && { log }) }, record, [{ reason, message }], now);
 }
 
 /**
  * Makes the record be deleted with its cluster, whose name a new cluster could reuse. Returns the stored
  * record.
  */
-export async function ownRecord<R extends RecordObject>(
-  { kube }: Pick<RecordStore<R>, "kube">,
+export async function setRecordOwner<R extends ClusterRecordResource>(
+  { kube }: Pick<ClusterRecordStore<R>, "kube">,
   record: R,
-  owner: Metadata,
+  owner: KubernetesMetadata,
 ): Promise<R> {
-  const { ownerReferences = [], namespace } = record.metadata as Metadata;
+  const { ownerReferences = [], namespace } = record.metadata as KubernetesMetadata;
   if (owner.namespace !== namespace || ownerReferences.some(({ uid }) => uid === owner.uid)) return record;
-  const reference = { ...ownerOf({ metadata: owner }), controller: false, blockOwnerDeletion: false };
+  const reference = {
+    ...buildClusterOwnerReference({ metadata: owner }),
+    controller: false,
+    blockOwnerDeletion: false,
+  };
   const change = { metadata: { ownerReferences: [...ownerReferences, reference] } };
-  return asStored(record, await kube.patch(refOf(record), change));
+  return withResourceVersion(record, await kube.patch(toObjectRef(record), change));
 }
 
 /** Does nothing unless the record is being deleted. */
-export async function releaseRecord(kube: Pick<Kube, "patch">, record: KubeObject): Promise<void> {
+export async function removeRecordFinalizer(
+  kube: Pick<KubeClient, "patch">,
+  record: KubeObject,
+): Promise<void> {
   const { finalizers = [], deletionTimestamp, resourceVersion } = record.metadata;
-  if (deletionTimestamp === undefined || !finalizers.includes(FINALIZER)) return;
-  const rest = finalizers.filter((finalizer) => finalizer !== FINALIZER);
-  await kube.patch(refOf(record), { metadata: { resourceVersion, finalizers: rest } });
+  if (deletionTimestamp === undefined || !finalizers.includes(CLEANUP_FINALIZER)) return;
+  const rest = finalizers.filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
+  await kube.patch(toObjectRef(record), { metadata: { resourceVersion, finalizers: rest } });
 }

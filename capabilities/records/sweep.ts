@@ -1,58 +1,64 @@
 /** Periodically lists all records of a kind, because watches can miss events and expiry causes none. */
 import { API_VERSION } from "../../api/kinds/names";
-import type { Problem } from "../../api/kinds/problem";
-import { type Log } from "../../kube/log";
-import { describeRef, refOf, type KubeObject } from "../../kube/objects";
-import { fairly } from "./fairly";
-import type { RecordObject } from "./kind";
-import { notAdmittedAmong, refusalNow } from "./notAdmitted";
-import type { OpenRecords } from "./openRecords";
-import type { RecordStore } from "./store";
-import type { Kube } from "../../kube/port";
-import { errorText } from "../../api/kinds/errorText";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { type ControllerLogger } from "../../kube/log";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../kube/objects";
+import { takeRoundRobinByNamespace } from "./fairly";
+import type { ClusterRecordResource } from "./kind";
+import { listDisallowedRecords, confirmNamespaceDenial } from "./notAdmitted";
+import type { OpenRecordIndex } from "./openRecords";
+import type { ClusterRecordStore } from "./store";
+import type { KubeClient } from "../../kube/port";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
-const EXPIRED_EACH_SWEEP = 100;
-const REFUSED_EACH_SWEEP = 20;
+const MAX_EXPIRED_PER_RESYNC = 100;
+const MAX_REJECTED_PER_RESYNC = 20;
 
-export interface Sweep<R extends RecordObject> {
-  readonly kube: Kube;
-  readonly log?: Log;
-  readonly open: OpenRecords<R>;
+export interface RecordResyncOptions<R extends ClusterRecordResource> {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly open: OpenRecordIndex<R>;
   /** Receives all records before any is processed. */
   listed?(all: readonly R[]): void;
   /** Deletes an expired record. */
-  expire(store: Pick<RecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
+  expire(store: Pick<ClusterRecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
   /** Fails a record whose namespace its cluster does not allow. */
-  refuse(store: RecordStore<R>, record: R, problem: Problem): Promise<void>;
+  refuse(store: ClusterRecordStore<R>, record: R, problem: ValidationProblem): Promise<void>;
 }
 
 /** Handles expired and disallowed records. Returns the keys of the clusters to reconcile. */
-export async function sweepRecords<R extends RecordObject & KubeObject>(
-  sweep: Sweep<R>,
+export async function resyncRecords<R extends ClusterRecordResource & KubeObject>(
+  options: RecordResyncOptions<R>,
   now: Date,
 ): Promise<readonly string[]> {
-  const { kube, log, open } = sweep;
+  const { kube, log, open } = options;
   const { kind, trim, isExpired } = open.kind;
   const all = await kube.list<R>({
     apiVersion: API_VERSION,
     kind,
     trim: trim as (object: KubeObject) => KubeObject,
   });
-  sweep.listed?.(all);
+  options.listed?.(all);
   const store = { kube, now, ...(log && { log }) };
   const keys = open.replace(all);
   const old = all.filter((record) => isExpired?.(record, now));
-  await each(store, fairly(old, EXPIRED_EACH_SWEEP), (record) => sweep.expire(store, record));
-  await each(store, fairly(notAdmittedAmong(open, all), REFUSED_EACH_SWEEP), async (seen) => {
-    const found = await refusalNow({ ...store, open }, seen);
-    if (found) await sweep.refuse(found.store, found.record, found.problem);
-  });
+  await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>
+    options.expire(store, record),
+  );
+  await processIndependently(
+    store,
+    takeRoundRobinByNamespace(listDisallowedRecords(open, all), MAX_REJECTED_PER_RESYNC),
+    async (seen) => {
+      const found = await confirmNamespaceDenial({ ...store, open }, seen);
+      if (found) await options.refuse(found.store, found.record, found.problem);
+    },
+  );
   return keys;
 }
 
 /** A failure is retried at the next resync, and does not affect the other records. */
-async function each<R extends RecordObject>(
-  { log }: { readonly log?: Log },
+async function processIndependently<R extends ClusterRecordResource>(
+  { log }: { readonly log?: ControllerLogger },
   records: readonly R[],
   act: (record: R) => Promise<void>,
 ): Promise<void> {
@@ -61,7 +67,7 @@ async function each<R extends RecordObject>(
       await act(record);
     } catch (error) {
       log?.warn(
-        { record: describeRef(refOf(record)), error: errorText(error) },
+        { record: describeObjectRef(toObjectRef(record)), error: getErrorMessage(error) },
         "failed to process the resource; retrying at the next resync",
       );
     }

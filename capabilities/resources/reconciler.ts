@@ -1,9 +1,14 @@
 /** Resizes the CPU and memory of running pods in place. */
-import { GOOD } from "../../api/kinds/conditions";
+import { HEALTHY_REASON } from "../../api/kinds/conditions";
 import type { Reconciler } from "../run/reconciler";
-import { BUSY_MS } from "../run/pace";
-import { bad, whileRunning, type Facts, type Finding } from "../run/status/facts";
-import { reconcileResizes } from "./reconcile";
+import { REQUEUE_BUSY_MS } from "../run/pace";
+import {
+  falseCondition,
+  evaluateConditionUnlessStopped,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
+import { reconcilePodResizes } from "./reconcile";
 
 export const podResizeReconciler: Reconciler = {
   name: "resources",
@@ -17,16 +22,16 @@ export const podResizeReconciler: Reconciler = {
     },
   ],
   only: "running",
-  reconcile: reconcileResizes,
+  reconcile: reconcilePodResizes,
   conditions: (facts) =>
     (facts.observed.resizes ?? []).length === 0
       ? []
-      : [whileRunning("ConfigApplied", facts, () => underWay(facts))],
-  comeAgainMs: (_after, { resizes = [] }) => (resizes.length > 0 ? BUSY_MS : undefined),
+      : [evaluateConditionUnlessStopped("ConfigApplied", facts, () => buildResizingCondition(facts))],
+  comeAgainMs: (_after, { resizes = [] }) => (resizes.length > 0 ? REQUEUE_BUSY_MS : undefined),
 };
 
-function underWay({ observed: { resizes = [] } }: Facts): Finding {
+function buildResizingCondition({ observed: { resizes = [] } }: ClusterStatusContext): ConditionFinding {
   const each = resizes.map(({ name, waitsFor }) => `${name} is waiting for ${waitsFor}`).join("; ");
   const text = `Resizing CPU and memory in place: ${each}.`;
-  return { ...bad("ConfigApplied", GOOD, text.slice(0, 4_000)), status: "Unknown" };
+  return { ...falseCondition("ConfigApplied", HEALTHY_REASON, text.slice(0, 4_000)), status: "Unknown" };
 }

@@ -3,19 +3,19 @@
  * the replicas restart one at a time, and each has to catch up before the next. A switchover follows, and the
  * former primary restarts last. The rollout waits while a member is unavailable. Pure.
  */
-import { isAwaited, isBlocked } from "../run/blocked";
-import { commandedNow, restartable } from "../run/requestedRestarts";
-import { restartsOf, type Restarts } from "../run/restarts";
-import { inTrouble, type ObservedInstance } from "../cluster/instance";
-import type { Members } from "../cluster/members/members";
-import { neededFor } from "../cluster/onlyCopy";
-import { AT_ONCE, holdOf, type Pace } from "./pace";
+import { shouldWaitForMember, isMemberPodBlocked } from "../run/blocked";
+import { findImmediateRestart, selectRestartableInstances } from "../run/requestedRestarts";
+import { planRollingRestart, type RollingRestartPlan } from "../run/restarts";
+import { formatPodProblem, type ObservedInstance } from "../cluster/instance";
+import type { ClusterMembers } from "../cluster/members/members";
+import { findPodDeletionBlocker } from "../cluster/onlyCopy";
+import { NO_ROLLOUT_PACING, findRolloutDelay, type RolloutPacing } from "./pace";
 
 export interface RolloutInput {
-  readonly members: Members;
+  readonly members: ClusterMembers;
   readonly strategy: "rolling" | "onDelete";
   /** Defaults to no delays. */
-  readonly pace?: Pace;
+  readonly pace?: RolloutPacing;
   /** A membership change that has to finish first. */
   readonly busy?: string;
   /** The last disruptive action, if its effect has not been observed yet. */
@@ -24,7 +24,7 @@ export interface RolloutInput {
   readonly exchange?: { readonly name: string; readonly keptOn?: string };
 }
 
-export type Step =
+export type RolloutStep =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true; readonly isWindow?: true }
   /** Only pools that need user action remain, so other work may proceed. */
@@ -32,89 +32,100 @@ export type Step =
   | { readonly do: "restart"; readonly instance: ObservedInstance; readonly why: string }
   | { readonly do: "handOver"; readonly from: ObservedInstance; readonly why: string };
 
-const wait = (waitsFor: string): Step => ({ do: "wait", waitsFor });
+const wait = (waitsFor: string): RolloutStep => ({ do: "wait", waitsFor });
 
 /** Called in every reconciliation. No state is kept between calls. */
-export function decideRollout(input: RolloutInput): Step {
+export function decideRolloutStep(input: RolloutInput): RolloutStep {
   const { members, strategy } = input;
-  const restarts = restartsOf(members.all, members.leader?.name);
+  const restarts = planRollingRestart(members.all, members.leader?.name);
   const all = [...restarts.outdated.keys()];
   if (all.length === 0) return { do: "nothing" };
-  const due = restartable(all, strategy);
-  if (due.length === 0) return wait(`the pods of ${namesOf(all)} to be deleted manually`);
-  const held = due.filter(isBlocked);
+  const due = selectRestartableInstances(all, strategy);
+  if (due.length === 0) return wait(`the pods of ${joinNames(all)} to be deleted manually`);
+  const blocked = due.filter(isMemberPodBlocked);
   // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
-  const first = held.find(({ kind }) => kind !== "learner");
+  const first = blocked.find(({ kind }) => kind !== "learner");
   if (first) return wait(first.target?.blockedBy ?? "");
-  const old = due.filter((instance) => !held.includes(instance));
-  return old.length > 0
-    ? decideNext(old, restarts, input)
-    : { do: "pause", waitsFor: held[0]?.target?.blockedBy ?? "" };
+  const candidates = due.filter((instance) => !blocked.includes(instance));
+  return candidates.length > 0
+    ? decideNext(candidates, restarts, input)
+    : { do: "pause", waitsFor: blocked[0]?.target?.blockedBy ?? "" };
 }
 
 /** `candidates` holds at least one instance that may be restarted. */
-function decideNext(old: readonly ObservedInstance[], restarts: Restarts, input: RolloutInput): Step {
+function decideNext(
+  candidates: readonly ObservedInstance[],
+  restarts: RollingRestartPlan,
+  input: RolloutInput,
+): RolloutStep {
   const { outdated, steps } = restarts;
   const { members, busy, settling, exchange } = input;
-  const staysFor = (instance: ObservedInstance) => neededFor(instance, members, exchange);
+  const findRestartBlocker = (instance: ObservedInstance) =>
+    findPodDeletionBlocker(instance, members, exchange);
   if (settling !== undefined) return wait(settling);
-  const unsettled = old.find(({ target }) => target?.settled !== true);
+  const unsettled = candidates.find(({ target }) => target?.settled !== true);
   if (unsettled) return wait(`Kubernetes to observe the new pod template of ${unsettled.name}`);
   // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
-  const stuck = old.find(
+  const stuck = candidates.find(
     (one) =>
-      one.pod?.trouble && !one.pod.terminating && one.member === undefined && staysFor(one) === undefined,
+      one.pod?.trouble &&
+      !one.pod.terminating &&
+      one.member === undefined &&
+      findRestartBlocker(one) === undefined,
   );
   if (stuck) return restart(stuck);
   if (busy !== undefined) return wait(busy);
-  const commanded = commandedNow(old, restarts, members);
-  if (commanded)
-    return commanded.do === "restart" ? restart(commanded.instance) : handOver(commanded.instance);
-  const { broken, waitsFor: unfit } = illnessOf(old, members);
+  const requested = findImmediateRestart(candidates, restarts, members);
+  if (requested)
+    return requested.do === "restart" ? restart(requested.instance) : handOver(requested.instance);
+  const { broken, waitsFor: unready } = assessHealth(candidates, members);
   if (broken) return restart(broken);
-  if (unfit !== undefined) return wait(unfit);
-  const next = steps.find(({ instance }) => old.includes(instance));
+  if (unready !== undefined) return wait(unready);
+  const next = steps.find(({ instance }) => candidates.includes(instance));
   if (!next || !members.leader) return wait("a primary");
-  const held = holdOf(next, { members, outdated }, input.pace ?? AT_ONCE);
-  if (held) return { do: "wait", ...held };
+  const blocked = findRolloutDelay(next, { members, outdated }, input.pace ?? NO_ROLLOUT_PACING);
+  if (blocked) return { do: "wait", ...blocked };
   return next.do === "switchover" ? handOver(next.instance) : restart(next.instance);
 
-  function restart(instance: ObservedInstance): Step {
-    const waitsFor = staysFor(instance);
+  function restart(instance: ObservedInstance): RolloutStep {
+    const waitsFor = findRestartBlocker(instance);
     if (waitsFor !== undefined) return wait(waitsFor);
     return { do: "restart", instance, why: outdated.get(instance) ?? "" };
   }
-  function handOver(from: ObservedInstance): Step {
+  function handOver(from: ObservedInstance): RolloutStep {
     return { do: "handOver", from, why: outdated.get(from) ?? "" };
   }
 }
 
 /** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
-function illnessOf(
-  old: readonly ObservedInstance[],
-  members: Members,
+function assessHealth(
+  candidates: readonly ObservedInstance[],
+  members: ClusterMembers,
 ): { readonly broken?: ObservedInstance; readonly waitsFor?: string } {
-  const broken = old.find(isBroken);
-  const unfit = members.all.filter(isAwaited).flatMap((instance) => {
+  const broken = candidates.find(isBroken);
+  const unready = members.all.filter(shouldWaitForMember).flatMap((instance) => {
     if (instance === broken) return [];
-    const why = members.lacks(instance) ?? (old.includes(instance) ? undefined : troubleBeside(instance));
-    return why === undefined ? [] : [`${instance.name} to become ready (${why}${remedyOf(instance)})`];
+    const why =
+      members.findHealthProblem(instance) ??
+      (candidates.includes(instance) ? undefined : describeSidecarProblem(instance));
+    return why === undefined ? [] : [`${instance.name} to become ready (${why}${suggestRebuild(instance)})`];
   });
   // The broken instance's agent still votes. While another member is down, the primary may depend on that
   // vote.
-  if (broken && (unfit.length === 0 || !members.leader || members.mayLose(broken))) return { broken };
-  return unfit.length > 0 ? { waitsFor: unfit.join(" and ") } : {};
+  if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
+    return { broken };
+  return unready.length > 0 ? { waitsFor: unready.join(" and ") } : {};
 }
 
 /**
  * A sidecar that fails in an updated pod would also fail in the others, so it halts the rollout. Outdated
  * pods are not checked, because their restart may fix the sidecar.
  */
-const troubleBeside = ({ pod }: ObservedInstance): string | undefined =>
-  pod?.trouble && inTrouble(pod.trouble);
+const describeSidecarProblem = ({ pod }: ObservedInstance): string | undefined =>
+  pod?.trouble && formatPodProblem(pod.trouble);
 
 /** Matches MySQL's own error for a data directory that a newer series has opened. */
-const remedyOf = ({ name, member }: ObservedInstance): string =>
+const suggestRebuild = ({ name, member }: ObservedInstance): string =>
   /server downgrade/.test(member?.cause ?? "")
     ? `. To rebuild it, run: kubectl porpoise rebuild ${name}`
     : "";
@@ -123,5 +134,5 @@ const remedyOf = ({ name, member }: ObservedInstance): string =>
 const isBroken = ({ pod, member }: ObservedInstance): boolean =>
   pod?.terminating === false && member?.cause !== undefined && !member.ready && member.mysqld !== "running";
 
-const namesOf = (instances: readonly ObservedInstance[]): string =>
+const joinNames = (instances: readonly ObservedInstance[]): string =>
   instances.map(({ name }) => name).join(", ");

@@ -1,41 +1,41 @@
 /** Tests rolling restarts and agent updates through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 describe("rolling restart", () => {
-  const podNames = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
+  const podNames = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
   test("restarts the replicas one at a time, switches over, and restarts the former primary last", async () => {
-    await w.ready();
+    await w.createReadyCluster();
     w.kube.calls.length = 0;
-    w.change({ resources: { requests: { memory: "2Gi" } } });
-    w.serve(VOTERS);
+    w.applySpec({ resources: { requests: { memory: "2Gi" } } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     expect(podNames()).toEqual([]); // Kubernetes does not know the template yet.
     expect(w.cluster().status).toMatchObject({ phase: "Updating", rollout: { updated: 0, total: 3 } });
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
     expect(podNames()).toEqual(["shop-2-0"]);
     await w.run();
     expect(podNames()).toEqual(["shop-2-0"]); // The pod has not been re-created yet.
     expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-2 to become ready (pod does not exist yet)");
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0"]);
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
     expect(w.agents.asked).toEqual(["transfer shop-0"]);
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0"]);
-    w.serve(["shop-1", "shop-0", "shop-2"]);
+    w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
     await w.run();
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
     expect(w.cluster().status).toMatchObject({ phase: "Ready", rollout: { updated: 3, total: 3 } });
     expect(w.events("Restarted")).toHaveLength(3);
@@ -43,9 +43,9 @@ describe("rolling restart", () => {
   });
 
   test("sizes online options for the current pod's memory, not for the memory after the restart", async () => {
-    await w.ready();
-    w.change({ resources: { requests: { memory: "8Gi" } } });
-    w.serve(VOTERS);
+    await w.createReadyCluster();
+    w.applySpec({ resources: { requests: { memory: "8Gi" } } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     const last = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig);
     const pools = last.map((config) => config?.["innodb_buffer_pool_size"]);
@@ -53,18 +53,18 @@ describe("rolling restart", () => {
   });
 
   test("reports a rejected switchover and does not restart the primary", async () => {
-    await w.ready({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
-    w.change({ instances: 2 });
+    await w.createReadyCluster({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
+    w.applySpec({ instances: 2 });
     await w.run();
-    w.kubernetes();
-    w.serve(["shop-0", "shop-1"]);
+    w.syncStatefulSets();
+    w.simulateHealthyMembers(["shop-0", "shop-1"]);
     await w.run();
     w.agents.transferAnswer = { accepted: false, reason: "shop-1 lags by 4 s" };
     const pod = w.kube.find("Pod retail/shop-0-0")!;
     const annotations = { ...pod.metadata.annotations, "porpoise.dev/revision": "old" };
     w.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
-    w.kubernetes();
-    w.serve(["shop-0", "shop-1"]);
+    w.syncStatefulSets();
+    w.simulateHealthyMembers(["shop-0", "shop-1"]);
     for (const name of ["shop-0", "shop-1"]) {
       const one = w.kube.find(`Pod retail/${name}-0`)!;
       const config = { "porpoise.dev/config": JSON.stringify(w.cluster().status?.effective) };
@@ -79,11 +79,11 @@ describe("rolling restart", () => {
   });
 
   test("with onDelete, reports the pending restarts, restarts nothing and stays Ready", async () => {
-    await w.ready();
-    w.change({ image: "other", update: { strategy: "onDelete" } });
-    w.serve(VOTERS);
+    await w.createReadyCluster();
+    w.applySpec({ image: "other", update: { strategy: "onDelete" } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
     expect(podNames()).toEqual([]);
     expect(w.cluster().status?.phase).toBe("Ready");
@@ -99,11 +99,11 @@ test.each([
   ],
   ["by default, a Porpoise upgrade does not update running agents", undefined, []],
 ])("%s", async (_, agent, asked) => {
-  await w.ready(agent === undefined ? {} : { update: { agent } });
+  await w.createReadyCluster(agent === undefined ? {} : { update: { agent } });
   const bundle = { code: Buffer.from("agent"), sha256: "new" };
   w.ports = { ...w.ports, bundle };
   const runsOld = (...names: string[]) =>
-    VOTERS.forEach((name) => {
+    SAMPLE_VOTER_NAMES.forEach((name) => {
       const sha256 = names.includes(name) ? "old" : "new";
       w.agents.members.set(name, { ...w.agents.members.get(name)!, bundle: { sha256 } });
     });

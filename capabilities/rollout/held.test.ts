@@ -3,47 +3,47 @@
  * object are unaffected.
  */
 import { beforeEach, expect, test } from "vitest";
-import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
+import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
-const restarted = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
+const restarted = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
 const waitsFor = () => w.cluster().status?.rollout?.waitingFor;
 
 const resources = { requests: { memory: "2Gi" } };
 
 /** Replaces a Service with an unmanaged one and changes the spec. By default, every pod gets more memory. */
-async function changedBeside(
+async function changeSpecWithConflict(
   service: string,
   { before = {}, change = { resources } }: { before?: object; change?: object } = {},
 ): Promise<void> {
   const readReplicas = [{ name: "eu" }];
-  await w.ready({ readReplicas, ...before });
+  await w.createReadyCluster({ readReplicas, ...before });
   const metadata = { name: service, namespace: "retail", uid: "foreign", labels: { app: "web" } };
   w.kube.put({ apiVersion: "v1", kind: "Service", metadata });
   w.nowMs += 30_000;
-  w.change({ readReplicas, ...change });
-  w.serve(VOTERS);
+  w.applySpec({ readReplicas, ...change });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
 }
 
 test("a conflict on a pool's Service blocks the restart of the pool but not of the voters", async () => {
-  await changedBeside("shop-eu");
+  await changeSpecWithConflict("shop-eu");
   for (const pod of ["shop-2-0", "shop-1-0"]) {
     await w.run();
     expect(restarted().at(-1)).toBe(pod);
-    w.kubernetes();
+    w.syncStatefulSets();
   }
   await w.run();
   expect(w.agents.asked).toEqual(["transfer shop-0"]);
-  w.serve(["shop-1", "shop-0", "shop-2"]);
+  w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
   await w.run();
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
   expect(waitsFor()).toBe(
@@ -52,7 +52,7 @@ test("a conflict on a pool's Service blocks the restart of the pool but not of t
 });
 
 test("a pool that has no pod because of a Service conflict does not block the voters", async () => {
-  await changedBeside("shop-eu");
+  await changeSpecWithConflict("shop-eu");
   w.kube.objects.delete("Pod retail/shop-eu-0-0");
   w.agents.members.delete("shop-eu-0");
   await w.run();
@@ -60,7 +60,7 @@ test("a pool that has no pod because of a Service conflict does not block the vo
 });
 
 test("a conflict on the primary Service blocks all restarts and is reported", async () => {
-  await changedBeside("shop-primary");
+  await changeSpecWithConflict("shop-primary");
   await w.run();
   expect(restarted()).toEqual([]);
   expect(waitsFor()).toBe(
@@ -69,17 +69,17 @@ test("a conflict on the primary Service blocks all restarts and is reported", as
 });
 
 test("a pool is restarted once the conflicting Service is deleted", async () => {
-  await changedBeside("shop-eu");
+  await changeSpecWithConflict("shop-eu");
   w.kube.objects.delete("Service retail/shop-eu");
   await w.run();
-  w.kubernetes();
+  w.syncStatefulSets();
   await w.run();
   expect(restarted()).toEqual(["shop-eu-0-0"]);
 });
 
 test("a blocked pool does not prevent agent updates", async () => {
   const update = { agent: "now" } as const;
-  await changedBeside("shop-eu", {
+  await changeSpecWithConflict("shop-eu", {
     before: { update },
     change: { update, readReplicas: [{ name: "eu", resources }] },
   });

@@ -4,13 +4,13 @@
  * MySQLOperation or kubectl is already approved, so only `settle` applies to it. Pure.
  */
 import { formatDuration } from "../../api/kinds/duration";
-import { unwritten } from "../cluster/cleanStop";
-import { isAwaited } from "../run/blocked";
+import { describeDirtyPageWait } from "../cluster/cleanStop";
+import { shouldWaitForMember } from "../run/blocked";
 import type { ObservedInstance } from "../cluster/instance";
-import type { Members } from "../cluster/members/members";
-import type { Restarts } from "../run/restarts";
+import type { ClusterMembers } from "../cluster/members/members";
+import type { RollingRestartPlan } from "../run/restarts";
 
-export interface Pace {
+export interface RolloutPacing {
   /** The number of instances to update before pausing. 0 disables the pause. */
   readonly canary: number;
   readonly settleMs: number;
@@ -25,36 +25,46 @@ export interface Pace {
   readonly now: number;
 }
 
-export const AT_ONCE: Pace = { canary: 0, settleMs: 0, primary: "switchover", now: 0 };
+export const NO_ROLLOUT_PACING: RolloutPacing = { canary: 0, settleMs: 0, primary: "switchover", now: 0 };
 
 /** Why the next step is delayed. `byPerson` means that only user action ends the delay. */
-export interface Held {
+export interface RolloutDelay {
   readonly waitsFor: string;
   readonly byPerson?: true;
   readonly isWindow?: true;
 }
 
-type Next = Restarts["steps"][number];
+type PlannedStep = RollingRestartPlan["steps"][number];
 
 /** Called when every member is ready. Returns undefined if the step may proceed. */
-export function holdOf(
-  next: Next,
-  { members, outdated }: { readonly members: Members; readonly outdated: Restarts["outdated"] },
-  pace: Pace,
-): Held | undefined {
+export function findRolloutDelay(
+  next: PlannedStep,
+  {
+    members,
+    outdated,
+  }: { readonly members: ClusterMembers; readonly outdated: RollingRestartPlan["outdated"] },
+  pace: RolloutPacing,
+): RolloutDelay | undefined {
   const { all } = members;
-  const dirty = next.do === "restart" ? unwritten(next.instance) : undefined;
+  const dirty = next.do === "restart" ? describeDirtyPageWait(next.instance) : undefined;
   if (dirty !== undefined) return { waitsFor: dirty };
-  const young = all.filter(isAwaited).find((one) => servedMs(one, pace.now) < pace.settleMs);
-  if (young)
-    return { waitsFor: `${young.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)` };
+  const unsettled = all
+    .filter(shouldWaitForMember)
+    .find((one) => measureReadyMs(one, pace.now) < pace.settleMs);
+  if (unsettled)
+    return {
+      waitsFor: `${unsettled.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)`,
+    };
   if (next.instance.target?.restart !== undefined) return undefined;
   if (pace.window !== undefined) return { waitsFor: pace.window, isWindow: true };
-  return trialOf(all, outdated, pace) ?? (pace.primary === "manual" ? turnOf(next, members) : undefined);
+  return (
+    findCanaryDelay(all, outdated, pace) ??
+    (pace.primary === "manual" ? findManualPrimaryDelay(next, members) : undefined)
+  );
 }
 
 /** Uses the pod's Ready condition. Returns 0 if its time is unknown. */
-function servedMs({ pod }: ObservedInstance, now: number): number {
+function measureReadyMs({ pod }: ObservedInstance, now: number): number {
   const since = Date.parse(pod?.readySince ?? "");
   return Number.isNaN(since) ? 0 : now - since;
 }
@@ -63,28 +73,31 @@ function servedMs({ pod }: ObservedInstance, now: number): number {
  * A canary is any up-to-date pod that was created since the change, including one replaced by a node drain. A
  * pod that is outdated again after a further change does not count.
  */
-function trialOf(
+function findCanaryDelay(
   all: readonly ObservedInstance[],
-  outdated: Restarts["outdated"],
-  { canary, since }: Pace,
-): Held | undefined {
+  outdated: RollingRestartPlan["outdated"],
+  { canary, since }: RolloutPacing,
+): RolloutDelay | undefined {
   if (canary === 0) return undefined;
   if (since === undefined) return { waitsFor: "the start of the rollout to be recorded" };
-  const tried = all.filter(
+  const canaries = all.filter(
     (one) => !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since),
   );
-  if (tried.length < canary) return undefined;
-  const names = tried.map(({ name }) => name).join(", ");
+  if (canaries.length < canary) return undefined;
+  const names = canaries.map(({ name }) => name).join(", ");
   const waitsFor = `approval of the canary update on ${names} (set update.canary to 0 to continue, or revert the change)`;
   return { waitsFor, byPerson: true };
 }
 
-export const manualTurn = (name: string): string =>
+export const describeManualSwitchoverWait = (name: string): string =>
   `a manual switchover from ${name} (update.primary is manual)`;
 
 /** A single instance cannot switch over, so the user has to delete its pod instead. */
-function turnOf({ do: act, instance: { name } }: Next, members: Members): Held | undefined {
-  if (act === "switchover") return { waitsFor: manualTurn(name), byPerson: true };
+function findManualPrimaryDelay(
+  { do: action, instance: { name } }: PlannedStep,
+  members: ClusterMembers,
+): RolloutDelay | undefined {
+  if (action === "switchover") return { waitsFor: describeManualSwitchoverWait(name), byPerson: true };
   if (members.leader?.name !== name) return undefined;
   return { waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`, byPerson: true };
 }

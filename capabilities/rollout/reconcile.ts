@@ -1,67 +1,85 @@
 /** Executes at most one step of a rolling restart or an agent update per reconciliation. */
-import { names } from "../../api/kinds/names";
-import type { Context } from "../run/context";
-import { pendingEffect } from "../run/pendingEffects";
-import { scaling } from "../run/status/scaling";
-import { decideRollout, type Step } from "./decide";
-import { restartsOf } from "../run/restarts";
-import { decideRenewal, type Renewal } from "./renewal";
-import { closedWindow } from "../cluster/closedWindow";
+import { resourceNames } from "../../api/kinds/names";
+import type { ReconcileContext } from "../run/context";
+import { describePendingDisruption } from "../run/pendingEffects";
+import { describeScalingWait } from "../run/status/scaling";
+import { decideRolloutStep, type RolloutStep } from "./decide";
+import { planRollingRestart } from "../run/restarts";
+import { decideAgentUpdateStep, type AgentUpdateStep } from "./renewal";
+import { describeMaintenanceWindowWait } from "../cluster/closedWindow";
 import type { ObservedInstance } from "../cluster/instance";
-import { addressOf } from "../../agentClient/agents";
-import type { Observed, Rollout } from "../run/observed";
+import { getAgentAddress } from "../../agentClient/agents";
+import type { ObservedClusterState, RolloutProgress } from "../run/observed";
 import { parseDurationMs } from "../../api/kinds/duration";
-import { errorText } from "../../api/kinds/errorText";
-import { rfc3339 } from "../../kube/time";
-import type { Pace } from "./pace";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { formatRfc3339 } from "../../kube/time";
+import type { RolloutPacing } from "./pace";
 
-type Taken = Pick<Rollout, "waitsFor" | "restarted" | "byPerson" | "isWindow"> & {
+type StepResult = Pick<RolloutProgress, "waitsFor" | "restarted" | "byPerson" | "isWindow"> & {
   readonly isPaused?: boolean;
 };
 
-export async function reconcileRollout(context: Context): Promise<Partial<Observed>> {
-  const outdated = [...restartsOf(context.members.all).outdated].map(([{ name }, why]) => ({ name, why }));
+export async function reconcileRollout(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
+  const outdated = [...planRollingRestart(context.members.all).outdated].map(([{ name }, why]) => ({
+    name,
+    why,
+  }));
   const byHand = context.cluster.spec.update.strategy === "onDelete";
-  const taken = await restartNext(context);
-  const renewed = taken === undefined || taken.isPaused ? ((await renewNext(context)) ?? taken) : taken;
-  const { waitsFor, restarted, byPerson, isWindow } = renewed ?? {};
-  const rests = { ...(byPerson && { byPerson }), ...(isWindow && { isWindow }) };
-  const since = outdated.length > 0 && { since: sinceOf(context.cluster) ?? rfc3339(context.now) };
-  return { rollout: { outdated, byHand, waitsFor, restarted, ...rests, ...since } };
+  const restartResult = await restartNext(context);
+  const result =
+    restartResult === undefined || restartResult.isPaused
+      ? ((await updateNextAgent(context)) ?? restartResult)
+      : restartResult;
+  const { waitsFor, restarted, byPerson, isWindow } = result ?? {};
+  const pauseFlags = { ...(byPerson && { byPerson }), ...(isWindow && { isWindow }) };
+  const since = outdated.length > 0 && {
+    since: getRolloutStart(context.cluster) ?? formatRfc3339(context.now),
+  };
+  return { rollout: { outdated, byHand, waitsFor, restarted, ...pauseFlags, ...since } };
 }
 
 /** Returns when the current change was first observed, according to the status. */
-const sinceOf = ({ status }: Context["cluster"]): string | undefined => status?.rollout?.since;
+const getRolloutStart = ({ status }: ReconcileContext["cluster"]): string | undefined =>
+  status?.rollout?.since;
 
-const without = ({ do: _, ...rest }: Extract<Step | Renewal, { readonly do: "wait" }>): Taken => rest;
+const toWaitResult = ({
+  do: _,
+  ...rest
+}: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
 
-function paceOf({ cluster, now }: Context): Pace {
+function readPacing({ cluster, now }: ReconcileContext): RolloutPacing {
   const { canary, settle, primary } = cluster.spec.update;
-  const since = sinceOf(cluster);
+  const since = getRolloutStart(cluster);
   const own = { canary, primary, settleMs: parseDurationMs(settle), now: now.getTime() };
-  const window = cluster.spec.maintenance?.restarts === "window" ? closedWindow(cluster, now) : undefined;
+  const window =
+    cluster.spec.maintenance?.restarts === "window" ? describeMaintenanceWindowWait(cluster, now) : undefined;
   return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
 }
 
 /** Returns undefined if no restart is pending. */
-async function restartNext(context: Context): Promise<Taken | undefined> {
+async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members, observed } = context;
   const { strategy } = cluster.spec.update;
   const { exchange } = observed;
-  const before = { busy: scaling(context), settling: pendingEffect(context) };
-  const step = decideRollout({ members, strategy, exchange, pace: paceOf(context), ...before });
+  const blockers = { busy: describeScalingWait(context), settling: describePendingDisruption(context) };
+  const step = decideRolloutStep({ members, strategy, exchange, pace: readPacing(context), ...blockers });
   switch (step.do) {
     case "nothing":
       return undefined;
     case "wait":
-      return without(step);
+      return toWaitResult(step);
     case "pause":
       return { waitsFor: step.waitsFor, isPaused: true };
     case "handOver":
-      return { waitsFor: await handOver(context, step.from) };
+      return { waitsFor: await requestSwitchover(context, step.from) };
     case "restart": {
       const { name, pod } = step.instance;
-      const ref = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: names.pod(name) };
+      const ref = {
+        apiVersion: "v1",
+        kind: "Pod",
+        namespace: context.namespace,
+        name: resourceNames.pod(name),
+      };
       // On SIGTERM, the agent transfers leadership if it has it, and then stops mysqld.
       await context.kube.delete(ref, pod?.uid);
       return { restarted: { name, why: step.why } };
@@ -70,38 +88,38 @@ async function restartNext(context: Context): Promise<Taken | undefined> {
 }
 
 /** Returns what the rollout waits for next. */
-async function handOver(context: Context, from: ObservedInstance): Promise<string> {
+async function requestSwitchover(context: ReconcileContext, from: ObservedInstance): Promise<string> {
   const { credentials } = context.observed;
-  const address = addressOf(context, from);
+  const address = getAgentAddress(context, from);
   if (!credentials || !address) return `${from.name} to respond`;
   const reason = "rolling restart";
   const answer = await context.agents
     .transfer(address, credentials, { reason, spare: true })
-    .catch(errorText);
+    .catch(getErrorMessage);
   if (typeof answer === "string") return `${from.name} to switch over: ${answer}`;
   return answer.accepted ? `${from.name} to switch over` : `${from.name} to switch over: ${answer.reason}`;
 }
 
-const isRenewalDue = ({ cluster, observed, now }: Context): boolean =>
+const isAgentUpdateDue = ({ cluster, observed, now }: ReconcileContext): boolean =>
   observed.needsCurrentAgents ??
-  (cluster.spec.update.agent === "window" && closedWindow(cluster, now) === undefined);
+  (cluster.spec.update.agent === "window" && describeMaintenanceWindowWait(cluster, now) === undefined);
 
-async function renewNext(context: Context): Promise<Taken | undefined> {
+async function updateNextAgent(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
   const { credentials } = observed;
-  if (scaling(context) !== undefined || !bundle || !credentials) return undefined;
+  if (describeScalingWait(context) !== undefined || !bundle || !credentials) return undefined;
   const { primary } = cluster.spec.update;
-  const policy = isRenewalDue(context) ? "now" : cluster.spec.update.agent;
+  const policy = isAgentUpdateDue(context) ? "now" : cluster.spec.update.agent;
   const now = context.now.getTime();
   const own = { members, sha256: bundle.sha256, policy, primary, sent: bundleSentAtByPod, now };
-  const step = decideRenewal({ ...own, settling: pendingEffect(context) });
+  const step = decideAgentUpdateStep({ ...own, settling: describePendingDisruption(context) });
   if (step.do === "nothing") return undefined;
-  if (step.do === "wait") return without(step);
+  if (step.do === "wait") return toWaitResult(step);
   const { name, pod } = step.instance;
-  const address = addressOf(context, step.instance);
+  const address = getAgentAddress(context, step.instance);
   if (!address) return undefined;
   bundleSentAtByPod.set(pod?.uid ?? "", now);
-  const answer = await context.agents.renew(address, credentials, bundle).catch(errorText);
+  const answer = await context.agents.upgradeAgent(address, credentials, bundle).catch(getErrorMessage);
   return {
     waitsFor:
       typeof answer === "string"

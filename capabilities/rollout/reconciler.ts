@@ -1,8 +1,8 @@
 /** Performs rolling restarts and agent updates, one step per reconciliation. */
 import type { Reconciler } from "../run/reconciler";
-import { DEGRADED_MS } from "../run/pace";
-import type { Observed } from "../run/observed";
-import type { Status } from "../run/status/facts";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import type { ObservedClusterState } from "../run/observed";
+import type { ClusterStatus } from "../run/status/facts";
 import { reconcileRollout } from "./reconcile";
 
 /** Runs late, when the state of the members and any membership change are known. */
@@ -13,7 +13,7 @@ export const rolloutReconciler: Reconciler = {
   ],
   only: "running",
   reconcile: reconcileRollout,
-  status: ({ observed }) => ({ rollout: progressOf(observed) }),
+  status: ({ observed }) => ({ rollout: buildRolloutStatus(observed) }),
   events({ observed }) {
     const { restarted } = observed.rollout ?? {};
     return restarted
@@ -23,12 +23,15 @@ export const rolloutReconciler: Reconciler = {
   comeAgainMs(after, observed) {
     const { waitsFor, byHand, byPerson, isWindow } = observed.rollout ?? {};
     const isRenewing = waitsFor !== undefined && !byHand && !byPerson && !isWindow;
-    return after.phase === "Ready" && isRenewing ? DEGRADED_MS : undefined;
+    return after.phase === "Ready" && isRenewing ? REQUEUE_DEGRADED_MS : undefined;
   },
 };
 
 /** Reports how many instances are up to date, and what the next restart or agent update is waiting for. */
-function progressOf({ instances = [], rollout: found }: Partial<Observed>): Status["rollout"] {
+function buildRolloutStatus({
+  instances = [],
+  rollout: found,
+}: Partial<ObservedClusterState>): ClusterStatus["rollout"] {
   const wanted = instances.filter((one) => one.wanted);
   const revision = wanted[0]?.target?.revision;
   if (revision === undefined || !found) return undefined;

@@ -4,34 +4,34 @@
  * write, a deletion or an agent action. Only volatile status values are written directly.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Intent } from "../../api/wire/intent";
-import { Applier } from "../../kube/apply";
-import type { Cache } from "../../kube/cache";
-import type { Agents } from "../../agentClient/agents";
-import type { KubeObject, Ref } from "../../kube/objects";
-import type { RunResult } from "./queue";
-import type { Ports } from "./ports";
-import { wrapKube } from "../../kube/wrap";
-import type { Meter } from "./runReconcilers";
-import { isRoutine } from "./status/damped";
-import type { Kube, Query } from "../../kube/port";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { KubeObjectApplier } from "../../kube/apply";
+import type { KubeObjectCache } from "../../kube/cache";
+import type { AgentClient } from "../../agentClient/agents";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
+import type { ReconcileResult } from "./queue";
+import type { ReconcileDependencies } from "./ports";
+import { overrideKubeMethods } from "../../kube/wrap";
+import type { ReconcileMetricsRecorder } from "./runReconcilers";
+import { isRoutineStatusUpdate } from "./status/damped";
+import type { KubeClient, KubeListQuery } from "../../kube/port";
 
 /** More work usually follows a write, so the cache is skipped for this long. */
-const BUSY_MS = 5_000;
+const CACHE_BYPASS_MS = 5_000;
 /** If the cache has not synced by then, reconciles use the API server. */
-const START_MS = 20_000;
+const CACHE_SYNC_TIMEOUT_MS = 20_000;
 
-type Run = (ports: Ports, key: string) => Promise<RunResult | undefined>;
+type ReconcileFunction = (ports: ReconcileDependencies, key: string) => Promise<ReconcileResult | undefined>;
 
-export class CachedRuns {
+export class CachedReconcileRunner {
   private readonly busyUntilMs = new Map<string, number>();
   private readonly started: Promise<boolean>;
 
   constructor(
-    private readonly cache: Cache,
-    private readonly reconcile: Run,
+    private readonly cache: KubeObjectCache,
+    private readonly reconcile: ReconcileFunction,
   ) {
-    this.started = cache.whenSynced(START_MS);
+    this.started = cache.whenSynced(CACHE_SYNC_TIMEOUT_MS);
   }
 
   /**
@@ -43,26 +43,26 @@ export class CachedRuns {
       const { name, namespace, resourceVersion } = metadata;
       const known = this.cache.get({ apiVersion, kind, name, namespace });
       if (known?.metadata.resourceVersion === resourceVersion) continue;
-      this.busyUntilMs.set(`${namespace ?? ""}/${name}`, nowMs + BUSY_MS);
+      this.busyUntilMs.set(`${namespace ?? ""}/${name}`, nowMs + CACHE_BYPASS_MS);
     }
   }
 
   /** Reconciles one cluster, from the cache if possible. */
-  async run(ports: Ports, key: string): Promise<RunResult | undefined> {
+  async run(ports: ReconcileDependencies, key: string): Promise<ReconcileResult | undefined> {
     await this.started;
     const nowMs = ports.now().getTime();
     const [namespace] = key.split("/");
     if (this.cache.syncedIn(namespace) && nowMs >= (this.busyUntilMs.get(key) ?? 0)) {
-      const look = new ReadOnlyRun(ports, this.cache);
-      const outcome = await settle(this.reconcile(look.ports, key));
-      if (!look.mustWrite) {
+      const attempt = new ReadOnlyReconcile(ports, this.cache);
+      const outcome = await settle(this.reconcile(attempt.ports, key));
+      if (!attempt.mustWrite) {
         this.busyUntilMs.delete(key);
-        look.publish();
+        attempt.flushMetrics();
         return outcome();
       }
     }
-    this.busyUntilMs.set(key, nowMs + BUSY_MS);
-    return this.reconcile({ ...ports, kube: remembering(ports.kube, this.cache) }, key);
+    this.busyUntilMs.set(key, nowMs + CACHE_BYPASS_MS);
+    return this.reconcile({ ...ports, kube: withCacheUpdates(ports.kube, this.cache) }, key);
   }
 }
 
@@ -79,16 +79,17 @@ async function settle<T>(work: Promise<T>): Promise<() => T> {
 }
 
 /** Wraps the client so that its responses update the cache. */
-function remembering(kube: Kube, cache: Cache): Kube {
+function withCacheUpdates(kube: KubeClient, cache: KubeObjectCache): KubeClient {
   const noted = <T extends KubeObject | undefined>(object: T): T => {
     cache.remember(object);
     return object;
   };
-  return wrapKube(kube, {
+  return overrideKubeMethods(kube, {
     apply: async (object) => noted(await kube.apply(object)),
-    get: async <T extends KubeObject>(ref: Ref) => noted(await kube.get<T>(ref)),
-    list: async <T extends KubeObject>(query: Query) => (await kube.list<T>(query)).map(noted),
-    patch: async <T extends KubeObject>(ref: Ref, change: object) => noted(await kube.patch<T>(ref, change)),
+    get: async <T extends KubeObject>(ref: KubeObjectRef) => noted(await kube.get<T>(ref)),
+    list: async <T extends KubeObject>(query: KubeListQuery) => (await kube.list<T>(query)).map(noted),
+    patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>
+      noted(await kube.patch<T>(ref, change)),
   });
 }
 
@@ -100,22 +101,22 @@ class WriteRefused extends Error {
 }
 
 /** Provides the read-only dependencies for one cached reconcile. */
-export class ReadOnlyRun {
+export class ReadOnlyReconcile {
   /** A write was attempted, so the result of this reconcile must be discarded. */
   mustWrite = false;
-  readonly ports: Ports;
-  private readonly said: (() => void)[] = [];
+  readonly ports: ReconcileDependencies;
+  private readonly pendingMetrics: (() => void)[] = [];
 
   constructor(
-    private readonly real: Ports,
-    private readonly cache: Cache,
+    private readonly real: ReconcileDependencies,
+    private readonly cache: KubeObjectCache,
   ) {
     const kube = this.kube();
     this.ports = {
       ...real,
       kube,
       agents: this.agents(),
-      applier: new Applier(
+      applier: new KubeObjectApplier(
         kube,
         () => real.now().getTime(),
         (ref) => cache.get(ref) ?? undefined,
@@ -126,8 +127,8 @@ export class ReadOnlyRun {
     };
   }
 
-  publish(): void {
-    this.said.forEach((say) => say());
+  flushMetrics(): void {
+    this.pendingMetrics.forEach((record) => record());
   }
 
   private refuse(what: string): never {
@@ -135,29 +136,29 @@ export class ReadOnlyRun {
     throw new WriteRefused(what);
   }
 
-  private kube(): Kube {
+  private kube(): KubeClient {
     const refuse = async (what: string): Promise<never> => this.refuse(what);
-    const real = remembering(this.real.kube, this.cache);
-    const reads: Pick<Kube, "get" | "list"> = {
-      get: async <T extends KubeObject>(ref: Ref) => {
+    const real = withCacheUpdates(this.real.kube, this.cache);
+    const reads: Pick<KubeClient, "get" | "list"> = {
+      get: async <T extends KubeObject>(ref: KubeObjectRef) => {
         const known = this.cache.get(ref);
         return known === undefined ? real.get<T>(ref) : ((known ?? undefined) as T | undefined);
       },
-      list: async <T extends KubeObject>(query: Query) => {
+      list: async <T extends KubeObject>(query: KubeListQuery) => {
         const known = this.cache.list(query);
         return known === undefined ? real.list<T>(query) : ([...known] as T[]);
       },
     };
-    const told: Pick<Kube, "patchStatus"> = {
+    const statusWrites: Pick<KubeClient, "patchStatus"> = {
       patchStatus: async (ref, status, read) => {
-        if (isMoment(status)) return real.patchStatus(ref, status, read);
-        const version = this.versionForFigures(ref, status);
+        if (isRecoveryWindowUpdate(status)) return real.patchStatus(ref, status, read);
+        const version = this.getVersionForVolatileUpdate(ref, status);
         if (version === undefined) return refuse("patchStatus");
         return real.patchStatus(ref, status, version).catch(() => refuse("patchStatus"));
       },
     };
     // Only these methods are safe with stale data. All others, including future ones, are rejected.
-    return new Proxy({ ...reads, ...told } as Kube, {
+    return new Proxy({ ...reads, ...statusWrites } as KubeClient, {
       get: (known, name) => Reflect.get(known, name) ?? (() => refuse(String(name))),
     });
   }
@@ -166,15 +167,15 @@ export class ReadOnlyRun {
    * Returns the cached resourceVersion if only volatile values change. They come fresh from the agents, and
    * the version ensures that the rest of the status still matches the cache.
    */
-  private versionForFigures(ref: Ref, change: object): string | undefined {
+  private getVersionForVolatileUpdate(ref: KubeObjectRef, change: object): string | undefined {
     const { status, metadata } = (this.cache.get(ref) ?? {}) as Partial<MySQLCluster>;
     const moment = { now: this.real.now(), uid: metadata?.uid };
-    return status && isRoutine(status, { ...status, ...change }, moment)
+    return status && isRoutineStatusUpdate(status, { ...status, ...change }, moment)
       ? metadata?.resourceVersion
       : undefined;
   }
 
-  private agents(): Agents {
+  private agents(): AgentClient {
     const { agents } = this.real;
     const refuse = async (what: string): Promise<never> => this.refuse(what);
     // Only reading the status and sending an intent are allowed. Intents are monotonic, because an agent
@@ -183,18 +184,18 @@ export class ReadOnlyRun {
       get: (target, name) => {
         if (name === "status") return target.status.bind(target);
         if (name !== "putIntent") return () => refuse(`call ${String(name)} on an agent`);
-        return (...args: Parameters<Agents["putIntent"]>) => {
-          const intent: Intent = args[2];
+        return (...args: Parameters<AgentClient["putIntent"]>) => {
+          const intent: ClusterIntent = args[2];
           return intent.initialised ? target.putIntent(...args) : refuse("send an intent");
         };
       },
     });
   }
 
-  private meter(real: Meter): Meter {
+  private meter(real: ReconcileMetricsRecorder): ReconcileMetricsRecorder {
     return {
-      reconciler: (...of) => void this.said.push(() => real.reconciler(...of)),
-      agents: (...of) => void this.said.push(() => real.agents(...of)),
+      reconciler: (...of) => void this.pendingMetrics.push(() => real.reconciler(...of)),
+      agents: (...of) => void this.pendingMetrics.push(() => real.agents(...of)),
     };
   }
 }
@@ -203,7 +204,7 @@ export class ReadOnlyRun {
  * The end of the recovery window advances with every commit. A stale value is still true, so it is written
  * with one request instead of an uncached reconcile.
  */
-function isMoment(status: object): boolean {
+function isRecoveryWindowUpdate(status: object): boolean {
   const { backup, ...others } = status as { readonly backup?: object };
   const fields = Object.keys(backup ?? {});
   const isOnly = fields.every((field) => field === "restorableTo" || field === "archiveLag");

@@ -1,19 +1,19 @@
 /** Finds MySQLClusters for code that runs outside a cluster's reconcile. Keys are "namespace/name". */
-import { admits } from "../../api/kinds/allowedNamespaces";
+import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Cache } from "../../kube/cache";
-import { isRefusal } from "../../kube/errors";
+import type { KubeObjectCache } from "../../kube/cache";
+import { isForbiddenError } from "../../kube/errors";
 import type { KubeObject } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
+import type { KubeClient } from "../../kube/port";
 
-export type CacheReader = Pick<Cache, "get" | "list" | "syncedIn">;
+export type CacheReader = Pick<KubeObjectCache, "get" | "list" | "syncedIn">;
 
 const CLUSTER_TYPE = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND } as const;
 
 export class ClusterLookup {
   constructor(
-    private readonly kube: Kube,
+    private readonly kube: KubeClient,
     private readonly cache: CacheReader,
   ) {}
 
@@ -29,7 +29,7 @@ export class ClusterLookup {
   /** Returns true if the cluster is cached and accepts resources from the namespace. */
   readonly allowsNamespace = (key: string, namespace: string): boolean => {
     const cluster = this.getCached(key);
-    return cluster ? admits(cluster, namespace) : false;
+    return cluster ? allowsNamespace(cluster, namespace) : false;
   };
 
   /**
@@ -42,7 +42,7 @@ export class ClusterLookup {
     return this.kube
       .get<MySQLCluster & KubeObject>({ ...CLUSTER_TYPE, namespace, name })
       .catch((error: unknown) => {
-        if (isRefusal(error)) return undefined;
+        if (isForbiddenError(error)) return undefined;
         throw error;
       });
   };

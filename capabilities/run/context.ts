@@ -1,17 +1,17 @@
 /** The inputs that a reconciler receives for one reconcile of one cluster. */
-import type { AgentBundle, Agents } from "../../agentClient/agents";
-import type { Cluster } from "../cluster/cluster";
-import type { Members } from "../cluster/members/members";
-import type { Settings } from "../cluster/settings";
-import type { Applier } from "../../kube/apply";
-import type { Log } from "../../kube/log";
-import type { Metadata, Secret } from "../../kube/objects";
+import type { AgentBundle, AgentClient } from "../../agentClient/agents";
+import type { DefaultedCluster } from "../cluster/cluster";
+import type { ClusterMembers } from "../cluster/members/members";
+import type { ControllerSettings } from "../cluster/settings";
+import type { KubeObjectApplier } from "../../kube/apply";
+import type { ControllerLogger } from "../../kube/log";
+import type { KubernetesMetadata, Secret } from "../../kube/objects";
 import type { DisruptionGuard } from "./disruption";
-import type { Observed } from "./observed";
-import type { Kube } from "../../kube/port";
+import type { ObservedClusterState } from "./observed";
+import type { KubeClient } from "../../kube/port";
 
-export interface Context {
-  readonly cluster: Cluster;
+export interface ReconcileContext {
+  readonly cluster: DefaultedCluster;
   readonly name: string;
   readonly namespace: string;
   /** Stored in an annotation before anything is sent to an agent. */
@@ -21,12 +21,12 @@ export interface Context {
   /** The IDs that the cluster had before recoveries from quorum loss, oldest first. */
   readonly formerClusterIds: readonly string[];
   readonly now: Date;
-  readonly settings: Settings;
+  readonly settings: ControllerSettings;
   /** The cluster's Secrets by name, as read at the start of the reconcile. */
   readonly secrets: ReadonlyMap<string, Secret>;
-  readonly kube: Kube;
-  readonly applier: Applier;
-  readonly agents: Agents;
+  readonly kube: KubeClient;
+  readonly applier: KubeObjectApplier;
+  readonly agents: AgentClient;
   /**
    * After a disruption the observations are stale, and further disruptions must wait for the next reconcile.
    */
@@ -40,21 +40,26 @@ export interface Context {
   readonly bundle?: AgentBundle;
   /** When the bundle was sent to each pod UID, in Unix ms. */
   readonly bundleSentAtByPod: Map<string, number>;
-  readonly log?: Log;
+  readonly log?: ControllerLogger;
   /** The observations of earlier reconcilers. */
-  readonly observed: Partial<Observed>;
+  readonly observed: Partial<ObservedClusterState>;
   /** Derived from `observed.instances`, and empty until those have been observed. */
-  readonly members: Members;
+  readonly members: ClusterMembers;
 }
 
 /** The owner, name, namespace and DNS domain that a builder needs for a cluster's objects. */
-export interface ClusterPlace {
-  readonly cluster: { readonly metadata: Metadata };
+export interface ClusterLocation {
+  readonly cluster: { readonly metadata: KubernetesMetadata };
   readonly name: string;
   readonly namespace: string;
   readonly clusterDomain: string;
 }
 
-export function placeOf({ cluster, name, namespace, settings }: Context): ClusterPlace {
+export function getClusterLocation({
+  cluster,
+  name,
+  namespace,
+  settings,
+}: ReconcileContext): ClusterLocation {
   return { cluster, name, namespace, clusterDomain: settings.clusterDomain };
 }

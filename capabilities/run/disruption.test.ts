@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { FakeAgents, FakeKube } from "../../testkit/controller/fakes";
-import { guardedPorts, DisruptionGuard, SecondDisruption } from "./disruption";
+import { withDisruptionGuard, DisruptionGuard, SecondDisruptionError } from "./disruption";
 import { KubeError } from "../../kube/port";
 
 const at = { namespace: "retail" };
@@ -17,9 +17,9 @@ const address = (name: string) => ({ ip: "10.0.0.1", host: `${name}-0.shop-insta
 const credentials = { certificate: "c", key: "k", authority: "a" };
 const bundle = { code: Buffer.from("agent"), sha256: "new" };
 
-type Ports = ReturnType<typeof guardedPorts>;
+type Ports = ReturnType<typeof withDisruptionGuard>;
 
-const ACTS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> = {
+const DISRUPTIONS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> = {
   "the removal of shop-1": ({ kube }) => kube.delete(pod("shop-1")),
   "the removal of shop-2": ({ kube }) => kube.delete(claim("shop-2")),
   "the removal of shop-3": ({ kube }) => kube.delete(set("shop-3")),
@@ -27,7 +27,7 @@ const ACTS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> = {
   "the change of spec.stopped": ({ kube }) => kube.patch(cluster, { spec: { stopped: true } }),
   "the switchover from shop-0": ({ agents }) =>
     agents.transfer(address("shop-0"), credentials, { reason: "test" }),
-  "the agent update on shop-2": ({ agents }) => agents.renew(address("shop-2"), credentials, bundle),
+  "the agent update on shop-2": ({ agents }) => agents.upgradeAgent(address("shop-2"), credentials, bundle),
 };
 
 interface World {
@@ -44,18 +44,18 @@ function world(): World {
   return {
     turn,
     kube,
-    ports: guardedPorts({ kube, agents }, turn),
+    ports: withDisruptionGuard({ kube, agents }, turn),
     done: () => [...kube.calls, ...agents.asked],
   };
 }
 
-test.each(Object.keys(ACTS))("rejects every other disruption after %s", async (act) => {
+test.each(Object.keys(DISRUPTIONS))("rejects every other disruption after %s", async (act) => {
   const { turn, ports, done } = world();
-  await ACTS[act](ports);
+  await DISRUPTIONS[act](ports);
   expect(turn.taken).toBe(act);
   const before = done();
-  for (const other of Object.keys(ACTS).filter((one) => one !== act))
-    await expect(ACTS[other](ports), other).rejects.toThrow(SecondDisruption);
+  for (const other of Object.keys(DISRUPTIONS).filter((one) => one !== act))
+    await expect(DISRUPTIONS[other](ports), other).rejects.toThrow(SecondDisruptionError);
   expect(done()).toEqual(before);
 });
 
@@ -72,7 +72,7 @@ test("allows another disruption after the API server has rejected the first", as
   await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
   expect(turn.taken).toBeUndefined();
   await ports.agents.transfer(address("shop-0"), credentials, { reason: "test" });
-  await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow(SecondDisruption);
+  await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow(SecondDisruptionError);
 });
 
 test("still counts a volume deletion when the pod's deletion is rejected", async () => {

@@ -7,14 +7,14 @@
  * `taken` first in order to report a wait instead of failing, but safety does not depend on that.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import type { Agents } from "../../agentClient/agents";
-import type { KubeObject, Ref } from "../../kube/objects";
-import { isUndone } from "../../kube/errors";
-import { withMethods, wrapKube } from "../../kube/wrap";
-import type { Kube } from "../../kube/port";
+import type { AgentClient } from "../../agentClient/agents";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
+import { isDefinitiveApiRejection } from "../../kube/errors";
+import { overrideMethods, overrideKubeMethods } from "../../kube/wrap";
+import type { KubeClient } from "../../kube/port";
 
 /** The rejected disruption was not performed. */
-export class SecondDisruption extends Error {
+export class SecondDisruptionError extends Error {
   constructor(
     readonly what: string,
     readonly taken: string,
@@ -43,58 +43,58 @@ export class DisruptionGuard {
    * effect. A definite rejection by the API server clears it, so that a permanently forbidden deletion does
    * not block all other work. Throws a SecondDisruptionError if another disruption has started.
    */
-  async during<T>(what: string, call: () => Promise<T>): Promise<T> {
-    if (this.first !== undefined && this.first !== what) throw new SecondDisruption(what, this.first);
+  async runDisruption<T>(what: string, call: () => Promise<T>): Promise<T> {
+    if (this.first !== undefined && this.first !== what) throw new SecondDisruptionError(what, this.first);
     const isFirst = this.first === undefined;
     this.first = what;
     try {
       return await call();
     } catch (error) {
-      if (isFirst && isUndone(error)) this.first = undefined;
+      if (isFirst && isDefinitiveApiRejection(error)) this.first = undefined;
       throw error;
     }
   }
 }
 
 /** Returns a `waitsFor` phrase if this reconcile has already started a disruption. */
-export function afterDisruption({ taken }: Pick<DisruptionGuard, "taken">): string | undefined {
+export function describeDisruptionWait({ taken }: Pick<DisruptionGuard, "taken">): string | undefined {
   return taken && `${taken} to complete`;
 }
 
 /** Derives the instance name from an object's name. */
-const INSTANCE: Readonly<Record<string, (name: string) => string>> = {
+const INSTANCE_NAME_BY_KIND: Readonly<Record<string, (name: string) => string>> = {
   StatefulSet: (name) => name,
   Pod: (name) => name.replace(/-0$/, ""),
   PersistentVolumeClaim: (name) => name.replace(/^data-(.*)-0$/, "$1"),
 };
 
 /** Wraps the clients so that they allow only one disruption. */
-export function guardedPorts(
-  { kube, agents }: { readonly kube: Kube; readonly agents: Agents },
+export function withDisruptionGuard(
+  { kube, agents }: { readonly kube: KubeClient; readonly agents: AgentClient },
   guard: DisruptionGuard,
-): { readonly kube: Kube; readonly agents: Agents } {
+): { readonly kube: KubeClient; readonly agents: AgentClient } {
   return { kube: guardedKube(kube, guard), agents: guardedAgents(agents, guard) };
 }
 
-function guardedKube(kube: Kube, guard: DisruptionGuard): Kube {
-  return wrapKube(kube, {
-    patch: async <T extends KubeObject>(ref: Ref, change: object) => {
-      const what = disruptionBy(ref, change);
+function guardedKube(kube: KubeClient, guard: DisruptionGuard): KubeClient {
+  return overrideKubeMethods(kube, {
+    patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) => {
+      const what = classifyPatch(ref, change);
       const call = () => kube.patch<T>(ref, change);
-      return what === undefined ? call() : guard.during(what, call);
+      return what === undefined ? call() : guard.runDisruption(what, call);
     },
     release: (ref, uid) =>
-      guard.during(`the recreation of ${ref.kind} ${ref.name}`, () => kube.release(ref, uid)),
+      guard.runDisruption(`the recreation of ${ref.kind} ${ref.name}`, () => kube.release(ref, uid)),
     delete: async (ref, uid) => {
-      const instance = INSTANCE[ref.kind]?.(ref.name);
+      const instance = INSTANCE_NAME_BY_KIND[ref.kind]?.(ref.name);
       const call = () => kube.delete(ref, uid);
       const isFree = instance === undefined || !guard.isInstance(instance);
-      return isFree ? call() : guard.during(removalOf(instance), call);
+      return isFree ? call() : guard.runDisruption(describeRemoval(instance), call);
     },
   });
 }
 
-interface Changed {
+interface DisruptiveFields {
   readonly replicas?: number;
   readonly stopped?: boolean;
   readonly config?: object;
@@ -102,22 +102,22 @@ interface Changed {
   readonly readReplicas?: readonly object[];
 }
 
-const removalOf = (instance: string): string => `the removal of ${instance}`;
+const describeRemoval = (instance: string): string => `the removal of ${instance}`;
 
-type Patch = Partial<KubeObject> & { readonly spec?: Changed };
+type Patch = Partial<KubeObject> & { readonly spec?: DisruptiveFields };
 
-function disruptionBy({ kind, name }: Ref, change: object): string | undefined {
-  if (kind === "StatefulSet") return byInstance(name, change);
-  return kind === "MySQLCluster" ? byCluster(change) : undefined;
+function classifyPatch({ kind, name }: KubeObjectRef, change: object): string | undefined {
+  if (kind === "StatefulSet") return classifyStatefulSetPatch(name, change);
+  return kind === "MySQLCluster" ? classifyClusterPatch(change) : undefined;
 }
 
 /** The pods of a stopping cluster shut down together, which counts as one disruption. */
-function byInstance(name: string, { metadata, spec }: Patch): string | undefined {
-  if (typeof metadata?.annotations?.[ANNOTATION.fillFrom] === "string") return removalOf(name);
+function classifyStatefulSetPatch(name: string, { metadata, spec }: Patch): string | undefined {
+  if (typeof metadata?.annotations?.[ANNOTATION.fillFrom] === "string") return describeRemoval(name);
   return spec?.replicas === 0 ? "the shutdown of pods" : undefined;
 }
 
-function byCluster({ metadata, spec }: Patch): string | undefined {
+function classifyClusterPatch({ metadata, spec }: Patch): string | undefined {
   const { stopped, config, version, readReplicas } = spec ?? {};
   // This reconcile still has the previous size, and could remove instances because of it.
   if (readReplicas !== undefined) return "the change of a pool's size";
@@ -127,10 +127,10 @@ function byCluster({ metadata, spec }: Patch): string | undefined {
   return config === undefined ? undefined : "the change of spec.config";
 }
 
-function guardedAgents(agents: Agents, guard: DisruptionGuard): Agents {
-  return withMethods(agents, {
+function guardedAgents(agents: AgentClient, guard: DisruptionGuard): AgentClient {
+  return overrideMethods(agents, {
     transfer: (address, credentials, wanted) =>
-      guard.during(`the switchover from ${instanceAt(address.host)}`, async () => {
+      guard.runDisruption(`the switchover from ${parseInstanceName(address.host)}`, async () => {
         const answer = await agents.transfer(address, credentials, wanted);
         guard.isHandingOver ||= answer.accepted;
         return answer;
@@ -138,18 +138,18 @@ function guardedAgents(agents: Agents, guard: DisruptionGuard): Agents {
     restore: (address, credentials, wanted) =>
       wanted.step === "discard"
         ? agents.restore(address, credentials, wanted)
-        : guard.during(`the data swap on ${instanceAt(address.host)}`, () =>
+        : guard.runDisruption(`the data swap on ${parseInstanceName(address.host)}`, () =>
             agents.restore(address, credentials, wanted),
           ),
     recover: (address, credentials, token) =>
-      guard.during(`the quorum recovery on ${instanceAt(address.host)}`, () =>
+      guard.runDisruption(`the quorum recovery on ${parseInstanceName(address.host)}`, () =>
         agents.recover(address, credentials, token),
       ),
-    renew: (address, credentials, bundle) =>
-      guard.during(`the agent update on ${instanceAt(address.host)}`, () =>
-        agents.renew(address, credentials, bundle),
+    upgradeAgent: (address, credentials, bundle) =>
+      guard.runDisruption(`the agent update on ${parseInstanceName(address.host)}`, () =>
+        agents.upgradeAgent(address, credentials, bundle),
       ),
   });
 }
 
-const instanceAt = (host: string): string => (host.split(".")[0] ?? "").replace(/-0$/, "");
+const parseInstanceName = (host: string): string => (host.split(".")[0] ?? "").replace(/-0$/, "");

@@ -1,27 +1,27 @@
 /** Tests how an arbitrary additional reconciler can affect a cluster. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { FakeAgents, FakeKube, sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { FakeAgents, FakeKube, buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 import { createTestReconcilers } from "../../testkit/controller/reconcilers";
 import { describeReconcilers } from "../rights";
-import { meteredKube } from "../../kube/metered";
-import { KubeError, type Kube } from "../../kube/port";
-import { redactedKube } from "../../kube/redacted";
-import { limitedTo } from "../../kube/scope";
-import { Secrecy } from "../../kube/log";
-import { clusterOf } from "../../kube/watchEvents";
+import { withKubeRequestMetrics } from "../../kube/metered";
+import { KubeError, type KubeClient } from "../../kube/port";
+import { withKubeSecretRedaction } from "../../kube/redacted";
+import { limitKubeToNamespaces } from "../../kube/scope";
+import { SecretRedactor } from "../../kube/log";
+import { getClusterKeyForObject } from "../../kube/watchEvents";
 import type { Reconciler } from "./reconciler";
-import { withForeign } from "./observed";
-import { DisruptionGuard, guardedPorts } from "./disruption";
+import { appendNameConflicts } from "./observed";
+import { DisruptionGuard, withDisruptionGuard } from "./disruption";
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 beforeEach(() => {
-  w = new PlayedCluster();
+  w = new ClusterTestHarness();
 });
 
 /** The reconciler runs first, where it could block the MySQL pods. */
-function withFeature(feature: Partial<Reconciler>): void {
-  const one: Reconciler = { name: "proxy", reconcile: () => Promise.resolve({}), ...feature };
+function prependReconciler(overrides: Partial<Reconciler>): void {
+  const one: Reconciler = { name: "proxy", reconcile: () => Promise.resolve({}), ...overrides };
   w.ports = { ...w.ports, reconcilers: [one, ...createTestReconcilers()] };
 }
 
@@ -40,28 +40,28 @@ describe("a failing reconciler", () => {
   const missingKind = () => Promise.reject(new KubeError(404, "apply ServiceMonitor", "no such kind"));
 
   test("fails the reconcile without blocking the pods", async () => {
-    withFeature({ reconcile: missingKind });
-    w.kube.put(sample());
+    prependReconciler({ reconcile: missingKind });
+    w.kube.put(buildSampleCluster());
     await expect(w.run()).rejects.toThrow("no such kind");
-    expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
+    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
   test("blocks all pods if it declares that they depend on it", async () => {
-    withFeature({ reconcile: missingKind, podsDependOnIt: true });
-    w.kube.put(sample());
+    prependReconciler({ reconcile: missingKind, podsDependOnIt: true });
+    w.kube.put(buildSampleCluster());
     await expect(w.run()).rejects.toThrow("no such kind");
-    expect(w.sets()).toEqual([]);
+    expect(w.listStatefulSetNames()).toEqual([]);
   });
 });
 
 describe("a name conflict in an additional reconciler", () => {
   const apply: Reconciler["reconcile"] = async (context) =>
-    withForeign(context, await context.applier.all([proxy("Deployment")]));
+    appendNameConflicts(context, await context.applier.applyAll([proxy("Deployment")]));
 
   test("is reported without blocking the pods", async () => {
-    withFeature({ reconcile: apply });
+    prependReconciler({ reconcile: apply });
     w.kube.put(foreignDeployment);
-    await w.ready();
+    await w.createReadyCluster();
     const { status, reason, message } = w.condition("Stalled");
     expect({ status, reason }).toEqual({ status: "True", reason: "NameTaken" });
     expect(message).toMatch(/^Deployment retail\/shop-proxy is not managed by Porpoise/);
@@ -79,7 +79,7 @@ describe("a deletion by an additional reconciler", () => {
 
   test("counts as a disruption only if the object belongs to an instance", async () => {
     const guard = new DisruptionGuard((name) => ["shop-0", "shop-1"].includes(name));
-    const { kube } = guardedPorts({ kube: new FakeKube(), agents: new FakeAgents() }, guard);
+    const { kube } = withDisruptionGuard({ kube: new FakeKube(), agents: new FakeAgents() }, guard);
     for (const ref of scratch) await kube.delete(ref);
     expect(guard.taken).toBeUndefined();
     await kube.delete({ apiVersion: "v1", kind: "Pod", name: "shop-1-0", ...at });
@@ -98,13 +98,13 @@ describe("a deletion by an additional reconciler", () => {
     };
     const all = createTestReconcilers();
     w.ports = { ...w.ports, reconcilers: [...all.slice(0, -2), last, ...all.slice(-2)] };
-    await w.ready();
-    w.change({ pod: { annotations: { a: "b" } } });
+    await w.createReadyCluster();
+    w.applySpec({ pod: { annotations: { a: "b" } } });
     await w.run();
-    w.kubernetes();
-    w.serve(["shop-0", "shop-1", "shop-2"]);
+    w.syncStatefulSets();
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
     await w.run();
-    expect(w.deleted("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+    expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
   });
 });
 
@@ -119,23 +119,25 @@ test.each([
 ])("an object that refers to %s cluster enqueues that cluster", (_, metadata, spec, expected) => {
   const labels = { "porpoise.dev/cluster": "shop" };
   for (const kind of ["MySQLUser", "MySQLOperation", "MySQLBackup"])
-    expect(clusterOf({ kind, metadata: { name: "one", ...metadata, labels }, spec })).toBe(expected);
+    expect(getClusterKeyForObject({ kind, metadata: { name: "one", ...metadata, labels }, spec })).toBe(
+      expected,
+    );
 });
 
 test("passes a new client method through every wrapper", async () => {
   class Later extends FakeKube {
     evict = (pod: string) => Promise.resolve(`evicted ${pod}`);
   }
-  const around = limitedTo(
-    redactedKube(
-      meteredKube(new Later(), () => undefined),
-      new Secrecy(),
+  const around = limitKubeToNamespaces(
+    withKubeSecretRedaction(
+      withKubeRequestMetrics(new Later(), () => undefined),
+      new SecretRedactor(),
     ),
     ["retail"],
     { refused: () => undefined, granted: () => undefined },
   );
-  const { kube } = guardedPorts({ kube: around, agents: new FakeAgents() }, new DisruptionGuard());
-  expect(await (kube as Kube & Later).evict("shop-0-0")).toBe("evicted shop-0-0");
+  const { kube } = withDisruptionGuard({ kube: around, agents: new FakeAgents() }, new DisruptionGuard());
+  expect(await (kube as KubeClient & Later).evict("shop-0-0")).toBe("evicted shop-0-0");
 });
 
 test("keeps the reconciler names that metrics and logs use", () => {

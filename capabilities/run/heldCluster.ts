@@ -4,50 +4,59 @@
  */
 import type { ConditionType } from "../../api/kinds/conditions";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { defaulted, type Cluster } from "../cluster/cluster";
-import { membersFrom } from "../cluster/members/members";
-import { isHeldBack } from "../cluster/protection";
-import { readSecrets } from "../cluster/secrets";
-import { tearDown } from "../cluster/teardown";
-import { errorText } from "../../api/kinds/errorText";
-import { refusalOf } from "../../kube/errors";
-import { refOf } from "../../kube/objects";
-import type { HeldCluster } from "./reconciler";
-import { DisruptionGuard, guardedPorts } from "./disruption";
-import type { Observed } from "./observed";
-import { BUSY_MS } from "./pace";
-import { keyOf, type Ports } from "./ports";
-import type { RunResult } from "./queue";
+import { toDefaultedCluster, type DefaultedCluster } from "../cluster/cluster";
+import { buildClusterMembers } from "../cluster/members/members";
+import { isDeletionDeferred } from "../cluster/protection";
+import { readClusterSecrets } from "../cluster/secrets";
+import { tearDownCluster } from "../cluster/teardown";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { findPersistentApiRejection } from "../../kube/errors";
+import { toObjectRef } from "../../kube/objects";
+import type { SuspendedCluster } from "./reconciler";
+import { DisruptionGuard, withDisruptionGuard } from "./disruption";
+import type { ObservedClusterState } from "./observed";
+import { REQUEUE_BUSY_MS } from "./pace";
+import { getQueueKey, type ReconcileDependencies } from "./ports";
+import type { ReconcileResult } from "./queue";
 import { runReconciler } from "./runReconcilers";
-import type { Blocker, Condition, Status } from "./status/facts";
-import { statusOf } from "./status/status";
-import { writeStatus } from "./writeStatus";
+import type { ReconcileBlocker, ClusterCondition, ClusterStatus } from "./status/facts";
+import { buildClusterStatus } from "./status/status";
+import { writeClusterStatus } from "./writeStatus";
 
-export async function missing(ports: Ports, key: string): Promise<RunResult | undefined> {
+export async function handleMissingCluster(
+  ports: ReconcileDependencies,
+  key: string,
+): Promise<ReconcileResult | undefined> {
   ports.meter?.agents(key, undefined);
   const name = key.split("/")[1] ?? "";
-  return hold(ports, { key, waitsFor: `cluster ${name}, which does not exist` });
+  return notifyPendingRequests(ports, { key, waitsFor: `cluster ${name}, which does not exist` });
 }
 
 /** Tears down the objects that the garbage collector does not delete. */
-export async function remove(ports: Ports, cluster: Cluster): Promise<RunResult | undefined> {
+export async function handleDeletedCluster(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
+): Promise<ReconcileResult | undefined> {
   const { kube, now } = ports;
-  await hold(ports, { key: keyOf(cluster), cluster });
-  const conditions = restated(ports, cluster, ["Stalled"]);
-  await kube.patchStatus(refOf(cluster), { phase: "Deleting", conditions });
-  const fresh = (await kube.get<MySQLCluster>(refOf(cluster))) ?? cluster;
-  const isDone = await tearDown(kube, defaulted(fresh), now());
-  return isDone ? undefined : { requeueAfterMs: BUSY_MS };
+  await notifyPendingRequests(ports, { key: getQueueKey(cluster), cluster });
+  const conditions = refreshConditions(ports, cluster, ["Stalled"]);
+  await kube.patchStatus(toObjectRef(cluster), { phase: "Deleting", conditions });
+  const fresh = (await kube.get<MySQLCluster>(toObjectRef(cluster))) ?? cluster;
+  const isDone = await tearDownCluster(kube, toDefaultedCluster(fresh), now());
+  return isDone ? undefined : { requeueAfterMs: REQUEUE_BUSY_MS };
 }
 
-export async function pause(ports: Ports, cluster: Cluster): Promise<RunResult | undefined> {
-  const status: Status = {
+export async function handlePausedCluster(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
+): Promise<ReconcileResult | undefined> {
+  const status: ClusterStatus = {
     ...cluster.status,
     phase: "Paused",
-    ...(isHeldBack(cluster) && { conditions: restated(ports, cluster, ["Stalled"]) }),
+    ...(isDeletionDeferred(cluster) && { conditions: refreshConditions(ports, cluster, ["Stalled"]) }),
     observedGeneration: cluster.metadata.generation,
   };
-  await writeStatus(ports, cluster, { status, observed: {} });
+  await writeClusterStatus(ports, cluster, { status, observed: {} });
   return leaveRunning(ports, cluster, `cluster ${cluster.metadata.name} to be unpaused`);
 }
 
@@ -55,46 +64,58 @@ export async function pause(ports: Ports, cluster: Cluster): Promise<RunResult |
  * Reports the validation error. The pods keep running and certificates are still renewed, so that a rule
  * added in a new release does not take a cluster down months later.
  */
-export async function refuse(
-  ports: Ports,
-  cluster: Cluster,
+export async function handleRejectedSpec(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
   refused: string,
-): Promise<RunResult | undefined> {
+): Promise<ReconcileResult | undefined> {
   const term = cluster.status?.term ?? 0;
-  const status: Status = {
+  const status: ClusterStatus = {
     ...cluster.status,
     phase: term >= 1 ? cluster.status?.phase : "Failed",
-    conditions: restated(ports, cluster, ["Ready", "Stalled"], { reason: "Refused", message: refused }),
+    conditions: refreshConditions(ports, cluster, ["Ready", "Stalled"], {
+      reason: "Refused",
+      message: refused,
+    }),
     observedGeneration: cluster.metadata.generation,
   };
-  await writeStatus(ports, cluster, { status, observed: {} });
+  await writeClusterStatus(ports, cluster, { status, observed: {} });
   return leaveRunning(ports, cluster, `the invalid spec of cluster ${cluster.metadata.name} to be corrected`);
 }
 
 async function leaveRunning(
-  ports: Ports,
-  cluster: Cluster,
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
   waitsFor: string,
-): Promise<RunResult | undefined> {
-  const result = await hold(ports, { key: keyOf(cluster), cluster, waitsFor });
-  const again = [result?.requeueAfterMs, await keepAlive(ports, cluster)].filter((ms) => ms !== undefined);
+): Promise<ReconcileResult | undefined> {
+  const result = await notifyPendingRequests(ports, { key: getQueueKey(cluster), cluster, waitsFor });
+  const again = [result?.requeueAfterMs, await runEssentialReconcilers(ports, cluster)].filter(
+    (ms) => ms !== undefined,
+  );
   return again.length === 0 ? undefined : { requeueAfterMs: Math.min(...again) };
 }
 
 /** Reports a rejection by the API server in Stalled, keeps the rest of the status, and throws the errors. */
-export async function blind(ports: Ports, cluster: Cluster, failed: readonly unknown[]): Promise<never> {
-  const refusal = refusalOf(failed);
-  const conditions = refusal && restated(ports, cluster, ["Stalled"], refusal);
-  const status: Status = { ...cluster.status, ...(conditions && { conditions }) };
-  if (conditions) await writeStatus(ports, cluster, { status, observed: {} });
-  throw new AggregateError(failed, failed.map(errorText).join("; "));
+export async function failUnobservedCluster(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
+  failed: readonly unknown[],
+): Promise<never> {
+  const refusal = findPersistentApiRejection(failed);
+  const conditions = refusal && refreshConditions(ports, cluster, ["Stalled"], refusal);
+  const status: ClusterStatus = { ...cluster.status, ...(conditions && { conditions }) };
+  if (conditions) await writeClusterStatus(ports, cluster, { status, observed: {} });
+  throw new AggregateError(failed, failed.map(getErrorMessage).join("; "));
 }
 
 /**
  * Lets each reconciler update its pending requests. Requeues while any remain, because they can be cancelled
  * or time out.
  */
-async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunResult | undefined> {
+async function notifyPendingRequests(
+  ports: ReconcileDependencies,
+  held: Omit<SuspendedCluster, "now">,
+): Promise<ReconcileResult | undefined> {
   const waits: number[] = [];
   for (const reconciler of ports.reconcilers) {
     const ms = await reconciler.hold?.({ ...held, now: ports.now() }, ports);
@@ -104,16 +125,16 @@ async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunRe
 }
 
 /** Rebuilds the given conditions without observing the instances, and keeps the others. */
-function restated(
-  { settings, now, reconcilers }: Ports,
-  cluster: Cluster,
+function refreshConditions(
+  { settings, now, reconcilers }: ReconcileDependencies,
+  cluster: DefaultedCluster,
   about: readonly ConditionType[],
-  blocker?: Blocker,
-): Condition[] {
+  blocker?: ReconcileBlocker,
+): ClusterCondition[] {
   const { clusterId = "", formerClusterIds = [], term = 0, conditions = [] } = cluster.status ?? {};
   const known = { clusterId, formerClusterIds, initialised: term >= 1, ...(blocker && { blocker }) };
-  const status = statusOf(reconcilers, cluster, { ...known, observed: {}, settings, now: now() });
-  const isAbout = ({ type }: Condition): boolean => about.some((one) => one === type);
+  const status = buildClusterStatus(reconcilers, cluster, { ...known, observed: {}, settings, now: now() });
+  const isAbout = ({ type }: ClusterCondition): boolean => about.some((one) => one === type);
   return [...(status.conditions ?? []).filter(isAbout), ...conditions.filter((one) => !isAbout(one))];
 }
 
@@ -121,13 +142,16 @@ function restated(
  * Runs the reconcilers that running members cannot do without, such as certificate renewal and volume
  * expansion. All of them run before any error is thrown. Returns the shortest requeue delay in ms.
  */
-async function keepAlive(ports: Ports, cluster: Cluster): Promise<number | undefined> {
+async function runEssentialReconcilers(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
+): Promise<number | undefined> {
   const { namespace, name } = cluster.metadata;
   const { clusterId = "", formerClusterIds = [], term = 0 } = cluster.status ?? {};
   if (term === 0) return undefined;
-  const secrets = await readSecrets(ports.kube, cluster);
+  const secrets = await readClusterSecrets(ports.kube, cluster);
   const disruption = new DisruptionGuard();
-  const own = { ...guardedPorts(ports, disruption), disruption, secrets, now: ports.now() };
+  const own = { ...withDisruptionGuard(ports, disruption), disruption, secrets, now: ports.now() };
   const context = {
     ...ports,
     ...own,
@@ -135,18 +159,18 @@ async function keepAlive(ports: Ports, cluster: Cluster): Promise<number | undef
     formerClusterIds,
     initialised: true,
     cluster,
-    members: membersFrom(cluster, []),
+    members: buildClusterMembers(cluster, []),
     name,
     namespace,
   };
-  let observed: Partial<Observed> = {};
+  let observed: Partial<ObservedClusterState> = {};
   const failed: unknown[] = [];
   const running = ports.reconcilers.filter(({ alsoWhileHeld }) => alsoWhileHeld);
   for (const reconciler of running) {
     const found = runReconciler(reconciler, { ...context, observed }, ports.meter);
     observed = { ...observed, ...(await found.catch((error: unknown) => void failed.push(error))) };
   }
-  if (failed.length > 0) throw new AggregateError(failed, failed.map(errorText).join("; "));
+  if (failed.length > 0) throw new AggregateError(failed, failed.map(getErrorMessage).join("; "));
   const waits = running.flatMap(
     (reconciler) => reconciler.comeAgainMs?.(cluster.status ?? {}, observed) ?? [],
   );

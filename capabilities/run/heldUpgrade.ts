@@ -1,35 +1,37 @@
 /** Keeps a cluster on its running series until the upgrade check has passed (ADR 46). Pure. */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { imageOf } from "../../api/mysql/images";
-import { optionInfo } from "../../api/mysql/options";
-import { successorOf } from "../../api/mysql/series";
-import { patchOf, seriesOf } from "../../api/mysql/versions";
-import type { Cluster } from "../cluster/cluster";
-import type { Settings } from "../cluster/settings";
+import { resolveComponentImage } from "../../api/mysql/images";
+import { findMysqlOptionInfo } from "../../api/mysql/options";
+import { findNextSeries } from "../../api/mysql/series";
+import { extractPatchVersion, getMysqlSeriesName } from "../../api/mysql/versions";
+import type { DefaultedCluster } from "../cluster/cluster";
+import type { ControllerSettings } from "../cluster/settings";
 
 /**
  * Returns the cluster and settings that this reconciliation works with. While an upgrade is held they name the
  * running series and image, so that pods, backup Jobs and my.cnf all keep matching the data.
  */
 export function holdUncheckedUpgrade(
-  cluster: Cluster,
-  settings: Settings,
-): { readonly cluster: Cluster; readonly settings: Settings } {
+  cluster: DefaultedCluster,
+  settings: ControllerSettings,
+): { readonly cluster: DefaultedCluster; readonly settings: ControllerSettings } {
   const { metadata, spec } = cluster;
   const { image, version, term = 0 } = cluster.status ?? {};
-  const running = seriesOf(patchOf(version) ?? "");
-  const wanted = seriesOf(spec.version);
+  const running = getMysqlSeriesName(extractPatchVersion(version) ?? "");
+  const wanted = getMysqlSeriesName(spec.version);
   const isUnchecked =
     term > 0 &&
-    successorOf(running) === wanted &&
+    findNextSeries(running) === wanted &&
     metadata.annotations?.[ANNOTATION.upgradeChecked] !== wanted;
   // The image is already in use if an earlier release began the rollout, and that must not be reversed.
-  if (!isUnchecked || image === undefined || image === imageOf("engine", spec, settings.images))
+  if (!isUnchecked || image === undefined || image === resolveComponentImage("engine", spec, settings.images))
     return { cluster, settings };
   const withoutNewOptions = <Value>(options: Readonly<Record<string, Value>> | undefined) =>
     options &&
     Object.fromEntries(
-      Object.entries(options).filter(([name]) => optionInfo(name, running) ?? !optionInfo(name, wanted)),
+      Object.entries(options).filter(
+        ([name]) => findMysqlOptionInfo(name, running) ?? !findMysqlOptionInfo(name, wanted),
+      ),
     );
   const held = {
     ...spec,

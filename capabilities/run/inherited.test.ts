@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 
 const inheritedMetadata = { labels: { team: "retail" }, annotations: { "cost/center": "4711" } };
 
 test("adds inherited metadata to every object and pod without overriding their own", async () => {
-  const w = new PlayedCluster();
-  await w.ready({ inheritedMetadata, pod: { labels: { team: "shop" } } });
+  const w = new ClusterTestHarness();
+  await w.createReadyCluster({ inheritedMetadata, pod: { labels: { team: "shop" } } });
   const others = ["MySQLCluster", "Event", "EndpointSlice", "Pod", "PersistentVolumeClaim"];
   const made = [...w.kube.objects.values()].filter(({ kind }) => !others.includes(kind));
   expect(made.length).toBeGreaterThan(12);

@@ -4,13 +4,16 @@
  */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
-import { withMethods, wrapKube } from "../../kube/wrap";
-import type { Ports } from "./ports";
+import { overrideMethods, overrideKubeMethods } from "../../kube/wrap";
+import type { ReconcileDependencies } from "./ports";
 
-type Inherited = NonNullable<MySQLClusterSpec["inheritedMetadata"]>;
+type InheritedMetadata = NonNullable<MySQLClusterSpec["inheritedMetadata"]>;
 
 /** The object's own values take precedence. Events are not part of the cluster and inherit nothing. */
-export function withInherited<T extends KubeObject>(object: T, { labels, annotations }: Inherited): T {
+export function addInheritedMetadata<T extends KubeObject>(
+  object: T,
+  { labels, annotations }: InheritedMetadata,
+): T {
   if (object.kind === "Event") return object;
   const { metadata } = object;
   return {
@@ -23,19 +26,22 @@ export function withInherited<T extends KubeObject>(object: T, { labels, annotat
   };
 }
 
-export function inheriting(ports: Ports, inherited: Inherited | undefined): Ports {
+export function wrapClientsWithInheritedMetadata(
+  ports: ReconcileDependencies,
+  inherited: InheritedMetadata | undefined,
+): ReconcileDependencies {
   if (inherited === undefined) return ports;
   const { kube, applier } = ports;
   return {
     ...ports,
-    kube: wrapKube(kube, {
-      create: (object) => kube.create(withInherited(object, inherited)),
-      apply: (object) => kube.apply(withInherited(object, inherited)),
+    kube: overrideKubeMethods(kube, {
+      create: (object) => kube.create(addInheritedMetadata(object, inherited)),
+      apply: (object) => kube.apply(addInheritedMetadata(object, inherited)),
     }),
-    applier: withMethods(applier, {
-      all: (objects, options) =>
-        applier.all(
-          objects.map((object) => withInherited(object, inherited)),
+    applier: overrideMethods(applier, {
+      applyAll: (objects, options) =>
+        applier.applyAll(
+          objects.map((object) => addInheritedMetadata(object, inherited)),
           options,
         ),
     }),

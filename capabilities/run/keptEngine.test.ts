@@ -1,23 +1,23 @@
 import { expect, test } from "vitest";
-import { FakeKube, sample } from "../../testkit/controller/fakes";
-import { readSettings } from "../cluster/settings";
-import { keepingEngine, noteEngine } from "./keptEngine";
-import type { Ports } from "./ports";
+import { FakeKube, buildSampleCluster } from "../../testkit/controller/fakes";
+import { readControllerSettings } from "../cluster/settings";
+import { withPinnedMysqlImage, pinMysqlImageRepository } from "./keptEngine";
+import type { ReconcileDependencies } from "./ports";
 
-const standard = readSettings({ PORPOISE_IMAGE: "ours" });
-const named = readSettings({ PORPOISE_IMAGE: "ours", PORPOISE_MYSQL_IMAGE: "corp/mysql" });
+const standard = readControllerSettings({ PORPOISE_IMAGE: "ours" });
+const named = readControllerSettings({ PORPOISE_IMAGE: "ours", PORPOISE_MYSQL_IMAGE: "corp/mysql" });
 const NOTE = "porpoise.dev/mysql-image";
 
 interface Case {
   /** The image of the existing StatefulSet. */
   readonly runs?: string;
   readonly settings?: typeof standard;
-  readonly spec?: Parameters<typeof sample>[0];
+  readonly spec?: Parameters<typeof buildSampleCluster>[0];
   readonly note?: string;
 }
 
 /** Returns the chosen repository and the annotation. */
-async function engineOf({ runs, settings = standard, spec = {}, note }: Case) {
+async function resolveRepository({ runs, settings = standard, spec = {}, note }: Case) {
   const kube = new FakeKube();
   const labels = { "porpoise.dev/cluster": "shop", "app.kubernetes.io/component": "instance" };
   const metadata = { name: "shop-0", namespace: "retail", labels };
@@ -29,10 +29,10 @@ async function engineOf({ runs, settings = standard, spec = {}, note }: Case) {
     spec: { template: { spec: { containers } } },
   };
   if (runs !== undefined) kube.put(set);
-  const cluster = sample(spec, note === undefined ? {} : { annotations: { [NOTE]: note } });
+  const cluster = buildSampleCluster(spec, note === undefined ? {} : { annotations: { [NOTE]: note } });
   kube.put(cluster);
-  const ports = await keepingEngine({ kube, settings } as unknown as Ports, cluster);
-  const noted = await noteEngine(ports, cluster);
+  const ports = await withPinnedMysqlImage({ kube, settings } as unknown as ReconcileDependencies, cluster);
+  const noted = await pinMysqlImageRepository(ports, cluster);
   return [ports.settings.images.engine, noted.metadata.annotations?.[NOTE]];
 }
 
@@ -64,4 +64,4 @@ test.each<[what: string, Case, engine: string, note: string | undefined]>([
     "corp/mysql",
     undefined,
   ],
-])("%s", async (_, given, engine, note) => expect(await engineOf(given)).toEqual([engine, note]));
+])("%s", async (_, given, engine, note) => expect(await resolveRepository(given)).toEqual([engine, note]));

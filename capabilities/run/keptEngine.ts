@@ -6,37 +6,50 @@
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { takenImage } from "../../api/mysql/catalog";
-import { keptEngine } from "../../api/mysql/images";
-import { refOf, type StatefulSet } from "../../kube/objects";
-import { defaulted, type Cluster } from "../cluster/cluster";
-import type { Ports } from "./ports";
+import { getCurrentAdoptedImage } from "../../api/mysql/catalog";
+import { readPinnedMysqlRepository } from "../../api/mysql/images";
+import { toObjectRef, type StatefulSet } from "../../kube/objects";
+import { toDefaultedCluster, type DefaultedCluster } from "../cluster/cluster";
+import type { ReconcileDependencies } from "./ports";
 
 /** Returns the dependencies with this cluster's MySQL image in their settings. */
-export async function keepingEngine(ports: Ports, cluster: Cluster): Promise<Ports> {
+export async function withPinnedMysqlImage(
+  ports: ReconcileDependencies,
+  cluster: DefaultedCluster,
+): Promise<ReconcileDependencies> {
   const { settings } = ports;
-  const taken = takenImage(cluster);
+  const taken = getCurrentAdoptedImage(cluster);
   if (!settings.keepsEngine && taken === undefined) return ports;
   const repository = settings.keepsEngine
-    ? (keptEngine(cluster) ?? (await engineOfPods(ports, cluster)) ?? settings.images.engine)
+    ? (readPinnedMysqlRepository(cluster) ??
+      (await inferRepository(ports, cluster)) ??
+      settings.images.engine)
     : settings.images.engine;
   const images = { ...settings.images, engine: taken ?? repository };
   return { ...ports, settings: { ...settings, engineRepository: repository, images } };
 }
 
 /** Takes the result of `withPinnedMysqlImage`, and returns the stored cluster. */
-export async function noteEngine({ kube, settings }: Ports, cluster: Cluster): Promise<Cluster> {
-  if (!settings.keepsEngine || keptEngine(cluster) !== undefined) return cluster;
+export async function pinMysqlImageRepository(
+  { kube, settings }: ReconcileDependencies,
+  cluster: DefaultedCluster,
+): Promise<DefaultedCluster> {
+  if (!settings.keepsEngine || readPinnedMysqlRepository(cluster) !== undefined) return cluster;
   const { engineRepository = settings.images.engine } = settings;
   const annotations = { [ANNOTATION.engine]: engineRepository };
-  return defaulted(await kube.patch<MySQLCluster>(refOf(cluster), { metadata: { annotations } }));
+  return toDefaultedCluster(
+    await kube.patch<MySQLCluster>(toObjectRef(cluster), { metadata: { annotations } }),
+  );
 }
 
 /**
  * For a cluster from an earlier release. Returns undefined if there are no StatefulSets or `spec.image` is
  * set.
  */
-async function engineOfPods({ kube }: Ports, { metadata, spec }: Cluster): Promise<string | undefined> {
+async function inferRepository(
+  { kube }: ReconcileDependencies,
+  { metadata, spec }: DefaultedCluster,
+): Promise<string | undefined> {
   if (spec.image !== undefined) return undefined;
   const { name, namespace } = metadata;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };

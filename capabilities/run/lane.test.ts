@@ -1,6 +1,6 @@
 /** A namespace with many clusters or unresponsive agents must not delay other namespaces. */
 import { expect, test } from "vitest";
-import { Lane } from "./lane";
+import { FairQueueLane } from "./lane";
 import { WorkQueue } from "./queue";
 
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
@@ -49,7 +49,7 @@ test("keeps a worker free for other namespaces", async () => {
 });
 
 test("finds the oldest key across namespaces", () => {
-  const lane = new Lane();
+  const lane = new FairQueueLane();
   expect(lane.oldestMs).toBeUndefined();
   lane.add("a/1", 7);
   lane.add("b/1", 5);

@@ -2,7 +2,7 @@
  * Holds waiting keys ("namespace/name"), in arrival order within a namespace and round-robin between
  * namespaces. A tenant with a thousand clusters delays others no more than a tenant with one.
  */
-export class Lane {
+export class FairQueueLane {
   /** The time at which each key was added, by namespace. */
   private readonly waiting = new Map<string, Map<string, number>>();
 
@@ -18,17 +18,17 @@ export class Lane {
 
   /** Returns when the key was added, or undefined if it is not waiting. */
   since(key: string): number | undefined {
-    return this.waiting.get(namespaceOf(key))?.get(key);
+    return this.waiting.get(getNamespaceFromKey(key))?.get(key);
   }
 
   add(key: string, sinceMs: number): void {
-    const namespace = namespaceOf(key);
+    const namespace = getNamespaceFromKey(key);
     const keys = this.waiting.get(namespace) ?? new Map<string, number>();
     this.waiting.set(namespace, keys.set(key, sinceMs));
   }
 
   delete(key: string): void {
-    const namespace = namespaceOf(key);
+    const namespace = getNamespaceFromKey(key);
     const keys = this.waiting.get(namespace);
     keys?.delete(key);
     if (keys?.size === 0) this.waiting.delete(namespace);
@@ -52,4 +52,4 @@ export class Lane {
   }
 }
 
-export const namespaceOf = (key: string): string => key.split("/")[0] ?? key;
+export const getNamespaceFromKey = (key: string): string => key.split("/")[0] ?? key;

@@ -1,19 +1,19 @@
 /** The controller's metrics (docs/monitoring.md), which the health server exposes. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { isBad, type Condition } from "../../api/kinds/conditions";
+import { isConditionAbnormal, type StatusCondition } from "../../api/kinds/conditions";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { ApiCall } from "../../kube/metered";
-import type { WatchAge } from "../../kube/watches";
-import type { NamespaceState } from "../../kube/refusedNamespaces";
-import type { Meter } from "./runReconcilers";
+import type { KubeRequestSample } from "../../kube/metered";
+import type { WatchHealthStatus } from "../../kube/watches";
+import type { NamespaceAccessState } from "../../kube/refusedNamespaces";
+import type { ReconcileMetricsRecorder } from "./runReconcilers";
 
 /** These functions are called on each scrape. */
-export interface Sources {
+export interface ControllerMetricSources {
   readonly depth: () => number;
   readonly oldestMs: () => number;
-  readonly watches: () => readonly WatchAge[];
+  readonly watches: () => readonly WatchHealthStatus[];
   /** The watched namespaces. Empty if all namespaces are watched. */
-  readonly namespaces: () => readonly NamespaceState[];
+  readonly namespaces: () => readonly NamespaceAccessState[];
   /** The cached clusters, whose conditions are exported. */
   readonly known?: () => readonly Pick<MySQLCluster, "metadata" | "status">[];
   /** `cluster` is "namespace/name". */
@@ -26,7 +26,7 @@ export interface Sources {
   }[];
 }
 
-export interface Metrics extends Meter {
+export interface ControllerMetrics extends ReconcileMetricsRecorder {
   readonly registry: Registry;
   readonly runs: Counter<"result">;
   readonly runSeconds: Histogram;
@@ -35,34 +35,34 @@ export interface Metrics extends Meter {
    * The time of the last successful resync. An old value indicates a controller that is running but not
    * working.
    */
-  readonly lastSweep: Time;
+  readonly lastSweep: TimestampGauge;
   readonly clusters: Gauge<"phase">;
-  readonly api: (call: ApiCall) => void;
-  readonly certificateEnd: Time;
+  readonly api: (call: KubeRequestSample) => void;
+  readonly certificateEnd: TimestampGauge;
   readonly certificateRenewals: Counter;
 }
 
-interface Time {
+interface TimestampGauge {
   /** Takes Unix time. */
   set(seconds: number): void;
 }
 
-const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 15];
+const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 15];
 
 /** Creates the metrics in a new registry. */
-export function makeMetrics(sources: Sources): Metrics {
+export function createControllerMetrics(sources: ControllerMetricSources): ControllerMetrics {
   const registry = new Registry();
   const registers = [registry];
-  watched(registers, sources);
-  backupAges(registers, sources);
-  archived(registers, sources);
-  troubles(registers, sources);
+  registerQueueAndWatchMetrics(registers, sources);
+  registerBackupMetrics(registers, sources);
+  registerArchiveMetrics(registers, sources);
+  registerConditionMetrics(registers, sources);
   return {
     registry,
-    ...ofReconciles(registers),
-    ...ofReconcilers(registers),
-    api: ofApi(registers),
-    lastSweep: time(registers, {
+    ...createReconcileMetrics(registers),
+    ...createPerReconcilerMetrics(registers),
+    api: createApiMetrics(registers),
+    lastSweep: createTimestampGauge(registers, {
       name: "porpoise_last_sweep_timestamp_seconds",
       former: "porpoise_last_sweep_seconds",
       help: "Unix time of the last successful resync of all clusters",
@@ -73,7 +73,7 @@ export function makeMetrics(sources: Sources): Metrics {
       labelNames: ["phase"],
       registers,
     }),
-    certificateEnd: time(registers, {
+    certificateEnd: createTimestampGauge(registers, {
       name: "porpoise_webhook_certificate_expiration_timestamp_seconds",
       former: "porpoise_webhook_certificate_end_seconds",
       help: "Unix time at which the stored webhook certificate expires",
@@ -86,7 +86,7 @@ export function makeMetrics(sources: Sources): Metrics {
   };
 }
 
-interface Names {
+interface RenamedMetric {
   readonly name: string;
   /** The previous name, which dashboards and alerts may still use. */
   readonly former: string;
@@ -94,7 +94,7 @@ interface Names {
 }
 
 /** Exports the value under both names. */
-function time(registers: Registry[], { name, former, help }: Names): Time {
+function createTimestampGauge(registers: Registry[], { name, former, help }: RenamedMetric): TimestampGauge {
   const gauges = [
     new Gauge({ name, help, registers }),
     new Gauge({ name: former, help: `Former name of ${name}`, registers }),
@@ -102,7 +102,7 @@ function time(registers: Registry[], { name, former, help }: Names): Time {
   return { set: (seconds) => gauges.forEach((gauge) => gauge.set(seconds)) };
 }
 
-function backupAges(registers: Registry[], { backups = () => [] }: Sources): void {
+function registerBackupMetrics(registers: Registry[], { backups = () => [] }: ControllerMetricSources): void {
   new Gauge({
     name: "porpoise_last_good_backup_timestamp_seconds",
     help: "Unix time at which the cluster's last successful backup completed, or 0 if a schedule expects one and none exists",
@@ -118,7 +118,10 @@ function backupAges(registers: Registry[], { backups = () => [] }: Sources): voi
   });
 }
 
-function archived(registers: Registry[], { archives = () => [] }: Sources): void {
+function registerArchiveMetrics(
+  registers: Registry[],
+  { archives = () => [] }: ControllerMetricSources,
+): void {
   const gauge = (
     name: string,
     help: string,
@@ -152,7 +155,10 @@ function archived(registers: Registry[], { archives = () => [] }: Sources): void
 }
 
 /** Exports only unhealthy conditions, for alerting. */
-function troubles(registers: Registry[], { known = () => [] }: Sources): void {
+function registerConditionMetrics(
+  registers: Registry[],
+  { known = () => [] }: ControllerMetricSources,
+): void {
   new Gauge({
     name: "porpoise_cluster_trouble",
     help: "1 for each unhealthy cluster condition, labelled with its reason",
@@ -161,8 +167,8 @@ function troubles(registers: Registry[], { known = () => [] }: Sources): void {
     collect() {
       this.reset();
       for (const { metadata, status } of known())
-        for (const one of (status?.conditions ?? []) as readonly Condition[])
-          if (isBad(one) && one.status !== "Unknown")
+        for (const one of (status?.conditions ?? []) as readonly StatusCondition[])
+          if (isConditionAbnormal(one) && one.status !== "Unknown")
             this.set(
               {
                 namespace: metadata.namespace,
@@ -176,7 +182,10 @@ function troubles(registers: Registry[], { known = () => [] }: Sources): void {
   });
 }
 
-function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }: Sources): void {
+function registerQueueAndWatchMetrics(
+  registers: Registry[],
+  { depth, oldestMs, watches, namespaces }: ControllerMetricSources,
+): void {
   new Gauge({
     name: "porpoise_namespace_refused",
     help: "1 if the controller is denied access to a watched namespace, because its permissions or the namespace are missing",
@@ -235,7 +244,7 @@ function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }
   });
 }
 
-function ofReconciles(registers: Registry[]) {
+function createReconcileMetrics(registers: Registry[]) {
   return {
     runs: new Counter({
       name: "porpoise_reconciles_total",
@@ -246,7 +255,7 @@ function ofReconciles(registers: Registry[]) {
     runSeconds: new Histogram({
       name: "porpoise_reconcile_seconds",
       help: "Duration of a complete cluster reconcile",
-      buckets: SECONDS,
+      buckets: DURATION_BUCKETS_SECONDS,
       registers,
     }),
     retries: new Counter({
@@ -257,12 +266,12 @@ function ofReconciles(registers: Registry[]) {
   };
 }
 
-function ofReconcilers(registers: Registry[]): Meter {
+function createPerReconcilerMetrics(registers: Registry[]): ReconcileMetricsRecorder {
   const seconds = new Histogram({
     name: "porpoise_concern_seconds",
     help: "Duration of one reconciler within a reconcile",
     labelNames: ["concern"],
-    buckets: SECONDS,
+    buckets: DURATION_BUCKETS_SECONDS,
     registers,
   });
   const errors = new Counter({
@@ -292,7 +301,7 @@ function ofReconcilers(registers: Registry[]): Meter {
   };
 }
 
-function ofApi(registers: Registry[]): (call: ApiCall) => void {
+function createApiMetrics(registers: Registry[]): (call: KubeRequestSample) => void {
   const requests = new Counter({
     name: "porpoise_api_requests_total",
     help: "Number of the controller's API server requests by status code (0 if there was no response), excluding watches",
@@ -303,7 +312,7 @@ function ofApi(registers: Registry[]): (call: ApiCall) => void {
     name: "porpoise_api_request_seconds",
     help: "Duration of the controller's requests to the API server",
     labelNames: ["verb"],
-    buckets: SECONDS,
+    buckets: DURATION_BUCKETS_SECONDS,
     registers,
   });
   return ({ verb, kind, status, seconds: duration }) => {

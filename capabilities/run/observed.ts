@@ -3,16 +3,22 @@
  * reconcilerOrder.ts declares which reconciler reads and writes each field.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Options } from "../../api/plan/effectiveOptions";
-import type { FollowedSite } from "../../api/wire/site";
-import type { Credentials } from "../../agentClient/agents";
+import type { MyCnfOptions } from "../../api/plan/effectiveOptions";
+import type { SourceClusterIntent } from "../../api/wire/site";
+import type { AgentTlsCredentials } from "../../agentClient/agents";
 import type { ObservedInstance } from "../cluster/instance";
 import type { ForeignObject } from "../../kube/foreign";
-import type { Awaited, FoundArchive, Kept, NoSnapshots, Summary } from "./observedBackups";
+import type {
+  FinalBackupWait,
+  ObservedArchiver,
+  ObservedBinlogRetention,
+  UnsupportedSnapshotStorage,
+  BackupHistorySummary,
+} from "./observedBackups";
 
-export interface Observed {
+export interface ObservedClusterState {
   /** The controller's client credentials for the agents. */
-  readonly credentials: Credentials;
+  readonly credentials: AgentTlsCredentials;
   /** Problems in the account Secrets that the user must correct, each as a sentence. */
   readonly secrets: {
     /** Missing keys, without which no pod starts. */
@@ -25,8 +31,8 @@ export interface Observed {
   /** The host in the Secrets of the cluster's applications. */
   readonly applicationHost: string;
   /** The instances' MySQL options, followed by those of each pool. */
-  readonly options: Options;
-  readonly poolOptions: Readonly<Record<string, Options>>;
+  readonly options: MyCnfOptions;
+  readonly poolOptions: Readonly<Record<string, MyCnfOptions>>;
   readonly instances: readonly ObservedInstance[];
   /**
    * The name conflicts found so far: objects that have one of the cluster's names but do not belong to it.
@@ -44,9 +50,9 @@ export interface Observed {
     readonly isCreation?: boolean;
   };
   /** The cluster that this one replicates from, or is about to. */
-  readonly site: OtherSite;
-  readonly retirement: Retirement;
-  readonly rollout: Rollout;
+  readonly site: ObservedSourceCluster;
+  readonly retirement: ScaleInProgress;
+  readonly rollout: RolloutProgress;
   /** The state of the existing volume claims. */
   readonly volumes: readonly VolumeState[];
   /** The instances whose volumes are being replaced in order to change the StorageClass. */
@@ -80,21 +86,21 @@ export interface Observed {
   /** Set while `spec.stopped` is true. `waitsFor` is absent once all pods are gone. */
   readonly stop: { readonly waitsFor?: string };
   /** Absent if binary logs are not archived. */
-  readonly archive: FoundArchive & {
+  readonly archive: ObservedArchiver & {
     /** The retention of binary logs that have not been archived yet. */
-    readonly logs: Kept;
+    readonly logs: ObservedBinlogRetention;
   };
   /** The backup from which a new cluster was bootstrapped. */
   readonly restored: NonNullable<NonNullable<MySQLCluster["status"]>["restored"]>;
   readonly backups: {
     /** Absent until a newly started controller has listed the backups. */
-    readonly summary?: Summary;
+    readonly summary?: BackupHistorySummary;
     /** The name of the running backup. */
     readonly active?: string;
     /** Set while a deleted cluster is waiting for its final backup. */
-    readonly final?: Awaited;
+    readonly final?: FinalBackupWait;
     /** The storage cannot snapshot a volume that is in use. */
-    readonly noSnapshots?: NoSnapshots;
+    readonly noSnapshots?: UnsupportedSnapshotStorage;
   };
   /** A bootstrap blocker that needs manual intervention, as a sentence. */
   readonly firstDataWait: string;
@@ -122,7 +128,7 @@ export interface Observed {
   /** The progress of each volume that is being populated from a backup, by instance. */
   readonly filling: Readonly<Record<string, string>>;
   /** Present while an edit of spec.version is held back. */
-  readonly upgradeCheck: UpgradeCheck;
+  readonly upgradeCheck: UpgradeCheckState;
   readonly preference: {
     /** The preferred primary. */
     readonly to: string;
@@ -183,14 +189,14 @@ export interface Observed {
   };
 }
 
-export type UpgradeCheck =
+export type UpgradeCheckState =
   /** What would stop working, each with its remedy. Empty if the check has passed. */
   | { readonly problems: readonly string[] }
   | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
 
-export interface OtherSite {
+export interface ObservedSourceCluster {
   /** The source as it is sent to the agents. */
-  readonly followed: FollowedSite;
+  readonly followed: SourceClusterIntent;
   /** The value of `status.replicaOf.source`. */
   readonly name: string;
   /** The GTID set that the source's primary last reported. */
@@ -223,14 +229,14 @@ export interface VolumeState {
   readonly isFolder?: true;
 }
 
-export interface Retirement {
+export interface ScaleInProgress {
   readonly waiting: readonly { readonly name: string; readonly waitsFor: string }[];
   /** The members whose StatefulSets this reconcile deleted. */
   readonly removed: readonly { readonly name: string; readonly volume: "retain" | "delete" | "none" }[];
 }
 
 /** The pending restarts and agent updates, and the step that this reconcile performed. */
-export interface Rollout {
+export interface RolloutProgress {
   readonly outdated: readonly { readonly name: string; readonly why: string }[];
   /** Absent if a step was performed or none is due. */
   readonly waitsFor?: string;
@@ -247,10 +253,10 @@ export interface Rollout {
 }
 
 /** Appends a reconciler's name conflicts to those found earlier. */
-export function withForeign(
-  { observed }: { readonly observed: Partial<Observed> },
+export function appendNameConflicts(
+  { observed }: { readonly observed: Partial<ObservedClusterState> },
   found: readonly ForeignObject[],
-): Pick<Partial<Observed>, "foreign"> {
+): Pick<Partial<ObservedClusterState>, "foreign"> {
   const foreign = [...(observed.foreign ?? []), ...found];
   return foreign.length === 0 ? {} : { foreign };
 }

@@ -2,7 +2,7 @@
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ArchiveState } from "../../api/wire/archiveState";
 
-export interface FoundArchive {
+export interface ObservedArchiver {
   readonly intervalMs: number;
   /** When the archiver was created or, if it cannot be created, when the cluster was (epoch ms). */
   readonly sinceMs: number;
@@ -18,14 +18,14 @@ export interface FoundArchive {
   readonly rests?: true;
 }
 
-export interface Kept {
+export interface ObservedBinlogRetention {
   /** Whether binary logs would be purged before they are archived. */
   readonly isNeeded: boolean;
   /** The members that have suspended purging. */
   readonly by: readonly string[];
 }
 
-export interface EndedBackup {
+export interface FinishedBackup {
   /** "namespace/name" */
   readonly key: string;
   readonly name: string;
@@ -38,23 +38,23 @@ export interface EndedBackup {
   readonly failure?: string;
 }
 
-export interface Summary {
-  readonly good?: EndedBackup;
+export interface BackupHistorySummary {
+  readonly good?: FinishedBackup;
   /** The newest failure that no good backup to the same store has followed. */
-  readonly failed?: EndedBackup;
+  readonly failed?: FinishedBackup;
   /** The last successful backup of a previous cluster ID, if the current data has none. */
-  readonly former?: EndedBackup;
+  readonly former?: FinishedBackup;
   /** A successful backup is expected after this time (epoch ms). Absent until a schedule has had two runs. */
   readonly expectedSinceMs?: number;
 }
 
 /** A StorageClass that cannot snapshot a volume in use. */
-export type NoSnapshots = NonNullable<
+export type UnsupportedSnapshotStorage = NonNullable<
   NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>["noSnapshots"]
 >;
 
 /** What the deletion of the cluster waits for. */
-export interface Awaited {
+export interface FinalBackupWait {
   readonly message: string;
   /** Whether the wait is unlikely to end soon without intervention. */
   readonly isStuck: boolean;

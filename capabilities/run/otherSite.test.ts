@@ -1,24 +1,24 @@
 /** Which login a replica cluster receives for its source. */
 import { expect, test } from "vitest";
-import { linkLogin } from "../../api/mysql/linkAccount";
+import { deriveLinkLogin } from "../../api/mysql/linkAccount";
 import type { Secret } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { valueOf } from "../cluster/secrets";
-import { findFar, findNear } from "./otherSite";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { decodeSecretValue } from "../cluster/secrets";
+import { findRemoteSourceCluster, findLocalSourceCluster } from "./otherSite";
 
 const agents = ["porpoise", "porpoise_repl"];
 
 test("a source hands out the link account once its agent creates it, and also while it has no primary", async () => {
-  const world = new PlayedOperations();
-  await world.ready();
+  const world = new OperationTestHarness();
+  await world.createReadyCluster();
   const { kube } = world;
-  const password = valueOf(kube.find<Secret>("Secret retail/shop-system"), "repl-password");
+  const password = decodeSecretValue(kube.find<Secret>("Secret retail/shop-system"), "repl-password");
   const find = async () => {
     await world.run();
-    return findNear(
-      { kube, cluster: sample({}, { name: "replica" }) },
+    return findLocalSourceCluster(
+      { kube, cluster: buildSampleCluster({}, { name: "replica" }) },
       { namespace: "retail", name: "shop" },
     );
   };
@@ -30,7 +30,7 @@ test("a source hands out the link account once its agent creates it, and also wh
     access: { "repl-username": "porpoise_repl", "repl-password": password },
   });
 
-  const access = { "repl-username": "porpoise_link", "repl-password": linkLogin(password).password };
+  const access = { "repl-username": "porpoise_link", "repl-password": deriveLinkLogin(password).password };
   world.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
   expect(await find()).toMatchObject({ access, agents });
   world.agents.members.clear();
@@ -41,7 +41,7 @@ test.each([
   ["password", "porpoise_repl"],
   ["link-password", "porpoise_link"],
 ])("a remote source whose Secret has the key %s is read as %s", async (key, username) => {
-  const { kube } = new PlayedCluster();
+  const { kube } = new ClusterTestHarness();
   const data = { username: btoa("porpoise_repl"), [key]: btoa("secret"), "ca.crt": btoa("CA") };
   kube.put({
     apiVersion: "v1",
@@ -49,7 +49,9 @@ test.each([
     metadata: { name: "east", namespace: "retail" },
     data,
   } as Secret);
-  const cluster = sample({ replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] } });
+  const cluster = buildSampleCluster({
+    replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] },
+  });
   const access = { "repl-username": username, "repl-password": "secret" };
-  expect(await findFar({ kube, cluster })).toMatchObject({ access, agents });
+  expect(await findRemoteSourceCluster({ kube, cluster })).toMatchObject({ access, agents });
 });

@@ -1,13 +1,13 @@
 /** Reads and deletes a named object that a reconciler manages for its cluster. */
 import { LABEL } from "../../api/kinds/labels";
-import { refOf, type KubeObject, type Ref } from "../../kube/objects";
-import type { Context } from "./context";
+import { toObjectRef, type KubeObject, type KubeObjectRef } from "../../kube/objects";
+import type { ReconcileContext } from "./context";
 
-type OwnObjectRef = Omit<Ref, "namespace">;
+type OwnObjectRef = Omit<KubeObjectRef, "namespace">;
 
 /** Uses a list, which the cache can serve even if the object does not exist. */
-export async function readOwn<T extends KubeObject>(
-  { kube, name: cluster, namespace }: Pick<Context, "kube" | "name" | "namespace">,
+export async function readOwnedObject<T extends KubeObject>(
+  { kube, name: cluster, namespace }: Pick<ReconcileContext, "kube" | "name" | "namespace">,
   { apiVersion, kind, name }: OwnObjectRef,
 ): Promise<T | undefined> {
   const labels = { [LABEL.cluster]: cluster };
@@ -17,10 +17,10 @@ export async function readOwn<T extends KubeObject>(
 }
 
 /** The object's dependents are deleted too. */
-export async function removeOwn(context: Context, named: OwnObjectRef): Promise<void> {
-  const own = await readOwn(context, named);
+export async function deleteOwnedObject(context: ReconcileContext, named: OwnObjectRef): Promise<void> {
+  const own = await readOwnedObject(context, named);
   if (!own) return;
-  await context.kube.delete(refOf(own), own.metadata.uid);
+  await context.kube.delete(toObjectRef(own), own.metadata.uid);
   // If the object is requested again right away, it must still be applied.
   context.applier.forget(own);
 }

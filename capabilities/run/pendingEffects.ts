@@ -2,16 +2,16 @@
  * Detects actions of this controller whose effects are not visible yet. Until they are, the observed state is
  * stale and no member may be disrupted.
  */
-import type { Context } from "./context";
-import { afterDisruption } from "./disruption";
+import type { ReconcileContext } from "./context";
+import { describeDisruptionWait } from "./disruption";
 import type { ObservedInstance } from "../cluster/instance";
 
 /**
  * The time for a member to become ready with a new agent bundle, after which the bundle can be sent again.
  */
-const TRIAL_MS = 60_000;
+const AGENT_UPDATE_TIMEOUT_MS = 60_000;
 
-export interface Trials {
+export interface AgentUpdateAttempts {
   /** The hex digest of the controller's agent bundle, if it has one. */
   readonly sha256?: string;
   /** When the bundle was last sent to each pod UID, in Unix ms. */
@@ -21,32 +21,38 @@ export interface Trials {
 }
 
 /** Returns a `waitsFor` phrase, or undefined if nothing is pending. */
-export function pendingEffect({
+export function describePendingDisruption({
   disruption,
   observed,
   bundle,
   bundleSentAtByPod,
   now,
-}: Pick<Context, "disruption" | "observed" | "bundle" | "bundleSentAtByPod" | "now">): string | undefined {
-  const earlier = afterDisruption(disruption);
+}: Pick<ReconcileContext, "disruption" | "observed" | "bundle" | "bundleSentAtByPod" | "now">):
+  | string
+  | undefined {
+  const earlier = describeDisruptionWait(disruption);
   if (earlier !== undefined) return earlier;
   const { operation, instances = [] } = observed;
   if (operation?.handsOver === true) return `MySQLOperation ${operation.name} to complete its switchover`;
   if (operation?.settling !== undefined) return operation.settling;
-  return agentOnTrial(instances, { sha256: bundle?.sha256, sent: bundleSentAtByPod, now: now.getTime() });
+  return describePendingAgentUpdate(instances, {
+    sha256: bundle?.sha256,
+    sent: bundleSentAtByPod,
+    now: now.getTime(),
+  });
 }
 
 /**
  * Returns a `waitsFor` phrase if a member was sent the bundle and is not ready with it yet. Its agent is
  * briefly unresponsive or about to exit, and the leader may not have noticed.
  */
-export function agentOnTrial(
+export function describePendingAgentUpdate(
   instances: readonly ObservedInstance[],
-  { sha256, sent, now }: Trials,
+  { sha256, sent, now }: AgentUpdateAttempts,
 ): string | undefined {
   const tried = instances.find(({ pod, member }) => {
     const at = sent.get(pod?.uid ?? "");
-    if (at === undefined || now - at >= TRIAL_MS || pod?.terminating !== false) return false;
+    if (at === undefined || now - at >= AGENT_UPDATE_TIMEOUT_MS || pod?.terminating !== false) return false;
     if (member?.bundle?.refused !== undefined) return false; // The previous agent keeps running.
     return member?.ready !== true || member.bundle?.sha256 !== sha256;
   });

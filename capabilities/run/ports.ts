@@ -1,28 +1,31 @@
 /** The dependencies of a reconcile. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Problem } from "../../api/kinds/problem";
-import type { ApprovalKey } from "../../api/wire/signedApprovals";
-import type { AgentBundle, Agents } from "../../agentClient/agents";
-import type { Settings } from "../cluster/settings";
-import type { Applier } from "../../kube/apply";
-import type { Log } from "../../kube/log";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
+import type { AgentBundle, AgentClient } from "../../agentClient/agents";
+import type { ControllerSettings } from "../cluster/settings";
+import type { KubeObjectApplier } from "../../kube/apply";
+import type { ControllerLogger } from "../../kube/log";
 import type { Reconciler } from "./reconciler";
-import type { Meter } from "./runReconcilers";
-import type { Kube } from "../../kube/port";
+import type { ReconcileMetricsRecorder } from "./runReconcilers";
+import type { KubeClient } from "../../kube/port";
 
 /**
  * Runs the admission rules again, in case the webhook was down. With `previous`, the update rules run too.
  */
-export type Rules = (cluster: MySQLCluster, previous?: MySQLCluster) => readonly Problem[];
+export type ClusterValidator = (
+  cluster: MySQLCluster,
+  previous?: MySQLCluster,
+) => readonly ValidationProblem[];
 
-export interface Ports {
-  readonly kube: Kube;
-  readonly agents: Agents;
-  readonly applier: Applier;
-  readonly settings: Settings;
-  readonly rules: Rules;
+export interface ReconcileDependencies {
+  readonly kube: KubeClient;
+  readonly agents: AgentClient;
+  readonly applier: KubeObjectApplier;
+  readonly settings: ControllerSettings;
+  readonly rules: ClusterValidator;
   /** Verifies what admission has approved. Without it, no new approval is accepted. */
-  readonly approvalKey?: ApprovalKey;
+  readonly approvalKey?: ApprovalKeyProvider;
   /** The reconcilers in execution order (reconcilerOrder.ts). */
   readonly reconcilers: readonly Reconciler[];
   /** The intent last sent to each agent, by pod UID. */
@@ -31,13 +34,13 @@ export interface Ports {
   readonly bundle?: AgentBundle;
   /** When the bundle was sent to each pod UID, in Unix ms. */
   readonly bundleSentAtByPod: Map<string, number>;
-  readonly log?: Log;
-  readonly meter?: Meter;
+  readonly log?: ControllerLogger;
+  readonly meter?: ReconcileMetricsRecorder;
   now(): Date;
 }
 
 /** Returns "namespace/name", which is the key in the work queue. */
-export function keyOf({
+export function getQueueKey({
   metadata,
 }: {
   readonly metadata: { readonly name: string; readonly namespace?: string };

@@ -3,34 +3,34 @@
  * clients may still be using their address.
  */
 import type { V1Deployment } from "@kubernetes/client-node";
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 import { hasProxy } from "../../api/plan/services";
-import type { Built, KubeObject } from "../../kube/objects";
-import type { Context } from "./context";
-import { readOwn } from "./ownObject";
+import type { TypedKubeObject, KubeObject } from "../../kube/objects";
+import type { ReconcileContext } from "./context";
+import { readOwnedObject } from "./ownObject";
 
-export type ProxyDeployment = Built<V1Deployment>;
+export type ProxyDeployment = TypedKubeObject<V1Deployment>;
 
-export const proxiesRef = (c: string) => ({
+export const getProxyDeploymentRef = (clusterName: string) => ({
   apiVersion: "apps/v1",
   kind: "Deployment",
-  name: names.proxy(c),
+  name: resourceNames.proxy(clusterName),
 });
 
-export const readProxies = (context: Context): Promise<ProxyDeployment | undefined> =>
-  readOwn<ProxyDeployment>(context, proxiesRef(context.name));
+export const readProxyDeployment = (context: ReconcileContext): Promise<ProxyDeployment | undefined> =>
+  readOwnedObject<ProxyDeployment>(context, getProxyDeploymentRef(context.name));
 
-export const areThere = async (context: Context): Promise<boolean> =>
-  hasProxy(context.cluster.spec) || (await readProxies(context)) !== undefined;
+export const areProxiesEnabledOrPresent = async (context: ReconcileContext): Promise<boolean> =>
+  hasProxy(context.cluster.spec) || (await readProxyDeployment(context)) !== undefined;
 
-interface Front extends KubeObject {
+interface MainService extends KubeObject {
   readonly spec?: { readonly externalName?: string };
 }
 
 /** Checks where Service `<c>` currently points. */
-export async function frontLeadsToProxies(context: Context): Promise<boolean> {
+export async function isMainServiceRoutedToProxies(context: ReconcileContext): Promise<boolean> {
   const { name } = context;
-  const ref = { apiVersion: "v1", kind: "Service", name: names.service(name) };
-  const front = await readOwn<Front>(context, ref);
-  return front?.spec?.externalName?.startsWith(`${names.proxy(name)}.`) === true;
+  const ref = { apiVersion: "v1", kind: "Service", name: resourceNames.service(name) };
+  const front = await readOwnedObject<MainService>(context, ref);
+  return front?.spec?.externalName?.startsWith(`${resourceNames.proxy(name)}.`) === true;
 }

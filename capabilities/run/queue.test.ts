@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
-import { WorkQueue, type RunResult, type Timers } from "./queue";
+import { WorkQueue, type ReconcileResult, type WorkQueueTimers } from "./queue";
 
 /** Creates timers that the test fires manually. */
-function fakeTimers(random = 0, time = { ms: 0 }): Timers & { fire(): number[]; pending(): number[] } {
+function fakeTimers(
+  random = 0,
+  time = { ms: 0 },
+): WorkQueueTimers & { fire(): number[]; pending(): number[] } {
   let next = 0;
   const armed = new Map<number, { run: () => void; ms: number }>();
   return {
@@ -25,7 +28,7 @@ const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Run {
   readonly key: string;
-  end(result?: RunResult): void;
+  end(result?: ReconcileResult): void;
   fail(error: unknown): void;
 }
 
@@ -35,7 +38,7 @@ function queue(parallel: number, timers = fakeTimers()) {
   const subject = new WorkQueue(
     {
       run: (key) =>
-        new Promise<RunResult | undefined>((resolve, reject) => {
+        new Promise<ReconcileResult | undefined>((resolve, reject) => {
           runs.push({ key, end: resolve, fail: reject });
         }),
       failed: (key, count) => failures.push([key, count]),

@@ -12,17 +12,17 @@
  * Time and randomness are injected, so that tests need not wait.
  */
 
-import { Lane, namespaceOf } from "./lane";
+import { FairQueueLane, getNamespaceFromKey } from "./lane";
 import { computeBackoffMs } from "../../lib/backoff";
 
 /** Without `requeueAfterMs`, the key does not run until it is added again. */
-export interface RunResult {
+export interface ReconcileResult {
   readonly requeueAfterMs?: number;
   /** The key does not run before `requeueAfterMs`, even if it is added. */
   readonly isPause?: true;
 }
 
-export interface QueueOptions {
+export interface WorkQueueOptions {
   /** The maximum number of concurrent runs. */
   readonly parallel: number;
   /** The maximum number of concurrent runs per namespace. Defaults to `parallel`. */
@@ -32,7 +32,7 @@ export interface QueueOptions {
   readonly maxMs: number;
 }
 
-export interface Timers {
+export interface WorkQueueTimers {
   set(run: () => void, ms: number): unknown;
   clear(handle: unknown): void;
   /** Returns a number in [0, 1). */
@@ -41,28 +41,28 @@ export interface Timers {
   nowMs(): number;
 }
 
-export const realTimers: Timers = {
+export const realTimers: WorkQueueTimers = {
   set: (run, ms) => setTimeout(run, ms),
   clear: (handle) => clearTimeout(handle as NodeJS.Timeout),
   random: Math.random,
   nowMs: () => performance.now(),
 };
 
-export interface QueueHooks {
-  run(key: string): Promise<RunResult | undefined>;
+export interface WorkQueueHooks {
+  run(key: string): Promise<ReconcileResult | undefined>;
   /** Called after a failed run, with the number of consecutive failures and the delay before the retry. */
   failed(key: string, failures: number, error: unknown, retryMs: number): void;
 }
 
-export type LaneName = "news" | "routine";
+export type QueueLaneName = "news" | "routine";
 
 /** One resync runs after this many changes, so that resyncs do not starve. */
-const NEWS_IN_A_ROW = 3;
+const MAX_CONSECUTIVE_CHANGES = 3;
 
 interface Entry {
   running: boolean;
   /** Set if the key was added while running, with the time of the first such add. */
-  again?: { readonly lane: LaneName; readonly sinceMs: number };
+  again?: { readonly lane: QueueLaneName; readonly sinceMs: number };
   failures: number;
   timer?: unknown;
   isPaused?: boolean;
@@ -71,16 +71,16 @@ interface Entry {
 export class WorkQueue {
   private readonly entries = new Map<string, Entry>();
   /** The waiting keys. */
-  private readonly lanes = { news: new Lane(), routine: new Lane() } as const;
-  private readonly runningOf = new Map<string, number>();
-  private newsInARow = 0;
+  private readonly lanes = { news: new FairQueueLane(), routine: new FairQueueLane() } as const;
+  private readonly runningByNamespace = new Map<string, number>();
+  private consecutiveChanges = 0;
   private running = 0;
   private stopped = false;
 
   constructor(
-    private readonly hooks: QueueHooks,
-    private readonly options: QueueOptions,
-    private readonly timers: Timers = realTimers,
+    private readonly hooks: WorkQueueHooks,
+    private readonly options: WorkQueueOptions,
+    private readonly timers: WorkQueueTimers = realTimers,
   ) {}
 
   /** The number of keys that are waiting for a worker. */
@@ -101,12 +101,12 @@ export class WorkQueue {
   }
 
   /** Runs the key as soon as a worker is free, cancelling any retry delay. */
-  add(key: string, lane: LaneName = "news"): void {
+  add(key: string, lane: QueueLaneName = "news"): void {
     if (this.stopped) return;
     const entry = this.entries.get(key) ?? { running: false, failures: 0 };
     if (entry.isPaused === true) return;
     this.entries.set(key, entry);
-    this.disarm(entry);
+    this.cancelTimer(entry);
     if (entry.running) {
       const { again } = entry;
       const sinceMs = again?.sinceMs ?? this.timers.nowMs();
@@ -114,20 +114,20 @@ export class WorkQueue {
       return;
     }
     this.enqueue(key, lane);
-    this.fill();
+    this.startWaitingKeys();
   }
 
   /** Starts no more runs, and resolves when the current ones have finished. */
   async stop(): Promise<void> {
     this.stopped = true;
     Object.values(this.lanes).forEach((lane) => lane.clear());
-    for (const entry of this.entries.values()) this.disarm(entry);
-    while (this.running > 0) await new Promise<void>((ended) => (this.ended = ended));
+    for (const entry of this.entries.values()) this.cancelTimer(entry);
+    while (this.running > 0) await new Promise<void>((ended) => (this.onRunFinished = ended));
   }
 
-  private ended: () => void = () => undefined;
+  private onRunFinished: () => void = () => undefined;
 
-  private enqueue(key: string, lane: LaneName, sinceMs = this.timers.nowMs()): void {
+  private enqueue(key: string, lane: QueueLaneName, sinceMs = this.timers.nowMs()): void {
     const { news, routine } = this.lanes;
     const waits = routine.since(key);
     if (news.since(key) !== undefined || (lane === "routine" && waits !== undefined)) return;
@@ -136,7 +136,7 @@ export class WorkQueue {
     this.lanes[lane].add(key, waits ?? sinceMs);
   }
 
-  private fill(): void {
+  private startWaitingKeys(): void {
     while (this.running < this.options.parallel) {
       const key = this.next();
       if (key === undefined) return;
@@ -146,28 +146,28 @@ export class WorkQueue {
 
   private next(): string | undefined {
     const { parallel, ofNamespace = parallel } = this.options;
-    const mayRun = (namespace: string) => (this.runningOf.get(namespace) ?? 0) < ofNamespace;
+    const mayRun = (namespace: string) => (this.runningByNamespace.get(namespace) ?? 0) < ofNamespace;
     const { news, routine } = this.lanes;
-    const isRoutinesTurn = this.newsInARow >= NEWS_IN_A_ROW;
+    const isRoutinesTurn = this.consecutiveChanges >= MAX_CONSECUTIVE_CHANGES;
     const first = isRoutinesTurn ? routine.take(mayRun) : undefined;
     const changed = first ?? news.take(mayRun);
-    this.newsInARow = first === undefined && changed !== undefined ? this.newsInARow + 1 : 0;
+    this.consecutiveChanges = first === undefined && changed !== undefined ? this.consecutiveChanges + 1 : 0;
     return changed ?? routine.take(mayRun);
   }
 
-  private count(key: string, change: 1 | -1): void {
+  private adjustRunningCount(key: string, change: 1 | -1): void {
     this.running += change;
-    const namespace = namespaceOf(key);
-    const left = (this.runningOf.get(namespace) ?? 0) + change;
-    if (left > 0) this.runningOf.set(namespace, left);
-    else this.runningOf.delete(namespace);
+    const namespace = getNamespaceFromKey(key);
+    const left = (this.runningByNamespace.get(namespace) ?? 0) + change;
+    if (left > 0) this.runningByNamespace.set(namespace, left);
+    else this.runningByNamespace.delete(namespace);
   }
 
   private async start(key: string): Promise<void> {
     const entry = this.entries.get(key);
     if (!entry) return;
     entry.running = true;
-    this.count(key, 1);
+    this.adjustRunningCount(key, 1);
     let waitMs: number | undefined;
     try {
       const result = await this.hooks.run(key);
@@ -180,13 +180,13 @@ export class WorkQueue {
       this.hooks.failed(key, entry.failures, error, waitMs);
     }
     entry.running = false;
-    this.count(key, -1);
-    this.settle(key, entry, waitMs);
-    this.fill();
-    this.ended();
+    this.adjustRunningCount(key, -1);
+    this.scheduleNextRun(key, entry, waitMs);
+    this.startWaitingKeys();
+    this.onRunFinished();
   }
 
-  private settle(key: string, entry: Entry, waitMs: number | undefined): void {
+  private scheduleNextRun(key: string, entry: Entry, waitMs: number | undefined): void {
     if (this.stopped) return;
     const { again } = entry;
     entry.again = undefined;
@@ -211,7 +211,7 @@ export class WorkQueue {
     return full / 2 + (full / 2) * this.timers.random();
   }
 
-  private disarm(entry: Entry): void {
+  private cancelTimer(entry: Entry): void {
     if (entry.timer !== undefined) this.timers.clear(entry.timer);
     entry.timer = undefined;
   }

@@ -1,12 +1,18 @@
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { refuse } from "../../api/kinds/problem";
-import { reconcile } from "./reconcile";
-import { FakeAgents, FakeKube, member, primarySlice, sample } from "../../testkit/controller/fakes";
-import { valueOf } from "../cluster/secrets";
-import { portsOf } from "../../testkit/controller/playedCluster";
+import { rejectField } from "../../api/kinds/problem";
+import { reconcileCluster } from "./reconcile";
+import {
+  FakeAgents,
+  FakeKube,
+  buildSampleMemberStatus,
+  buildSamplePrimarySlice,
+  buildSampleCluster,
+} from "../../testkit/controller/fakes";
+import { decodeSecretValue } from "../cluster/secrets";
+import { createFakeControllerDependencies } from "../../testkit/controller/playedCluster";
 import type { Secret } from "../../kube/objects";
-import type { Ports } from "./ports";
+import type { ReconcileDependencies } from "./ports";
 
 const KEY = "retail/shop";
 const CLUSTER = "MySQLCluster retail/shop";
@@ -14,13 +20,13 @@ const CLUSTER = "MySQLCluster retail/shop";
 let kube: FakeKube;
 let agents: FakeAgents;
 let nowMs: number;
-let ports: Ports;
+let ports: ReconcileDependencies;
 
 beforeEach(() => {
   kube = new FakeKube();
   agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports = portsOf(kube, agents, () => nowMs);
+  ports = createFakeControllerDependencies(kube, agents, () => nowMs);
 });
 
 const cluster = () => kube.find<MySQLCluster>(CLUSTER);
@@ -51,22 +57,22 @@ function runPods(): void {
 function serve(primary: string, term = 1): void {
   for (const name of ["shop-0", "shop-1", "shop-2"]) {
     const role = name === primary ? "primary" : "replica";
-    agents.members.set(name, member(name, { role, term, mysqlVersion: "9.7.4" }));
+    agents.members.set(name, buildSampleMemberStatus(name, { role, term, mysqlVersion: "9.7.4" }));
   }
-  kube.put(primarySlice(undefined, `${primary}-0`));
+  kube.put(buildSamplePrimarySlice(undefined, `${primary}-0`));
 }
 
 async function ready(): Promise<void> {
-  kube.put(sample());
-  await reconcile(ports, KEY);
+  kube.put(buildSampleCluster());
+  await reconcileCluster(ports, KEY);
   runPods();
   serve("shop-0");
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
 }
 
 test("creates all objects in the first reconcile and requeues soon", async () => {
-  kube.put(sample());
-  expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+  kube.put(buildSampleCluster());
+  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
   const made = [...kube.objects.keys()].filter((key) => !key.startsWith("Event")).sort();
   expect(made).toEqual([
     "ConfigMap retail/shop-config",
@@ -100,12 +106,12 @@ test("creates all objects in the first reconcile and requeues soon", async () =>
 });
 
 test("makes the cluster the owner of every object with deletion.volumes: delete", async () => {
-  kube.put(sample({ deletion: { volumes: "delete" } }));
-  await reconcile(ports, KEY);
+  kube.put(buildSampleCluster({ deletion: { volumes: "delete" } }));
+  await reconcileCluster(ports, KEY);
   const strays = [...kube.objects.values()].filter(({ kind, metadata }) => {
     return (
       !["MySQLCluster", "Event"].includes(kind) &&
-      metadata.ownerReferences?.[0]?.uid !== sample().metadata.uid
+      metadata.ownerReferences?.[0]?.uid !== buildSampleCluster().metadata.uid
     );
   });
   expect(strays.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([]);
@@ -124,7 +130,7 @@ test("stores the finalizer and cluster ID before sending an intent", async () =>
 
 test("reports Ready and does not requeue when there is a primary and all instances are ready", async () => {
   await ready();
-  expect(await reconcile(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
   expect(cluster()?.status).toMatchObject({
     phase: "Ready",
     primary: "shop-0",
@@ -140,7 +146,7 @@ test("reports Ready and does not requeue when there is a primary and all instanc
 test("tells each agent once that the cluster is initialised after a primary is seen", async () => {
   await ready();
   expect(cluster()?.metadata.annotations?.["porpoise.dev/initialised"]).toBe("true");
-  for (let i = 0; i < 3; i++) await reconcile(ports, KEY);
+  for (let i = 0; i < 3; i++) await reconcileCluster(ports, KEY);
   for (const intents of agents.intents.values()) {
     expect(intents.map(({ initialised }) => initialised)).toEqual([false, true]);
   }
@@ -152,7 +158,7 @@ test("neither bootstraps again nor changes the cluster ID after the status is lo
   const wiped = { ...cluster()!, status: undefined };
   kube.put(wiped);
   agents.intents.clear();
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   const told = [...agents.intents.values()].flat();
   expect(told.every(({ initialised, clusterId }) => initialised && clusterId === id)).toBe(true);
   expect(cluster()?.status).toMatchObject({ phase: "Ready", clusterId: id });
@@ -163,7 +169,7 @@ test("restores lost annotations from the Secret and the status", async () => {
   const id = cluster()?.metadata.annotations?.["porpoise.dev/cluster-id"];
   const stored = cluster()!;
   kube.put({ ...stored, metadata: { ...stored.metadata, annotations: {} } });
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(cluster()?.metadata.annotations).toEqual({
     "porpoise.dev/cluster-id": id,
     "porpoise.dev/initialised": "true",
@@ -174,36 +180,38 @@ test("keeps all passwords and keys in later reconciles", async () => {
   await ready();
   const before = kube.all("Secret").map((secret) => (secret as Secret).data);
   nowMs += 60_000;
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(kube.all("Secret").map((secret) => (secret as Secret).data)).toEqual(before);
-  expect(valueOf(kube.find("Secret retail/shop-system"), "password")).toMatch(/^[A-Za-z][\w-]{23}$/);
+  expect(decodeSecretValue(kube.find("Secret retail/shop-system"), "password")).toMatch(
+    /^[A-Za-z][\w-]{23}$/,
+  );
 });
 
 test("writes nothing for an idle cluster, and reapplies only an object that has drifted", async () => {
   await ready();
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   kube.calls.length = 0;
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(kube.calls).toEqual([]);
   const { metadata } = kube.find("Service retail/shop")!;
   kube.put({ apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP" } } as never);
   nowMs += 30_000;
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(kube.calls.filter((call) => call.startsWith("apply"))).toEqual(["apply Service retail/shop"]);
 });
 
 test("recreates a deleted StatefulSet in the next reconcile", async () => {
   await ready();
   kube.objects.delete("StatefulSet retail/shop-1");
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(kube.find("StatefulSet retail/shop-1")).toBeDefined();
 });
 
 test("reports FailingOver while there is no primary, and then the new primary", async () => {
   await ready();
   agents.members.delete("shop-0");
-  agents.members.set("shop-1", member("shop-1"));
-  expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+  agents.members.set("shop-1", buildSampleMemberStatus("shop-1"));
+  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
   expect(cluster()?.status).toMatchObject({ phase: "FailingOver" });
   expect(cluster()?.status?.primary).toBeUndefined();
   const record = {
@@ -214,8 +222,8 @@ test("reports FailingOver while there is no primary, and then the new primary", 
     reason: "mysqld-died" as const,
   };
   const lastFailover = { ...record, phasesMs: { election: 200, drain: 150, open: 90 } };
-  agents.members.set("shop-1", member("shop-1", { role: "primary", term: 2, lastFailover }));
-  await reconcile(ports, KEY);
+  agents.members.set("shop-1", buildSampleMemberStatus("shop-1", { role: "primary", term: 2, lastFailover }));
+  await reconcileCluster(ports, KEY);
   expect(cluster()?.status).toMatchObject({
     phase: "Degraded",
     primary: "shop-1",
@@ -228,20 +236,20 @@ test("emits one event each when quorum is lost and regained", async () => {
   await ready();
   agents.members.delete("shop-0");
   agents.members.delete("shop-1");
-  await reconcile(ports, KEY);
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(condition("Available")).toMatchObject({ status: "False", reason: "NoQuorum" });
   serve("shop-2", 2);
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(events()).toEqual(["Created", "QuorumLost", "QuorumRegained"]);
 });
 
 test("reports an invalid spec as Stalled with the webhook's message, and creates nothing", async () => {
   const rule = () => [
-    refuse(["spec", "config", "log_bin"], "belongs to Porpoise", { got: "OFF", remedy: "Remove it." }),
+    rejectField(["spec", "config", "log_bin"], "belongs to Porpoise", { got: "OFF", remedy: "Remove it." }),
   ];
-  kube.put(sample());
-  expect(await reconcile({ ...ports, rules: rule }, KEY)).toBeUndefined();
+  kube.put(buildSampleCluster());
+  expect(await reconcileCluster({ ...ports, rules: rule }, KEY)).toBeUndefined();
   expect(condition("Stalled")).toMatchObject({
     status: "True",
     reason: "Refused",
@@ -249,42 +257,42 @@ test("reports an invalid spec as Stalled with the webhook's message, and creates
   });
   expect(cluster()?.status?.phase).toBe("Failed");
   expect(kube.all("StatefulSet")).toEqual([]);
-  await reconcile({ ...ports, rules: rule }, KEY);
+  await reconcileCluster({ ...ports, rules: rule }, KEY);
   expect(events()).toEqual(["Refused"]);
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(condition("Stalled")?.status).toBe("False");
 });
 
 test("applies the other objects, writes the status and then throws when one object is rejected", async () => {
-  kube.put(sample());
+  kube.put(buildSampleCluster());
   kube.refused.add("Service retail/shop-replicas");
-  await expect(reconcile(ports, KEY)).rejects.toThrow(
+  await expect(reconcileCluster(ports, KEY)).rejects.toThrow(
     "apply Service retail/shop-replicas: refused by the test",
   );
   expect(kube.find("PodDisruptionBudget retail/shop")).toBeDefined();
   expect(cluster()?.status?.phase).toBe("Failed"); // An administrator must intervene.
   expect(kube.all("StatefulSet")).toEqual([]); // Ownership of the pods' prerequisites could not be verified.
   kube.refused.clear();
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(kube.find("StatefulSet retail/shop-2")).toBeDefined();
 });
 
 test("creates nothing for a paused cluster", async () => {
-  kube.put(sample({ paused: true }));
-  await reconcile(ports, KEY);
+  kube.put(buildSampleCluster({ paused: true }));
+  await reconcileCluster(ports, KEY);
   expect(cluster()?.status?.phase).toBe("Paused");
   expect(kube.all("StatefulSet")).toEqual([]);
 });
 
 test("renews certificates but changes nothing else in a cluster that is paused for months", async () => {
   await ready();
-  const secret = () => valueOf(kube.find<Secret>("Secret retail/shop-agent"), "tls.crt");
+  const secret = () => decodeSecretValue(kube.find<Secret>("Secret retail/shop-agent"), "tls.crt");
   kube.put({ ...cluster()!, spec: { paused: true, instances: 5 } } as MySQLCluster);
   const before = secret();
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(secret()).toBe(before);
   nowMs += 65 * 86_400_000;
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(secret()).not.toBe(before);
   expect(kube.all("StatefulSet")).toHaveLength(3);
 });
@@ -292,11 +300,11 @@ test("renews certificates but changes nothing else in a cluster that is paused f
 test("requeues soon when a voter briefly misses heartbeats, because no watch reports its recovery", async () => {
   await ready();
   const late = { voters: 3, needed: 2, alive: 2 };
-  agents.members.set("shop-0", member("shop-0", { role: "primary", term: 1, quorum: late }));
-  expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 2_000 });
+  agents.members.set("shop-0", buildSampleMemberStatus("shop-0", { role: "primary", term: 1, quorum: late }));
+  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 2_000 });
   expect(condition("FaultTolerant")?.reason).toBe("NoSpareVoter");
   serve("shop-0");
-  expect(await reconcile(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
   expect(condition("FaultTolerant")?.status).toBe("True");
 });
 
@@ -309,7 +317,7 @@ test("reports a static option as pending, and sends a dynamic option to the agen
     ...cluster()!,
     spec: { config: { innodb_page_cleaners: 4, max_connections: 77 } },
   } as MySQLCluster);
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(condition("ConfigApplied")).toMatchObject({ status: "False", reason: "RestartPending" });
   expect(condition("ConfigApplied")?.message).toContain("innodb_page_cleaners");
   expect(condition("Ready")?.status).toBe("True");
@@ -324,8 +332,8 @@ test.each([
 ])(
   "deletion with volumes: $volumes waits for the pods, then removes the slices and the finalizer",
   async ({ volumes, left }) => {
-    kube.put(sample({ deletion: { volumes } }));
-    await reconcile(ports, KEY);
+    kube.put(buildSampleCluster({ deletion: { volumes } }));
+    await reconcileCluster(ports, KEY);
     runPods();
     for (const name of ["shop-primary", "shop-replicas"]) {
       kube.put({
@@ -338,13 +346,13 @@ test.each([
     const deletionTimestamp = new Date(nowMs).toISOString();
     kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
 
-    expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+    expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(cluster()?.status?.phase).toBe("Deleting");
     expect(kube.all("StatefulSet")).toEqual([]);
     expect(kube.all("EndpointSlice")).toHaveLength(2); // A primary publishes once more as it shuts down.
 
     for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
-    expect(await reconcile(ports, KEY)).toBeUndefined();
+    expect(await reconcileCluster(ports, KEY)).toBeUndefined();
     expect(cluster()).toBeUndefined();
     expect(kube.all("EndpointSlice")).toEqual([]);
     expect(kube.all("PersistentVolumeClaim").map(({ metadata }) => metadata.name)).toEqual(left);
@@ -355,14 +363,14 @@ test("completes a deletion despite a pod on a lost node", async () => {
   await ready();
   const stored = cluster()!;
   kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(cluster()).toBeDefined();
   nowMs += 181_000;
-  await reconcile(ports, KEY);
+  await reconcileCluster(ports, KEY);
   expect(cluster()).toBeUndefined();
 });
 
 test("does nothing for a cluster that no longer exists", async () => {
-  expect(await reconcile(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
   expect(kube.objects.size).toBe(0);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { enforceDeclaredDataFlow } from "../../testkit/controller/reconcilers";
 import { describeReconcilers } from "../rights";
-import type { Context } from "./context";
+import type { ReconcileContext } from "./context";
 import type { Reconciler } from "./reconciler";
 import { resolveReconcilerOrder, sortReconcilers, type ReconcilerDependencies } from "./reconcilerOrder";
 
@@ -38,6 +38,6 @@ test.each<[string, Reconciler["reconcile"]]>([
   ["writes", async () => ({ applicationHost: "shop" })],
 ])("the test kit fails a reconciler that %s an undeclared field", async (access, reconcile) => {
   const reconciler = enforceDeclaredDataFlow({ name: "endpoints", reconcile });
-  const context = { observed: { applicationHost: "shop" } } as Context;
+  const context = { observed: { applicationHost: "shop" } } as ReconcileContext;
   await expect(reconciler.reconcile(context)).rejects.toThrow(`endpoints ${access} applicationHost`);
 });

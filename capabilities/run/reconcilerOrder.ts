@@ -1,13 +1,13 @@
 /** The dependencies between reconcilers, and the execution order that follows from them (ADR 0048). */
-import type { Observed } from "./observed";
+import type { ObservedClusterState } from "./observed";
 
 export interface ReconcilerDependencies<Name extends string = string> {
   /** The reconcilers that must run first. This one still runs if they fail or are skipped. */
   readonly after?: readonly Name[];
   /** The fields that `reconcile` reads. Using `context.members` counts as reading `instances`. */
-  readonly reads?: readonly (keyof Observed)[];
+  readonly reads?: readonly (keyof ObservedClusterState)[];
   /** The fields that `reconcile` returns. Any reconciler may add to `foreign` without declaring it. */
-  readonly writes?: readonly (keyof Observed)[];
+  readonly writes?: readonly (keyof ObservedClusterState)[];
 }
 
 type DependencyGraph<Name extends string> = Readonly<Record<Name, ReconcilerDependencies<NoInfer<Name>>>>;

@@ -1,10 +1,10 @@
 /** Finds outdated pods and their restart order, using the plan that admission prints. */
-import { planOf, stepOf, type Outdated } from "../../api/plan/plan";
-import type { ClusterState, MemberState } from "../../api/plan/state";
-import { memberOf, named } from "../cluster/planned";
+import { computeChangePlan, findPlanStep, type OutdatedMember } from "../../api/plan/plan";
+import type { PlanClusterState, PlanMemberState } from "../../api/plan/state";
+import { toPlanMember, selectInstancesByName } from "../cluster/planned";
 import type { ObservedInstance } from "../cluster/instance";
 
-export interface Restarts {
+export interface RollingRestartPlan {
   /** The outdated instances in spec order, each with the reason. */
   readonly outdated: ReadonlyMap<ObservedInstance, string>;
   /** The steps in execution order. */
@@ -12,24 +12,30 @@ export interface Restarts {
 }
 
 /** Returns the actual and desired state of the pods, as input for the plan. */
-export const statesOf = (
+export const buildPodPlanStates = (
   wanted: readonly ObservedInstance[],
-): Readonly<Record<"found" | "wanted", ClusterState>> => ({
-  found: { members: wanted.map(foundPod) },
-  wanted: { members: wanted.map(wantedPod) },
+): Readonly<Record<"found" | "wanted", PlanClusterState>> => ({
+  found: { members: wanted.map(toActualState) },
+  wanted: { members: wanted.map(toDesiredState) },
 });
 
-export function restartsOf(wanted: readonly ObservedInstance[], primary?: string): Restarts {
-  const step = stepOf(planOf({ ...statesOf(wanted), primary }), "restart");
+export function planRollingRestart(
+  wanted: readonly ObservedInstance[],
+  primary?: string,
+): RollingRestartPlan {
+  const step = findPlanStep(computeChangePlan({ ...buildPodPlanStates(wanted), primary }), "restart");
   const { outdated = [], steps = [] } = step ?? {};
   return {
     outdated: new Map(
       outdated.flatMap((one) =>
-        named([one.name], wanted).map((instance) => [instance, inWords(one, instance)]),
+        selectInstancesByName([one.name], wanted).map((instance) => [
+          instance,
+          describeRestartReason(one, instance),
+        ]),
       ),
     ),
     steps: steps.flatMap(({ do: act, name }) =>
-      named([name], wanted).map((instance) => ({ do: act, instance })),
+      selectInstancesByName([name], wanted).map((instance) => ({ do: act, instance })),
     ),
   };
 }
@@ -37,20 +43,24 @@ export function restartsOf(wanted: readonly ObservedInstance[], primary?: string
 /**
  * A placeholder for the rest of a resizable pod, in which only CPU and memory differ (cluster/podResize.ts).
  */
-const AS_MADE = "as it was made";
+const UNCHANGED_TEMPLATE = "as it was made";
 
-function foundPod(instance: ObservedInstance): MemberState {
+function toActualState(instance: ObservedInstance): PlanMemberState {
   const { pod, sizing } = instance;
-  const size = sizing && { resources: sizing.has, rest: AS_MADE };
+  const size = sizing && { resources: sizing.has, rest: UNCHANGED_TEMPLATE };
   const made = pod && { template: pod.revision, options: pod.startedWith, size };
-  return { ...memberOf(instance), made };
+  return { ...toPlanMember(instance), made };
 }
 
-function wantedPod(instance: ObservedInstance): MemberState {
+function toDesiredState(instance: ObservedInstance): PlanMemberState {
   const { target, sizing } = instance;
-  const size = sizing && { resources: sizing.to, rest: AS_MADE };
+  const size = sizing && { resources: sizing.to, rest: UNCHANGED_TEMPLATE };
   const made = target && { template: target.revision, options: target.options, size };
-  return { ...memberOf(instance), made, restart: target?.restart !== undefined || isMisled(instance) };
+  return {
+    ...toPlanMember(instance),
+    made,
+    restart: target?.restart !== undefined || hasOutdatedReadOnlyMode(instance),
+  };
 }
 
 /**
@@ -58,16 +68,16 @@ function wantedPod(instance: ObservedInstance): MemberState {
  * restart if there is no other instance. Agents that predate the setting are ignored, because they would
  * never apply it.
  */
-export const isMisled = ({ member, target }: ObservedInstance): boolean =>
+export const hasOutdatedReadOnlyMode = ({ member, target }: ObservedInstance): boolean =>
   member?.refusesWrites !== undefined &&
   target !== undefined &&
   member.refusesWrites !== (target.refusesWrites === true);
 
-function inWords({ need }: Outdated, instance: ObservedInstance): string {
+function describeRestartReason({ need }: OutdatedMember, instance: ObservedInstance): string {
   const { pod, target } = instance;
   const template = need.template ? [`pod template ${pod?.revision} -> ${target?.revision}`] : [];
-  const commanded = target?.restart ? [target.restart.why] : [];
+  const requested = target?.restart ? [target.restart.why] : [];
   const inPlace = target?.resizeFailed === undefined ? [] : [target.resizeFailed];
-  const misled = isMisled(instance) ? ["readOnly"] : [];
-  return [...template, ...need.options, ...commanded, ...inPlace, ...misled].join(", ");
+  const readOnly = hasOutdatedReadOnlyMode(instance) ? ["readOnly"] : [];
+  return [...template, ...need.options, ...requested, ...inPlace, ...readOnly].join(", ");
 }

@@ -1,11 +1,11 @@
 /** The permissions on MySQLClusters that every reconcile needs. */
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Right } from "../../api/kinds/rights";
+import type { RbacPermission } from "../../api/kinds/rights";
 
 const CLUSTERS = { apiVersion: API_VERSION, kinds: [MYSQLCLUSTER_KIND] } as const;
 
-export const CLUSTER_RIGHTS: readonly Right[] = [
+export const MYSQLCLUSTER_PERMISSIONS: readonly RbacPermission[] = [
   {
     ...CLUSTERS,
     verbs: ["get", "list", "watch", "patch"],

@@ -1,13 +1,13 @@
 /** Runs the reconcilers in sequence, timing each one and attributing its errors. */
-import { isStopped } from "../cluster/cluster";
-import { membersFrom } from "../cluster/members/members";
-import { ApplyError } from "../../kube/apply";
+import { isStopRequested } from "../cluster/cluster";
+import { buildClusterMembers } from "../cluster/members/members";
+import { ObjectApplyError } from "../../kube/apply";
 import type { Reconciler } from "./reconciler";
-import type { Context } from "./context";
-import { withForeign, type Observed } from "./observed";
-import { errorText } from "../../api/kinds/errorText";
+import type { ReconcileContext } from "./context";
+import { appendNameConflicts, type ObservedClusterState } from "./observed";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
-export interface Meter {
+export interface ReconcileMetricsRecorder {
   reconciler(name: string, seconds: number, failed: boolean): void;
   /**
    * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
@@ -21,7 +21,7 @@ export class ReconcilerError extends Error {
     readonly reconciler: string,
     cause: unknown,
   ) {
-    super(errorText(cause), { cause });
+    super(getErrorMessage(cause), { cause });
     this.name = "ReconcilerError";
   }
 }
@@ -30,12 +30,12 @@ export class ReconcilerError extends Error {
  * Thrown by a reconciler that failed but still has observations for later reconcilers and the status. For
  * example, a quota error must not hide a failover.
  */
-export class Unfinished extends Error {
+export class PartialReconcileError extends Error {
   constructor(
-    readonly found: Partial<Observed>,
+    readonly found: Partial<ObservedClusterState>,
     cause: unknown,
   ) {
-    super(errorText(cause), { cause });
+    super(getErrorMessage(cause), { cause });
     this.name = "PartialReconcileError";
   }
 }
@@ -43,12 +43,18 @@ export class Unfinished extends Error {
 /** Continues after a reconciler fails, so that a rejected Service, for example, does not hide a failover. */
 export async function runReconcilers(
   reconcilers: readonly Reconciler[],
-  base: Omit<Context, "observed" | "members">,
-  { meter, found }: { readonly meter?: Meter; readonly found?: (observed: Partial<Observed>) => void },
-): Promise<{ readonly observed: Partial<Observed>; readonly failed: readonly unknown[] }> {
-  const other = isStopped(base.cluster) ? "running" : "stopped";
-  let observed: Partial<Observed> = {};
-  let members = membersFrom(base.cluster, []);
+  base: Omit<ReconcileContext, "observed" | "members">,
+  {
+    meter,
+    found,
+  }: {
+    readonly meter?: ReconcileMetricsRecorder;
+    readonly found?: (observed: Partial<ObservedClusterState>) => void;
+  },
+): Promise<{ readonly observed: Partial<ObservedClusterState>; readonly failed: readonly unknown[] }> {
+  const other = isStopRequested(base.cluster) ? "running" : "stopped";
+  let observed: Partial<ObservedClusterState> = {};
+  let members = buildClusterMembers(base.cluster, []);
   const failed: unknown[] = [];
   for (const reconciler of reconcilers.filter(({ only }) => only !== other)) {
     const { instances } = observed;
@@ -56,11 +62,11 @@ export async function runReconcilers(
       observed = { ...observed, ...(await runReconciler(reconciler, { ...base, observed, members }, meter)) };
     } catch (error) {
       failed.push(error);
-      observed = { ...observed, ...foundBefore(error, observed) };
+      observed = { ...observed, ...extractPartialObservations(error, observed) };
       if (reconciler.podsDependOnIt) observed = { ...observed, prerequisitesUnknown: true };
     }
     if (observed.instances && observed.instances !== instances)
-      members = membersFrom(base.cluster, observed.instances);
+      members = buildClusterMembers(base.cluster, observed.instances);
     found?.(observed);
   }
   return { observed, failed };
@@ -69,9 +75,9 @@ export async function runReconcilers(
 /** Wraps any error in a ReconcilerError. */
 export async function runReconciler(
   { name, reconcile }: Reconciler,
-  context: Context,
-  meter: Meter | undefined,
-): Promise<Partial<Observed>> {
+  context: ReconcileContext,
+  meter: ReconcileMetricsRecorder | undefined,
+): Promise<Partial<ObservedClusterState>> {
   const startMs = performance.now();
   let failed = true;
   try {
@@ -86,19 +92,22 @@ export async function runReconciler(
 }
 
 /** Returns what a reconciler observed before it failed. Name conflicts are reported despite other errors. */
-function foundBefore(error: unknown, observed: Partial<Observed>): Partial<Observed> {
+function extractPartialObservations(
+  error: unknown,
+  observed: Partial<ObservedClusterState>,
+): Partial<ObservedClusterState> {
   const cause = error instanceof ReconcilerError ? error.cause : error;
-  if (cause instanceof Unfinished) return cause.found;
-  return cause instanceof ApplyError ? withForeign({ observed }, cause.foreign) : {};
+  if (cause instanceof PartialReconcileError) return cause.found;
+  return cause instanceof ObjectApplyError ? appendNameConflicts({ observed }, cause.foreign) : {};
 }
 
-export function failedReconcilers(error: unknown): string[] {
+export function listFailedReconcilers(error: unknown): string[] {
   const causes: unknown[] = error instanceof AggregateError ? (error.errors as unknown[]) : [error];
   return causes.flatMap((cause) => (cause instanceof ReconcilerError ? [cause.reconciler] : []));
 }
 
 /** Counts only agents whose pods are running. */
-export function silentAgents({ instances = [] }: Partial<Observed>): number {
+export function countUnresponsiveAgents({ instances = [] }: Partial<ObservedClusterState>): number {
   const silent = instances.filter(({ pod, member }) => {
     return member === undefined && pod?.phase === "Running" && !pod.terminating;
   });

@@ -1,10 +1,10 @@
 /** Tracks the periodic resyncs, so that the probes can tell a stuck controller from an API server outage. */
-import { isAway, isRefusal } from "../../kube/errors";
+import { isApiServerUnavailable, isForbiddenError } from "../../kube/errors";
 
 /** "away" means that the API server was unavailable, "refused" is a 403, and "failed" is any other error. */
-export type SweepEnd = "done" | "away" | "refused" | "failed";
+export type ResyncOutcome = "done" | "away" | "refused" | "failed";
 
-export interface SweepFacts {
+export interface ResyncHealth {
   /** The time since the last successful resync. Each age initially counts from startup. */
   readonly doneAgeMs: number;
   /** The time since the last resync finished, with any outcome. */
@@ -12,34 +12,34 @@ export interface SweepFacts {
   /** The time since the last resync with an outcome other than "failed". */
   readonly blamelessAgeMs: number;
   /** Absent until the first resync has finished. */
-  readonly last?: SweepEnd;
+  readonly last?: ResyncOutcome;
 }
 
-export function sweepEnd(error?: unknown): SweepEnd {
+export function classifyResyncOutcome(error?: unknown): ResyncOutcome {
   if (error === undefined) return "done";
-  if (isAway(error)) return "away";
-  return isRefusal(error) ? "refused" : "failed";
+  if (isApiServerUnavailable(error)) return "away";
+  return isForbiddenError(error) ? "refused" : "failed";
 }
 
-export class Sweeps {
+export class ResyncTracker {
   private doneMs: number;
   private endedMs: number;
   private blamelessMs: number;
-  private last?: SweepEnd;
+  private last?: ResyncOutcome;
 
   constructor(private readonly nowMs: () => number) {
     this.doneMs = this.endedMs = this.blamelessMs = nowMs();
   }
 
-  ended(end: SweepEnd): void {
+  recordOutcome(outcome: ResyncOutcome): void {
     const nowMs = this.nowMs();
-    this.last = end;
+    this.last = outcome;
     this.endedMs = nowMs;
-    if (end !== "failed") this.blamelessMs = nowMs;
-    if (end === "done") this.doneMs = nowMs;
+    if (outcome !== "failed") this.blamelessMs = nowMs;
+    if (outcome === "done") this.doneMs = nowMs;
   }
 
-  get facts(): SweepFacts {
+  get facts(): ResyncHealth {
     const nowMs = this.nowMs();
     return {
       doneAgeMs: nowMs - this.doneMs,

@@ -3,13 +3,13 @@
  * cause neither restarts nor repeated applies, while manual changes are still reverted.
  */
 import { beforeEach, expect, test } from "vitest";
-import { Applier } from "../../kube/apply";
-import { describeRef, refOf, type KubeObject, type StatefulSet } from "../../kube/objects";
+import { KubeObjectApplier } from "../../kube/apply";
+import { describeObjectRef, toObjectRef, type KubeObject, type StatefulSet } from "../../kube/objects";
 import { FakeKube } from "../../testkit/controller/fakes";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
 
 /** Rewrites the images and adds a container, a label and a changing annotation on every StatefulSet write. */
-class Meddled extends FakeKube {
+class MutatingKube extends FakeKube {
   private writes = 0;
 
   override async apply<T extends KubeObject>(object: T): Promise<T> {
@@ -17,7 +17,7 @@ class Meddled extends FakeKube {
     if (stored.kind !== "StatefulSet") return stored;
     const rewritten = this.rewritten(stored);
     this.put(rewritten);
-    return this.find<T>(describeRef(refOf(stored)))!;
+    return this.find<T>(describeObjectRef(toObjectRef(stored)))!;
   }
 
   private rewritten(set: StatefulSet): StatefulSet {
@@ -42,20 +42,20 @@ class Meddled extends FakeKube {
   }
 }
 
-let w: PlayedCluster;
-let kube: Meddled;
+let w: ClusterTestHarness;
+let kube: MutatingKube;
 
 beforeEach(async () => {
-  w = new PlayedCluster();
-  kube = new Meddled();
+  w = new ClusterTestHarness();
+  kube = new MutatingKube();
   Object.assign(w, { kube });
-  w.ports = { ...w.ports, kube, applier: new Applier(kube, () => w.nowMs) };
-  await w.ready();
-  await rest();
+  w.ports = { ...w.ports, kube, applier: new KubeObjectApplier(kube, () => w.nowMs) };
+  await w.createReadyCluster();
+  await reconcileWhileIdle();
 });
 
 /** Reconciles at long intervals, and returns the apply and delete calls. */
-async function rest(): Promise<string[]> {
+async function reconcileWhileIdle(): Promise<string[]> {
   kube.calls.length = 0;
   for (let i = 0; i < 3; i += 1) {
     w.nowMs += 60_000;
@@ -70,27 +70,27 @@ test("neither reapplies nor restarts anything that a webhook has mutated", async
     "mirror.corp/localhost/porpoise/mysql:9.7",
     "mirror.corp/istio:1",
   ]);
-  expect(await rest()).toEqual([]);
+  expect(await reconcileWhileIdle()).toEqual([]);
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
 test("restarts each pod once for a spec change despite a mutating webhook", async () => {
-  w.change({ pod: { labels: { team: "retail" } } });
-  w.serve(VOTERS);
+  w.applySpec({ pod: { labels: { team: "retail" } } });
+  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   kube.calls.length = 0;
   for (let i = 0; i < 12; i += 1) {
     await w.run();
-    w.kubernetes();
-    if (w.agents.asked.length > 0) w.serve(["shop-1", "shop-0", "shop-2"]);
+    w.syncStatefulSets();
+    if (w.agents.asked.length > 0) w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
   }
-  expect(w.deleted("Pod")).toEqual(
+  expect(w.listDeleteCalls("Pod")).toEqual(
     ["shop-2", "shop-1", "shop-0"].map((name) => `delete Pod retail/${name}-0`),
   );
-  expect(await rest()).toEqual([]);
+  expect(await reconcileWhileIdle()).toEqual([]);
 });
 
 test("reverts a manual change despite a mutating webhook", async () => {
   const set = kube.find<StatefulSet>("StatefulSet retail/shop-1")!;
   kube.put({ ...set, spec: { ...set.spec!, serviceName: "another" } });
-  expect(await rest()).toEqual(["apply StatefulSet retail/shop-1"]);
+  expect(await reconcileWhileIdle()).toEqual(["apply StatefulSet retail/shop-1"]);
 });

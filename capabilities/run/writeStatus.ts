@@ -1,27 +1,27 @@
 /** The only place that writes a MySQLCluster's status. It also emits the events for the change. */
-import type { Cluster } from "../cluster/cluster";
-import { deletionBlockedEvents } from "../cluster/protection";
-import { recordEvents } from "../../kube/events";
-import { refOf } from "../../kube/objects";
-import { mergePatch } from "../../kube/patch";
-import { withApprovals } from "./approvals";
-import type { Observed } from "./observed";
-import type { Ports } from "./ports";
-import { dampStatus } from "./status/damped";
-import { eventsOf } from "./status/events";
-import type { Status } from "./status/facts";
+import type { DefaultedCluster } from "../cluster/cluster";
+import { buildBlockedDeletionEvents } from "../cluster/protection";
+import { recordKubeEvents } from "../../kube/events";
+import { toObjectRef } from "../../kube/objects";
+import { computeMergePatch } from "../../kube/patch";
+import { withAccessApprovals } from "./approvals";
+import type { ObservedClusterState } from "./observed";
+import type { ReconcileDependencies } from "./ports";
+import { throttleStatusUpdate } from "./status/damped";
+import { buildStatusChangeEvents } from "./status/events";
+import type { ClusterStatus } from "./status/facts";
 
-export async function writeStatus(
-  { kube, log, now, reconcilers }: Ports,
-  cluster: Cluster,
-  { status, observed }: { readonly status: Status; readonly observed: Partial<Observed> },
+export async function writeClusterStatus(
+  { kube, log, now, reconcilers }: ReconcileDependencies,
+  cluster: DefaultedCluster,
+  { status, observed }: { readonly status: ClusterStatus; readonly observed: Partial<ObservedClusterState> },
 ): Promise<void> {
   const { uid } = cluster.metadata;
-  const patch = mergePatch(
+  const patch = computeMergePatch(
     cluster.status,
-    dampStatus(cluster.status, withApprovals(cluster, status), { now: now(), uid }),
+    throttleStatusUpdate(cluster.status, withAccessApprovals(cluster, status), { now: now(), uid }),
   );
-  if (patch) await kube.patchStatus(refOf(cluster), patch);
-  const changes = eventsOf(reconcilers, { before: cluster.status, after: status, observed });
-  await recordEvents({ kube, log }, cluster, [...deletionBlockedEvents(cluster), ...changes], now());
+  if (patch) await kube.patchStatus(toObjectRef(cluster), patch);
+  const changes = buildStatusChangeEvents(reconcilers, { before: cluster.status, after: status, observed });
+  await recordKubeEvents({ kube, log }, cluster, [...buildBlockedDeletionEvents(cluster), ...changes], now());
 }

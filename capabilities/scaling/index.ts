@@ -1,8 +1,8 @@
-import { admission as readPoolAdmission } from "../../webhooks/mysqlreadpool/admission";
+import { readPoolAdmission } from "../../webhooks/mysqlreadpool/admission";
 import type { CapabilityDefinition } from "../capability";
 import { scheduledStopReconciler } from "../hours/reconciler";
 import { clusterStopReconciler, instancesReconciler, scaleInReconciler } from "../instances/reconciler";
-import { PoolBook } from "../pools/book";
+import { ReadPoolCache } from "../pools/book";
 import { createReadPoolReconciler } from "../pools/reconciler";
 import { podResizeReconciler } from "../resources/reconciler";
 import { storageReconciler } from "../storage/reconciler";
@@ -14,10 +14,10 @@ export const scalingCapability: CapabilityDefinition = {
   admits: { MySQLReadPool: readPoolAdmission },
   setUp({ enqueue }) {
     // Enqueues a cluster when the size of one of its MySQLReadPools changes.
-    const pools = new PoolBook(enqueue);
+    const pools = new ReadPoolCache(enqueue);
     return {
       watches: [
-        watchResource(pools.kind, (pool) => pools.note(pool)),
+        watchResource(pools.kind, (pool) => pools.update(pool)),
         watchOwned("apps/v1", "StatefulSet"),
         watchOwned("v1", "PersistentVolumeClaim"),
         watchOwned("policy/v1", "PodDisruptionBudget"),

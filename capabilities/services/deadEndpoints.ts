@@ -4,41 +4,46 @@
  * conditional on the slice's resource version, so a concurrent write by a leader wins.
  */
 import { LABEL } from "../../api/kinds/labels";
-import type { Cache } from "../../kube/cache";
-import { type Log } from "../../kube/log";
-import { type KubeObject, type Pod, refOf } from "../../kube/objects";
-import { isPublished, staleAfterMs, podOf, type Slice } from "./staleEndpoint";
-import { type Kube, KubeError } from "../../kube/port";
-import { errorText } from "../../api/kinds/errorText";
+import type { KubeObjectCache } from "../../kube/cache";
+import { type ControllerLogger } from "../../kube/log";
+import { type KubeObject, type Pod, toObjectRef } from "../../kube/objects";
+import {
+  isAgentWrittenSlice,
+  getStaleEndpointGraceMs,
+  getEndpointPodName,
+  type EndpointSlice,
+} from "./staleEndpoint";
+import { type KubeClient, KubeError } from "../../kube/port";
+import { getErrorMessage } from "../../api/kinds/errorText";
 
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" };
 const PODS = { apiVersion: "v1", kind: "Pod" };
 
-const AGAIN_MS = 5_000;
+const RETRY_DELAY_MS = 5_000;
 
-export interface DeadEndpointsPorts {
-  readonly cache: Pick<Cache, "list">;
-  readonly kube: Pick<Kube, "get" | "list" | "patch">;
-  readonly log: Log;
+export interface StaleEndpointRemoverDependencies {
+  readonly cache: Pick<KubeObjectCache, "list">;
+  readonly kube: Pick<KubeClient, "get" | "list" | "patch">;
+  readonly log: ControllerLogger;
 }
 
 /** An endpoint that has no matching pod in the cache. */
-interface Lost {
-  readonly slice: Slice;
+interface StaleEndpoint {
+  readonly slice: EndpointSlice;
   readonly address: string;
   readonly patienceMs: number;
 }
 
-const keyOf = ({ slice, address }: Lost): string => `${slice.metadata.name} ${address}`;
+const getEndpointKey = ({ slice, address }: StaleEndpoint): string => `${slice.metadata.name} ${address}`;
 
-export class DeadEndpoints {
+export class StaleEndpointRemover {
   /** The removal deadline of each stale endpoint, in Unix milliseconds, by cluster. */
-  private readonly ends = new Map<string, ReadonlyMap<string, number>>();
+  private readonly deadlines = new Map<string, ReadonlyMap<string, number>>();
   /** The timer for each cluster's next check. */
   private readonly timers = new Map<string, NodeJS.Timeout>();
   private readonly busy = new Set<string>();
 
-  constructor(private readonly ports: DeadEndpointsPorts) {}
+  constructor(private readonly ports: StaleEndpointRemoverDependencies) {}
 
   stop(): void {
     this.timers.forEach((timer) => clearTimeout(timer));
@@ -48,56 +53,57 @@ export class DeadEndpoints {
    * Call this when an object of the cluster ("namespace/name") changes, and periodically in case a watch
    * event was lost. It makes no API request while every endpoint has its pod, and never throws.
    */
-  async look(cluster: string): Promise<void> {
-    const lost = await this.find(cluster).catch(() => undefined);
-    if (lost === undefined) return this.lookIn(cluster, AGAIN_MS);
-    const before = this.ends.get(cluster);
+  async checkCluster(cluster: string): Promise<void> {
+    const stale = await this.findStale(cluster).catch(() => undefined);
+    if (stale === undefined) return this.scheduleCheck(cluster, RETRY_DELAY_MS);
+    const before = this.deadlines.get(cluster);
     const nowMs = Date.now();
     // Keep the earliest deadline: a recreated pod has a different address even before that is reported.
-    const endOf = (one: Lost): number =>
-      Math.min(before?.get(keyOf(one)) ?? Infinity, nowMs + one.patienceMs);
-    const ends = new Map(lost.map((one) => [keyOf(one), endOf(one)]));
-    if (ends.size === 0) this.ends.delete(cluster);
-    else this.ends.set(cluster, ends);
-    const later = [...ends.values()].filter((end) => end > nowMs);
-    this.lookIn(cluster, later.length === 0 ? undefined : Math.min(...later) - nowMs);
-    const due = lost.filter((one) => endOf(one) <= nowMs);
+    const getDeadline = (one: StaleEndpoint): number =>
+      Math.min(before?.get(getEndpointKey(one)) ?? Infinity, nowMs + one.patienceMs);
+    const deadlines = new Map(stale.map((one) => [getEndpointKey(one), getDeadline(one)]));
+    if (deadlines.size === 0) this.deadlines.delete(cluster);
+    else this.deadlines.set(cluster, deadlines);
+    const later = [...deadlines.values()].filter((end) => end > nowMs);
+    this.scheduleCheck(cluster, later.length === 0 ? undefined : Math.min(...later) - nowMs);
+    const due = stale.filter((one) => getDeadline(one) <= nowMs);
     for (const slice of new Set(due.map((one) => one.slice)))
-      void this.takeOut(
+      void this.tryRemove(
         slice,
         due.filter((one) => one.slice === slice).map(({ address }) => address),
       );
   }
 
   /** Replaces the scheduled check, or cancels it if `ms` is undefined. */
-  private lookIn(cluster: string, ms: number | undefined): void {
+  private scheduleCheck(cluster: string, ms: number | undefined): void {
     clearTimeout(this.timers.get(cluster));
     this.timers.delete(cluster);
-    if (ms !== undefined) this.timers.set(cluster, setTimeout(() => void this.look(cluster), ms).unref());
+    if (ms !== undefined)
+      this.timers.set(cluster, setTimeout(() => void this.checkCluster(cluster), ms).unref());
   }
 
-  private async find(cluster: string): Promise<Lost[]> {
+  private async findStale(cluster: string): Promise<StaleEndpoint[]> {
     const [namespace = "", name = ""] = cluster.split("/");
     const { cache, kube } = this.ports;
-    const known = async <T extends KubeObject>(kind: typeof PODS): Promise<readonly T[]> => {
+    const listObjects = async <T extends KubeObject>(kind: typeof PODS): Promise<readonly T[]> => {
       const query = { ...kind, namespace, labels: { [LABEL.cluster]: name } };
       // Objects that do not fit in the cache are listed from the API server.
       return (cache.list(query) as readonly T[] | undefined) ?? kube.list<T>(query);
     };
-    const slices = (await known<Slice>(SLICES)).filter(isPublished);
+    const slices = (await listObjects<EndpointSlice>(SLICES)).filter(isAgentWrittenSlice);
     if (slices.length === 0) return [];
-    const pods = new Map((await known<Pod>(PODS)).map((pod) => [pod.metadata.name, pod]));
+    const pods = new Map((await listObjects<Pod>(PODS)).map((pod) => [pod.metadata.name, pod]));
     return slices.flatMap((slice) =>
       (slice.endpoints ?? []).flatMap((endpoint) => {
-        const pod = podOf(endpoint);
-        const patienceMs = pod === undefined ? undefined : staleAfterMs(endpoint, pods.get(pod));
+        const pod = getEndpointPodName(endpoint);
+        const patienceMs = pod === undefined ? undefined : getStaleEndpointGraceMs(endpoint, pods.get(pod));
         const [address] = endpoint.addresses;
         return patienceMs === undefined || address === undefined ? [] : [{ slice, address, patienceMs }];
       }),
     );
   }
 
-  private async takeOut(known: KubeObject, addresses: readonly string[]): Promise<void> {
+  private async tryRemove(known: KubeObject, addresses: readonly string[]): Promise<void> {
     const { name, namespace = "", labels } = known.metadata;
     const key = `${namespace}/${name}`;
     if (this.busy.has(key)) return;
@@ -111,10 +117,10 @@ export class DeadEndpoints {
       // A conflict means that the leader has just written the slice, and the watch will report that.
       if (!(error instanceof KubeError && error.status === 409)) {
         log.warn(
-          { service: key, addresses, error: errorText(error) },
+          { service: key, addresses, error: getErrorMessage(error) },
           "failed to remove stale endpoints from the Service",
         );
-        this.lookIn(`${namespace}/${labels?.[LABEL.cluster] ?? ""}`, AGAIN_MS);
+        this.scheduleCheck(`${namespace}/${labels?.[LABEL.cluster] ?? ""}`, RETRY_DELAY_MS);
       }
     } finally {
       this.busy.delete(key);
@@ -127,15 +133,15 @@ export class DeadEndpoints {
    */
   private async remove(known: KubeObject, addresses: readonly string[]): Promise<string[]> {
     const { kube } = this.ports;
-    const ref = refOf(known);
-    const slice = await kube.get<Slice>(ref);
+    const ref = toObjectRef(known);
+    const slice = await kube.get<EndpointSlice>(ref);
     const endpoints = slice?.endpoints ?? [];
     const isGone = await Promise.all(
       endpoints.map(async (endpoint) => {
-        const name = podOf(endpoint);
+        const name = getEndpointPodName(endpoint);
         if (name === undefined || !endpoint.addresses.some((one) => addresses.includes(one))) return false;
         const pod = await kube.get<Pod>({ ...PODS, namespace: ref.namespace, name });
-        return staleAfterMs(endpoint, pod) !== undefined;
+        return getStaleEndpointGraceMs(endpoint, pod) !== undefined;
       }),
     );
     if (!isGone.includes(true)) return [];

@@ -1,11 +1,16 @@
 /** The reconcilers that manage the Services and check that they route to the primary. */
-import { names } from "../../api/kinds/names";
-import { KEEP } from "../../api/kinds/rights";
-import { portOf, SERVICES } from "../../api/plan/services";
-import { isStopped } from "../cluster/cluster";
+import { resourceNames } from "../../api/kinds/names";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
+import { getServiceMysqlPort, SERVICE_DEFINITIONS } from "../../api/plan/services";
+import { isStopRequested } from "../cluster/cluster";
 import type { Reconciler } from "../run/reconciler";
-import { DEGRADED_MS } from "../run/pace";
-import { bad, conditionIn, type Facts, type Finding } from "../run/status/facts";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import {
+  falseCondition,
+  findClusterCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
 import { reconcileEndpoints } from "./primaryEndpoint";
 import { reconcileServices } from "./reconcile";
 
@@ -15,7 +20,7 @@ export const servicesReconciler: Reconciler = {
     {
       apiVersion: "v1",
       kinds: ["Service"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "creates each cluster's Services and deletes those of a removed pool",
     },
     {
@@ -26,24 +31,27 @@ export const servicesReconciler: Reconciler = {
     },
   ],
   serves: [
-    SERVICES.front,
-    SERVICES.primary,
-    SERVICES.replicas,
-    SERVICES.instances,
-    SERVICES.pools,
-    SERVICES.proxy,
-    SERVICES.members,
+    SERVICE_DEFINITIONS.front,
+    SERVICE_DEFINITIONS.primary,
+    SERVICE_DEFINITIONS.replicas,
+    SERVICE_DEFINITIONS.instances,
+    SERVICE_DEFINITIONS.pools,
+    SERVICE_DEFINITIONS.proxy,
+    SERVICE_DEFINITIONS.members,
   ],
   podsDependOnIt: true,
   reconcile: reconcileServices,
   status({ cluster: { metadata, spec } }) {
     const { name, namespace } = metadata;
-    const [primary, replicas] = [portOf(spec.services.primary), portOf(spec.services.replicas)];
+    const [primary, replicas] = [
+      getServiceMysqlPort(spec.services.primary),
+      getServiceMysqlPort(spec.services.replicas),
+    ];
     return {
       endpoints: {
-        service: `${names.service(name)}.${namespace}.svc:${primary}`,
-        primary: `${names.primaryService(name)}.${namespace}.svc:${primary}`,
-        replicas: `${names.replicasService(name)}.${namespace}.svc:${replicas}`,
+        service: `${resourceNames.service(name)}.${namespace}.svc:${primary}`,
+        primary: `${resourceNames.primaryService(name)}.${namespace}.svc:${primary}`,
+        replicas: `${resourceNames.replicasService(name)}.${namespace}.svc:${replicas}`,
       },
     };
   },
@@ -53,21 +61,25 @@ export const servicesReconciler: Reconciler = {
 export const endpointsReconciler: Reconciler = {
   name: "endpoints",
   reconcile: reconcileEndpoints,
-  conditions: (facts) => unpublished(facts),
+  conditions: (facts) => reportUnpublishedPrimary(facts),
   // No watch reports when the Service starts routing to a new primary, so the reconciler polls.
   comeAgainMs: (after) =>
-    after.phase === "Ready" && conditionIn(after, "Available")?.reason === "NotPublished"
-      ? DEGRADED_MS
+    after.phase === "Ready" && findClusterCondition(after, "Available")?.reason === "NotPublished"
+      ? REQUEUE_DEGRADED_MS
       : undefined,
 };
 
 /** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
-function unpublished({ cluster, observed, members: { writer } }: Facts): readonly Finding[] {
+function reportUnpublishedPrimary({
+  cluster,
+  observed,
+  members: { writer },
+}: ClusterStatusContext): readonly ConditionFinding[] {
   const why = observed.unpublished;
-  if (why === undefined || !writer || isStopped(cluster)) return [];
-  const before = conditionIn(cluster.status, "Available");
+  if (why === undefined || !writer || isStopRequested(cluster)) return [];
+  const before = findClusterCondition(cluster.status, "Available");
   const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";
-  const service = names.primaryService(cluster.metadata.name);
+  const service = resourceNames.primaryService(cluster.metadata.name);
   const text = `${writer.name} is the primary in term ${writer.term}, but Service ${service} does not route to it: ${why}`;
-  return [bad("Available", reason, text)];
+  return [falseCondition("Available", reason, text)];
 }

@@ -1,23 +1,28 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { expectGolden, sample } from "../../testkit/controller/fakes";
+import { expectToMatchGoldenFile, buildSampleCluster } from "../../testkit/controller/fakes";
 import { servicesReconciler as reconciler } from "./reconciler";
-import { dataServices, poolServices, services } from "./services";
+import { buildDataServices, buildPoolServices, buildClusterServices } from "./services";
 
-const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
+const place = {
+  cluster: buildSampleCluster(),
+  name: "shop",
+  namespace: "retail",
+  clusterDomain: "cluster.local",
+};
 
 test("builds the default Services of a cluster", () => {
-  expectGolden(services(place, {}), join(__dirname, "testdata", "services.yaml"));
+  expectToMatchGoldenFile(buildClusterServices(place, {}), join(__dirname, "testdata", "services.yaml"));
 });
 
 test("a pool has its own Service without a selector", () => {
-  const [pool] = poolServices(place, { readReplicas: [{ name: "reports" }] });
+  const [pool] = buildPoolServices(place, { readReplicas: [{ name: "reports" }] });
   expect(pool).toMatchObject({ metadata: { name: "shop-reports" }, spec: { type: "ClusterIP" } });
   expect(pool?.spec?.selector).toBeUndefined();
 });
 
 test("data Services have no selector, so healthy pods stay in them after an API server outage", () => {
-  expect(dataServices(place).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
+  expect(buildDataServices(place).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
 });
 
 test("applies custom load balancers, ports, labels and per-instance Services", () => {
@@ -37,19 +42,19 @@ test("applies custom load balancers, ports, labels and per-instance Services", (
     services: { primary: balancer, instances: { internalTrafficPolicy: "Local" } },
     readReplicas: [{ name: "reports", service: { type: "NodePort" } }],
   } as const;
-  const [, primary, , , ...others] = services(place, spec);
-  expectGolden([primary, ...others], join(__dirname, "testdata", "asWanted.yaml"));
+  const [, primary, , , ...others] = buildClusterServices(place, spec);
+  expectToMatchGoldenFile([primary, ...others], join(__dirname, "testdata", "asWanted.yaml"));
 });
 
 test("the Services match the table that certificates and admission use", () => {
   const spec = { services: { instances: {} }, readReplicas: [{ name: "eu" }, { name: "us" }] };
-  const made = services(place, spec).map(({ metadata }) => metadata.name);
+  const made = buildClusterServices(place, spec).map(({ metadata }) => metadata.name);
   expect(made).toContain("shop-us-0");
   expect(reconciler.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
 });
 
 test("user labels cannot override Porpoise's labels", () => {
   const labels = { "porpoise.dev/cluster": "other", team: "retail" };
-  const [primary] = dataServices(place, { services: { primary: { labels } } });
+  const [primary] = buildDataServices(place, { services: { primary: { labels } } });
   expect(primary?.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop", team: "retail" });
 });

@@ -7,7 +7,7 @@ import type { V1Endpoint } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { KubeObject, Pod } from "../../kube/objects";
 
-export interface Slice extends KubeObject {
+export interface EndpointSlice extends KubeObject {
   /** The API server writes null for an empty list. */
   readonly endpoints?: readonly V1Endpoint[] | null;
 }
@@ -16,18 +16,18 @@ export interface Slice extends KubeObject {
  * How long an endpoint is kept after its pod is gone. A new leader writes the slice within a second or two,
  * and a change just before that would delay kube-proxy's update by another second.
  */
-export const GONE_MS = 3_000;
+export const MISSING_POD_GRACE_MS = 3_000;
 /** An agent may publish a pod's new address before the kubelet reports it. */
-export const MOVED_MS = 10_000;
+export const CHANGED_POD_IP_GRACE_MS = 10_000;
 
 /**
  * Checks the term annotation, because the slices of Services with a selector also have the cluster's label.
  */
-export function isPublished({ metadata }: KubeObject): boolean {
+export function isAgentWrittenSlice({ metadata }: KubeObject): boolean {
   return metadata.annotations?.[ANNOTATION.term] !== undefined;
 }
 
-export function podOf({ targetRef }: V1Endpoint): string | undefined {
+export function getEndpointPodName({ targetRef }: V1Endpoint): string | undefined {
   return targetRef?.kind === "Pod" ? targetRef.name : undefined;
 }
 
@@ -35,11 +35,11 @@ export function podOf({ targetRef }: V1Endpoint): string | undefined {
  * Returns how long to keep a stale endpoint, or undefined if its pod still has the address.
  * @param pod the endpoint's pod, if it exists
  */
-export function staleAfterMs({ addresses }: V1Endpoint, pod: Pod | undefined): number | undefined {
+export function getStaleEndpointGraceMs({ addresses }: V1Endpoint, pod: Pod | undefined): number | undefined {
   const { phase, podIP, podIPs = [] } = pod?.status ?? {};
-  if (pod === undefined || phase === "Succeeded" || phase === "Failed") return GONE_MS;
+  if (pod === undefined || phase === "Succeeded" || phase === "Failed") return MISSING_POD_GRACE_MS;
   const own = [podIP, ...podIPs.map(({ ip }) => ip)];
   if (addresses.some((address) => own.includes(address))) return undefined;
   // An unscheduled pod has no address, so it cannot have published this one.
-  return pod.spec?.nodeName === undefined ? GONE_MS : MOVED_MS;
+  return pod.spec?.nodeName === undefined ? MISSING_POD_GRACE_MS : CHANGED_POD_IP_GRACE_MS;
 }

@@ -3,13 +3,13 @@
  * (agent/site/interleavings.test.ts), and the controller may exit after any step. Until the site row names
  * the new writer, the old writer reopens automatically. After that, the new writer opens automatically.
  */
-import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
-import { errorText } from "../../api/kinds/errorText";
+import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { formatCount } from "../../lib/formatCount";
-import type { SiteLeader } from "../run/otherCluster";
-import { findDivergence } from "./divergence";
+import type { SitePrimaryClient } from "../run/otherCluster";
+import { findSiteDivergence } from "./divergence";
 
-export type HandedOver =
+export type SiteSwitchoverResult =
   | { readonly is: "done" }
   /** The target lags too much, so writes were not paused. `nearer` means that it is catching up. */
   | { readonly is: "behind"; readonly missing: number; readonly nearer: boolean }
@@ -19,58 +19,58 @@ export type HandedOver =
   | { readonly is: "named"; readonly reason: string };
 
 /** The old writer reopens after this long if the switchover does not complete. */
-const CLOSED_MS = 10_000;
+const MAX_WRITE_PAUSE_MS = 10_000;
 /** The part of the pause in which the target may catch up. */
 const CATCH_UP_MS = 7_000;
 /** A switchover starts only if the target can catch up within this time, because clients wait for it. */
-export const PAUSE_MS = 1_000;
+export const MAX_SITE_SWITCHOVER_LAG_MS = 1_000;
 /**
  * Limits one request to mark GTIDs as executed. Writes continue meanwhile, but other clusters wait for the
  * controller.
  */
-export const NOTE_MS = 3_000;
+export const MARK_GTIDS_TIMEOUT_MS = 3_000;
 /** A target that is catching up may be close enough at the next check. */
-const LOOKS = 3;
+const MAX_LAG_CHECKS = 3;
 
-export async function handOver(
-  from: SiteLeader,
-  { leader: to, clusterId }: { readonly leader: SiteLeader; readonly clusterId: string },
-): Promise<HandedOver> {
+export async function switchOverSites(
+  from: SitePrimaryClient,
+  { leader: to, clusterId }: { readonly leader: SitePrimaryClient; readonly clusterId: string },
+): Promise<SiteSwitchoverResult> {
   try {
-    const behind = await howFarBehind(from, to);
+    const behind = await checkTargetLag(from, to);
     if (behind !== undefined) return behind;
   } catch (error) {
-    return { is: "putBack", reason: errorText(error) };
+    return { is: "putBack", reason: getErrorMessage(error) };
   }
-  let own: string;
+  let targetOnlyGtids: string;
   try {
-    const { gtids } = await from.order({ do: "close", forMs: CLOSED_MS });
-    const { missing, gtids: has } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
-    own = formatGtidSet(subtractGtid(parseGtidSet(has), parseGtidSet(gtids)));
+    const { gtids } = await from.order({ do: "close", forMs: MAX_WRITE_PAUSE_MS });
+    const { missing, gtids: targetGtids } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    targetOnlyGtids = formatGtidSet(subtractGtidSet(parseGtidSet(targetGtids), parseGtidSet(gtids)));
     if (missing > 0)
       throw new Error(
         `the target was still missing ${formatCount(missing, "transaction")} after ${CATCH_UP_MS / 1_000} s`,
       );
   } catch (error) {
     await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
-    return { is: "putBack", reason: errorText(error) };
+    return { is: "putBack", reason: getErrorMessage(error) };
   }
-  return name(from, { leader: to, clusterId }, own);
+  return appointWriter(from, { leader: to, clusterId }, targetOnlyGtids);
 }
 
-async function name(
-  from: SiteLeader,
-  { leader: to, clusterId }: { readonly leader: SiteLeader; readonly clusterId: string },
-  own: string,
-): Promise<HandedOver> {
+async function appointWriter(
+  from: SitePrimaryClient,
+  { leader: to, clusterId }: { readonly leader: SitePrimaryClient; readonly clusterId: string },
+  targetOnlyGtids: string,
+): Promise<SiteSwitchoverResult> {
   try {
-    const { gtids } = await from.order({ do: "give", to: clusterId, own });
+    const { gtids } = await from.order({ do: "give", to: clusterId, own: targetOnlyGtids });
     const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
     return status.phase === "writes"
       ? { is: "done" }
       : { is: "named", reason: "the target has not opened for writes yet" };
   } catch (error) {
-    return { is: "named", reason: errorText(error) };
+    return { is: "named", reason: getErrorMessage(error) };
   }
 }
 
@@ -78,27 +78,30 @@ async function name(
  * Measures, while writes continue, how long the target needs to catch up. That predicts the write pause.
  * Returns undefined if the pause would be short enough, and throws if the target is not replicating.
  */
-async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOver | undefined> {
-  const lacked: number[] = [];
-  for (let look = 0; look < LOOKS; look++) {
+async function checkTargetLag(
+  from: SitePrimaryClient,
+  to: SitePrimaryClient,
+): Promise<SiteSwitchoverResult | undefined> {
+  const missingCounts: number[] = [];
+  for (let attempt = 0; attempt < MAX_LAG_CHECKS; attempt++) {
     const { gtids } = await from.order({ do: "await", gtids: "", forMs: 0 });
     const {
       status,
       missing,
       purged = "",
       gtids: executed,
-    } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
+    } = await to.order({ do: "await", gtids, forMs: MAX_SITE_SWITCHOVER_LAG_MS });
     if (status.phase !== "follows")
       throw new Error(`the target is not replicating (its site phase is "${status.phase}")`);
     if (missing === 0) {
-      const divergence = await findDivergence(executed, from);
+      const divergence = await findSiteDivergence(executed, from);
       if (divergence !== undefined) throw new Error(divergence);
-      return notePurged(from, subtractGtid(parseGtidSet(purged), parseGtidSet(gtids)));
+      return markPurgedGtidsExecuted(from, subtractGtidSet(parseGtidSet(purged), parseGtidSet(gtids)));
     }
     if (status.problem !== undefined) throw new Error(status.problem);
-    lacked.push(missing);
+    missingCounts.push(missing);
   }
-  const [first = 0, last = 0] = [lacked[0], lacked.at(-1)];
+  const [first = 0, last = 0] = [missingCounts[0], missingCounts.at(-1)];
   return { is: "behind", missing: last, nearer: last < first };
 }
 
@@ -106,9 +109,13 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
  * Old transactions of the target's own agents may have been purged from its binary logs. The old writer has
  * to mark them as executed, or it could never replicate from the target. Throws while some remain.
  */
-async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined> {
+async function markPurgedGtidsExecuted(from: SitePrimaryClient, purged: GtidSet): Promise<undefined> {
   if (purged.size === 0) return;
-  const { missing } = await from.order({ do: "note", gtids: formatGtidSet(purged), forMs: NOTE_MS });
+  const { missing } = await from.order({
+    do: "note",
+    gtids: formatGtidSet(purged),
+    forMs: MARK_GTIDS_TIMEOUT_MS,
+  });
   if (missing > 0)
     throw new Error(
       `this cluster still has to mark ${formatCount(missing, "purged internal transaction")} of the target as executed`,
@@ -116,13 +123,16 @@ async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined>
 }
 
 /** Returns a status message, or undefined if the switchover to `target` is complete. */
-export function whyNotOver(outcome: HandedOver, target: string): string | undefined {
+export function describeIncompleteSiteSwitchover(
+  outcome: SiteSwitchoverResult,
+  target: string,
+): string | undefined {
   if (outcome.is === "done") return undefined;
   if (outcome.is === "named")
     return `${target} may already be the writer, but the switchover is not confirmed: ${outcome.reason}.`;
   if (outcome.is === "putBack") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
   const { missing, nearer } = outcome;
-  const condition = `The switchover starts when it can catch up within ${PAUSE_MS / 1_000} s.`;
+  const condition = `The switchover starts when it can catch up within ${MAX_SITE_SWITCHOVER_LAG_MS / 1_000} s.`;
   const trend = nearer
     ? "The lag is decreasing."
     : "The lag is not decreasing, so reduce the write load temporarily.";

@@ -3,22 +3,33 @@
  * members reach it. Pure.
  */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
-import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { LINK_PORT, type FromCluster, type FromOutside, type Listening } from "../../api/wire/link";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import { resourceNames } from "../../api/kinds/names";
+import {
+  LINK_PORT,
+  type ClusterLinkSource,
+  type ExternalLinkSource,
+  type LinkListenerConfig,
+} from "../../api/wire/link";
 import { POD_PATHS } from "../../api/wire/paths";
-import { ownerOf, type Built } from "../../kube/objects";
-import { BACKUP_PATHS, keySecret, podMeta } from "../backup/jobs/jobs";
-import { configOf, storeVolumes, type FoundPlace } from "../backup/jobs/places";
-import { besideOthers } from "../backup/jobs/sameNode";
-import type { Cluster } from "../cluster/cluster";
-import { buildPod, leavesLostNode, optionsBeside } from "../cluster/pods/pod";
-import { annotationFile, readOnly, secretVolume, writable, type PodVolumes } from "../cluster/pods/volumes";
-import type { Settings } from "../cluster/settings";
-import type { Context } from "../run/context";
-import { ACCESS_FOLDER, type FoundSite } from "../run/otherSite";
+import { buildClusterOwnerReference, type TypedKubeObject } from "../../kube/objects";
+import { BACKUP_POD_PATHS, mountBackupEncryptionKey, buildBackupPodMetadata } from "../backup/jobs/jobs";
+import { buildStoreConfig, buildStoreVolumes, type ResolvedBackupStore } from "../backup/jobs/places";
+import { addStoreVolumeAffinity } from "../backup/jobs/sameNode";
+import type { DefaultedCluster } from "../cluster/cluster";
+import { buildPodTemplate, buildLostNodeTolerations, inheritMemberPodOptions } from "../cluster/pods/pod";
+import {
+  buildAnnotationVolumeItem,
+  mountReadOnly,
+  buildSecretVolume,
+  mountWritable,
+  type PodVolumes,
+} from "../cluster/pods/volumes";
+import type { ControllerSettings } from "../cluster/settings";
+import type { ReconcileContext } from "../run/context";
+import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../run/otherSite";
 
-export const COMPONENT = "link";
+export const LINK_COMPONENT_LABEL = "link";
 const GRACE_SECONDS = 5;
 
 const PATHS = {
@@ -34,83 +45,109 @@ const RESOURCES: V1ResourceRequirements = {
 };
 
 /** With the Kubernetes default, losing the node would interrupt replication for five minutes. */
-const LOST_NODE = leavesLostNode(10);
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(10);
 
-const ACCOUNT = ["repl-username", "repl-password"] as const;
+const ACCOUNT_SECRET_KEYS = ["repl-username", "repl-password"] as const;
 
 /** Gives the link an address that stays the same when its pod is replaced. */
-export function linkService({ cluster, name, namespace }: Context): Built<V1Service> {
+export function buildReplicationLinkService({
+  cluster,
+  name,
+  namespace,
+}: ReconcileContext): TypedKubeObject<V1Service> {
   return {
     apiVersion: "v1",
     kind: "Service",
     metadata: {
-      name: names.link(name),
+      name: resourceNames.link(name),
       namespace,
-      labels: clusterLabels(name, COMPONENT),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, LINK_COMPONENT_LABEL),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
       type: "ClusterIP",
-      selector: { [LABEL.cluster]: name, [LABEL.component]: COMPONENT },
+      selector: { [LABEL.cluster]: name, [LABEL.component]: LINK_COMPONENT_LABEL },
       ports: [{ name: "mysql", port: LINK_PORT, targetPort: LINK_PORT, protocol: "TCP" }],
     },
   };
 }
 
 /** The source that a link reads from, with the volumes that it needs for that. */
-export interface Source {
-  readonly config: FromCluster | FromOutside;
+export interface ReplicationLinkSource {
+  readonly config: ClusterLinkSource | ExternalLinkSource;
   readonly volumes: readonly PodVolumes[];
-  readonly store?: FoundPlace;
+  readonly store?: ResolvedBackupStore;
 }
 
 /** `store` holds the source's binary log archive. */
-export function sourceIn(cluster: Cluster, site: FoundSite, store: FoundPlace | undefined): Source {
-  const name = names.link(cluster.metadata.name);
+export function buildReplicationLinkSource(
+  cluster: DefaultedCluster,
+  site: ResolvedSourceCluster,
+  store: ResolvedBackupStore | undefined,
+): ReplicationLinkSource {
+  const name = resourceNames.link(cluster.metadata.name);
   const { primary: source, clusterId, agents } = site;
-  const key = cluster.spec.backup?.encryption && { key: `${BACKUP_PATHS.key}/key` };
+  const key = cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` };
   return {
     config: {
-      ...(source && { live: { source, account: ACCESS_FOLDER, tls: ACCESS_FOLDER } }),
-      ...(store && { archive: { store: configOf(store.place), clusterId, ...key } }),
+      ...(source && { live: { source, account: SOURCE_CREDENTIALS_PATH, tls: SOURCE_CREDENTIALS_PATH } }),
+      ...(store && { archive: { store: buildStoreConfig(store.place), clusterId, ...key } }),
       agents,
     },
     volumes: [
-      ...(source ? [readOnly(secretVolume("other", name), ACCESS_FOLDER)] : []),
-      ...(store ? [...storeVolumes(store, name), ...keySecret(cluster)] : []),
+      ...(source ? [mountReadOnly(buildSecretVolume("other", name), SOURCE_CREDENTIALS_PATH)] : []),
+      ...(store ? [...buildStoreVolumes(store, name), ...mountBackupEncryptionKey(cluster)] : []),
     ],
     ...(store && { store }),
   };
 }
 
-const LISTENING: Listening = { listen: { port: LINK_PORT }, own: { account: PATHS.account, tls: PATHS.tls } };
+const LISTENER_CONFIG: LinkListenerConfig = {
+  listen: { port: LINK_PORT },
+  own: { account: PATHS.account, tls: PATHS.tls },
+};
 
-export function linkDeployment(cluster: Cluster, source: Source, settings: Settings): Built<V1Deployment> {
-  const { name: c, namespace } = cluster.metadata;
-  const labels = clusterLabels(c, COMPONENT);
+export function buildReplicationLinkDeployment(
+  cluster: DefaultedCluster,
+  source: ReplicationLinkSource,
+  settings: ControllerSettings,
+): TypedKubeObject<V1Deployment> {
+  const { name: clusterName, namespace } = cluster.metadata;
+  const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
   const { store = { place: {} } } = source;
-  const config = { ...source.config, ...LISTENING };
-  const { tolerations = [], ...options } = optionsBeside(cluster);
+  const config = { ...source.config, ...LISTENER_CONFIG };
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: names.link(c), namespace, labels, ownerReferences: [ownerOf(cluster)] },
+    metadata: {
+      name: resourceNames.link(clusterName),
+      namespace,
+      labels,
+      ownerReferences: [buildClusterOwnerReference(cluster)],
+    },
     spec: {
       replicas: 1,
       revisionHistoryLimit: 0,
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
-      template: buildPod({
+      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: LINK_COMPONENT_LABEL } },
+      template: buildPodTemplate({
         settings,
-        metadata: podMeta({ name: names.link(c), labels, command: "link", config, store }),
+        metadata: buildBackupPodMetadata({
+          name: resourceNames.link(clusterName),
+          labels,
+          command: "link",
+          config,
+          store,
+        }),
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE] },
+          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
           account: {
             serviceAccountName: store.place.serviceAccountName,
             automountServiceAccountToken: false,
           },
-          ...besideOthers(store),
+          ...addStoreVolumeAffinity(store),
           graceSeconds: GRACE_SECONDS,
           container: {
             name: "link",
@@ -126,14 +163,23 @@ export function linkDeployment(cluster: Cluster, source: Source, settings: Setti
             ports: [{ name: "mysql", containerPort: LINK_PORT, protocol: "TCP" }],
             probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
             volumes: [
-              readOnly(
-                { name: "config", downwardAPI: { items: [annotationFile("config.json", ANNOTATION.job)] } },
+              mountReadOnly(
+                {
+                  name: "config",
+                  downwardAPI: { items: [buildAnnotationVolumeItem("config.json", ANNOTATION.job)] },
+                },
                 PATHS.config,
               ),
               ...source.volumes,
-              readOnly(secretVolume("account", names.systemSecret(c), ACCOUNT), PATHS.account),
-              readOnly(secretVolume("agent-tls", names.agentSecret(c)), PATHS.tls),
-              writable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),
+              mountReadOnly(
+                buildSecretVolume("account", resourceNames.systemSecret(clusterName), ACCOUNT_SECRET_KEYS),
+                PATHS.account,
+              ),
+              mountReadOnly(
+                buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName)),
+                PATHS.tls,
+              ),
+              mountWritable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),
             ],
           },
         },

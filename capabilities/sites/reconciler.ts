@@ -1,13 +1,13 @@
 /** Reconciles spec.replicaOf: the replication link, and which of the two clusters accepts writes. */
 import { MYSQLRESTORE_KIND } from "../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../api/kinds/names";
-import { KEEP } from "../../api/kinds/rights";
-import { SERVICES } from "../../api/plan/services";
+import { MANAGED_RESOURCE_VERBS } from "../../api/kinds/rights";
+import { SERVICE_DEFINITIONS } from "../../api/plan/services";
 import type { Reconciler } from "../run/reconciler";
-import { DEGRADED_MS } from "../run/pace";
-import { keepLink } from "./keepLink";
-import { moveWriter } from "./move";
-import { conditions, status } from "./status";
+import { REQUEUE_DEGRADED_MS } from "../run/pace";
+import { reconcileReplicationLink } from "./keepLink";
+import { reconcileSiteRole } from "./move";
+import { buildReplicaClusterConditions, buildReplicaClusterStatus } from "./status";
 
 /** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */
 export const replicationLinkReconciler: Reconciler = {
@@ -16,12 +16,12 @@ export const replicationLinkReconciler: Reconciler = {
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
-      verbs: KEEP,
+      verbs: MANAGED_RESOURCE_VERBS,
       why: "runs the replication link of each replica cluster, and deletes it when the cluster is stopped or is no longer a replica",
     },
   ],
-  serves: [SERVICES.link],
-  reconcile: keepLink,
+  serves: [SERVICE_DEFINITIONS.link],
+  reconcile: reconcileReplicationLink,
 };
 
 /** Runs after the members reconciler. */
@@ -36,11 +36,11 @@ export const replicaClusterReconciler: Reconciler = {
     },
   ],
   only: "running",
-  reconcile: moveWriter,
-  conditions,
-  status,
+  reconcile: reconcileSiteRole,
+  conditions: buildReplicaClusterConditions,
+  status: buildReplicaClusterStatus,
   // No watch event signals replication progress or a new primary in the other cluster, so the controller
   // polls.
   comeAgainMs: ({ replicaOf }) =>
-    replicaOf === undefined || replicaOf.state === "Following" ? undefined : DEGRADED_MS,
+    replicaOf === undefined || replicaOf.state === "Following" ? undefined : REQUEUE_DEGRADED_MS,
 };

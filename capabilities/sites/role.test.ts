@@ -1,38 +1,52 @@
 /** Tests site roles through full reconciliations of retail/shop, whose other site is east/shop. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { depositionOf } from "../../api/kinds/deposed";
+import { readForcedDemotion } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { deposedIn, writerEpochIn, type SiteStatus } from "../../api/wire/site";
+import { parseDemotionLine, parseWriterEpochLine, type SiteReplicationStatus } from "../../api/wire/site";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { addSite, EAST, siteRef } from "../../testkit/controller/playedSites";
-import { defaulted } from "../cluster/cluster";
-import { intentOf } from "../cluster/intent";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
+import {
+  addRemoteCluster,
+  EAST_CLUSTER_ID,
+  buildRemoteClusterRef,
+} from "../../testkit/controller/playedSites";
+import { toDefaultedCluster } from "../cluster/cluster";
+import { buildAgentIntent } from "../cluster/intent";
 
 const ALONE = { trustedNamespaces: ["east"] };
 const REPLICA = { ...ALONE, replicaOf: { cluster: "shop", namespace: "east" } };
-const FOLLOWS: SiteStatus = { phase: "follows", epoch: 2, writer: EAST, isCurrent: true };
+const FOLLOWS: SiteReplicationStatus = {
+  phase: "follows",
+  epoch: 2,
+  writer: EAST_CLUSTER_ID,
+  isCurrent: true,
+};
 
-let w: PlayedCluster;
+let w: ClusterTestHarness;
 let id: string;
 
 const myCnf = (): string =>
   w.kube.find<KubeObject & { data: Record<string, string> }>("ConfigMap retail/shop-config")!.data["my.cnf"];
 const replicaStatus = () => w.cluster().status?.replicaOf;
-const promoted = (): SiteStatus => ({
+const promoted = (): SiteReplicationStatus => ({
   phase: "writes",
   epoch: 1,
-  writer: EAST,
+  writer: EAST_CLUSTER_ID,
   taken: { epoch: 1, former: id },
 });
 
-function eastReports(status: SiteStatus): void {
-  w.agents.onSite = () => ({ status, gtids: `${EAST}:1-7`, missing: 0, clusterUuids: [EAST] });
+function eastReports(status: SiteReplicationStatus): void {
+  w.agents.onSite = () => ({
+    status,
+    gtids: `${EAST_CLUSTER_ID}:1-7`,
+    missing: 0,
+    clusterUuids: [EAST_CLUSTER_ID],
+  });
 }
 
-async function runAs(site: SiteStatus, executed = `${EAST}:1-7`): Promise<void> {
+async function runAs(site: SiteReplicationStatus, executed = `${EAST_CLUSTER_ID}:1-7`): Promise<void> {
   w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site, executed });
   await w.run();
   await w.run();
@@ -40,16 +54,16 @@ async function runAs(site: SiteStatus, executed = `${EAST}:1-7`): Promise<void> 
 
 /** The volumes and Secrets remain; the object has neither annotations nor a status. */
 async function recreate(spec: MySQLClusterSpec): Promise<void> {
-  w.kube.put(sample(spec));
+  w.kube.put(buildSampleCluster(spec));
   await w.run();
   expect(w.cluster().status?.clusterId).toBe(id);
 }
 
 beforeEach(async () => {
-  w = new PlayedCluster();
-  await w.ready(ALONE);
+  w = new ClusterTestHarness();
+  await w.createReadyCluster(ALONE);
   id = w.cluster().status?.clusterId ?? "";
-  addSite(w);
+  addRemoteCluster(w);
 });
 
 describe("a cluster that is re-created on its volumes with replicaOf", () => {
@@ -57,7 +71,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
   beforeEach(() => recreate(REPLICA));
 
   test("stays read-only while the other site is unreachable, until replicaOf is removed", async () => {
-    expect(writerEpochIn(myCnf())).toBe(Infinity);
+    expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
     await runAs(UNCONFIRMED);
     expect(w.agents.asked).not.toContain("reopen shop-0");
     expect(replicaStatus()).toMatchObject({
@@ -65,7 +79,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
       message: expect.stringContaining("remove spec.replicaOf"),
     });
     expect(w.condition("Available")).toMatchObject({ status: "False", reason: "ReadOnly" });
-    w.change(ALONE);
+    w.applySpec(ALONE);
     await w.run();
     expect(w.agents.asked).toContain("reopen shop-0");
   });
@@ -73,7 +87,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
   test("is deposed if the other site's data record a forced promotion", async () => {
     eastReports(promoted());
     await runAs(UNCONFIRMED);
-    expect(depositionOf(w.cluster())).toEqual({ epoch: 1, writer: EAST, by: "east/shop" });
+    expect(readForcedDemotion(w.cluster())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID, by: "east/shop" });
     expect(w.agents.asked).not.toContain("reopen shop-0");
   });
 
@@ -82,11 +96,11 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
     await runAs(UNCONFIRMED);
     expect(w.agents.asked).toContain("reopen shop-0");
     await runAs({ phase: "writes", epoch: 0 });
-    expect(writerEpochIn(myCnf())).toBe(0);
+    expect(parseWriterEpochLine(myCnf())).toBe(0);
   });
 
   test("asks for a new copy if its volumes predate a planned switchover", async () => {
-    eastReports({ phase: "writes", epoch: 1, writer: EAST });
+    eastReports({ phase: "writes", epoch: 1, writer: EAST_CLUSTER_ID });
     await runAs(UNCONFIRMED);
     expect(w.agents.asked).not.toContain("reopen shop-0");
     expect(replicaStatus()).toMatchObject({
@@ -97,41 +111,49 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
 });
 
 test.each([
-  ["deposes a cluster re-created from its old manifest", ALONE, { epoch: 1, writer: EAST }],
+  ["deposes a cluster re-created from its old manifest", ALONE, { epoch: 1, writer: EAST_CLUSTER_ID }],
   ["is ignored without the re-created cluster's consent", { allowedNamespaces: ["east"] }, undefined],
 ])("the record of a forced promotion %s", async (_, spec, expected) => {
-  await w.kube.patch(siteRef("east"), { metadata: { annotations: { [ANNOTATION.tookOver]: `${id} 1` } } });
+  await w.kube.patch(buildRemoteClusterRef("east"), {
+    metadata: { annotations: { [ANNOTATION.tookOver]: `${id} 1` } },
+  });
   await recreate(spec);
-  expect(deposedIn(myCnf())).toEqual(expected);
+  expect(parseDemotionLine(myCnf())).toEqual(expected);
 });
 
 test("deposes a writer that is already open beside the promoted site", async () => {
-  w.change(REPLICA);
+  w.applySpec(REPLICA);
   eastReports(promoted());
   await runAs({ phase: "writes", epoch: 0 });
-  expect(deposedIn(myCnf())).toEqual({ epoch: 1, writer: EAST });
+  expect(parseDemotionLine(myCnf())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID });
 });
 
 test("a writer with a site in another Kubernetes cluster needs confirmation only after a stop", async () => {
-  const replicaOf = { clusterId: EAST, endpoints: [{ host: "db.east.example" }], secretName: "east" };
-  w.change({ replicaOf });
+  const replicaOf = {
+    clusterId: EAST_CLUSTER_ID,
+    endpoints: [{ host: "db.east.example" }],
+    secretName: "east",
+  };
+  w.applySpec({ replicaOf });
   await w.run();
-  expect(writerEpochIn(myCnf())).toBe(0);
-  w.change({ replicaOf, stopped: true });
+  expect(parseWriterEpochLine(myCnf())).toBe(0);
+  w.applySpec({ replicaOf, stopped: true });
   await w.run();
-  w.change({ replicaOf });
+  w.applySpec({ replicaOf });
   await w.run();
-  expect(writerEpochIn(myCnf())).toBe(Infinity);
+  expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
 });
 
 test("a writer does not switch over to a cluster that it has not consented to", async () => {
-  await w.kube.patchStatus(siteRef("east"), { replicaOf: { state: "Waiting", source: "retail/shop" } });
+  await w.kube.patchStatus(buildRemoteClusterRef("east"), {
+    replicaOf: { state: "Waiting", source: "retail/shop" },
+  });
   eastReports({ phase: "follows", epoch: 0, writer: id });
-  w.change({ replicaOf: REPLICA.replicaOf });
+  w.applySpec({ replicaOf: REPLICA.replicaOf });
   await runAs({ phase: "writes", epoch: 0 });
   expect(w.agents.asked).not.toContain("close shop-0");
   expect(replicaStatus()?.message).toContain("retail/shop to allow namespace east");
-  w.change(REPLICA);
+  w.applySpec(REPLICA);
   await w.run();
   expect(w.agents.asked).toContain("give shop-0");
 });
@@ -140,43 +162,43 @@ describe("a running replica cluster", () => {
   const link = () => ["Deployment", "Secret"].filter((kind) => w.kube.find(`${kind} retail/shop-link`));
 
   beforeEach(async () => {
-    w.change(REPLICA);
-    eastReports({ phase: "writes", epoch: 2, writer: EAST });
-    await runAs(FOLLOWS, `${EAST}:1-7,${id}:1-3`);
+    w.applySpec(REPLICA);
+    eastReports({ phase: "writes", epoch: 2, writer: EAST_CLUSTER_ID });
+    await runAs(FOLLOWS, `${EAST_CLUSTER_ID}:1-7,${id}:1-3`);
     expect(replicaStatus()?.state).toBe("Following");
   });
 
   test("records its epoch outside its volumes without replacing a pod, and never lowers it", async () => {
     await runAs({ ...FOLLOWS, epoch: 0 });
-    expect(writerEpochIn(myCnf())).toBe(3);
-    expect(w.deleted("Pod")).toEqual([]);
+    expect(parseWriterEpochLine(myCnf())).toBe(3);
+    expect(w.listDeleteCalls("Pod")).toEqual([]);
   });
 
   test.each([
     ["withdraws its consent", { trustedNamespaces: [] }],
     ["changes to async", { topology: "async" }],
   ])("has no link while its source %s", async (_, spec) => {
-    await w.kube.patch(siteRef("east"), { spec });
+    await w.kube.patch(buildRemoteClusterRef("east"), { spec });
     await w.run();
     expect(link()).toEqual([]);
     expect(replicaStatus()?.state).toBe("Stalled");
     expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
-    addSite(w);
+    addRemoteCluster(w);
     await w.run();
     expect(link()).toEqual(["Deployment", "Secret"]);
   });
 
   test("does not report Following when its source is deleted", async () => {
-    await w.kube.delete(siteRef("east"));
+    await w.kube.delete(buildRemoteClusterRef("east"));
     await w.run();
     expect(replicaStatus()?.state).toBe("Waiting");
   });
 
   test("reports transactions that its source has lost", async () => {
-    await runAs(FOLLOWS, `${EAST}:1-9`);
+    await runAs(FOLLOWS, `${EAST_CLUSTER_ID}:1-9`);
     expect(replicaStatus()).toMatchObject({
       state: "Stalled",
-      message: expect.stringContaining(`${EAST}:8-9`),
+      message: expect.stringContaining(`${EAST_CLUSTER_ID}:8-9`),
     });
     expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
   });
@@ -184,8 +206,11 @@ describe("a running replica cluster", () => {
 
 test("a group is not told to use several primaries while it is still a replica", () => {
   const writersOf = (status: MySQLCluster["status"]) => {
-    const cluster = defaulted({ ...sample({ topology: "group", group: { multiPrimary: true } }), status });
-    return intentOf({ cluster, clusterId: id, formerClusterIds: [], initialised: true }, []).writers;
+    const cluster = toDefaultedCluster({
+      ...buildSampleCluster({ topology: "group", group: { multiPrimary: true } }),
+      status,
+    });
+    return buildAgentIntent({ cluster, clusterId: id, formerClusterIds: [], initialised: true }, []).writers;
   };
   expect(writersOf({})).toBe("one");
   expect(writersOf({ replicaOf: { state: "Waiting" } })).toBeUndefined();

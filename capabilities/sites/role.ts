@@ -1,39 +1,42 @@
 /** Establishes a cluster's role from the other site's data, and records it for pods that start later. */
-import { formatDeposition } from "../../api/kinds/deposed";
-import { errorText } from "../../api/kinds/errorText";
+import { formatForcedDemotion } from "../../api/kinds/deposed";
+import { getErrorMessage } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
-import { formatWriterEpoch, minimumWriterEpochOf, takeoverOf } from "../../api/kinds/siteRole";
+import { formatWriterEpoch, readMinimumWriterEpoch, readForcedTakeover } from "../../api/kinds/siteRole";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { depositionIn, type Deposed, type SiteStatus } from "../../api/wire/site";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { clusterRef, ownLeader } from "../run/otherCluster";
-import { decideRole } from "./decideRole";
-import { findPeerLeader } from "./peer";
+import { detectForcedDemotion, type DemotionNotice, type SiteReplicationStatus } from "../../api/wire/site";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { buildClusterRef, createOwnPrimaryClient } from "../run/otherCluster";
+import { decideSiteRole } from "./decideRole";
+import { findPeerSiteLeader } from "./peer";
 
 /** A replica becomes the writer only in a later epoch, even if its volumes are rolled back to an older copy. */
-export async function recordRole(context: Context, { phase, epoch, writer }: SiteStatus): Promise<void> {
-  const recorded = minimumWriterEpochOf(context.cluster);
+export async function recordSiteRole(
+  context: ReconcileContext,
+  { phase, epoch, writer }: SiteReplicationStatus,
+): Promise<void> {
+  const recorded = readMinimumWriterEpoch(context.cluster);
   if (phase === "writes" && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
   if ((phase !== "follows" && phase !== "returns") || writer === undefined) return;
   if (recorded === Infinity || recorded <= epoch)
     await annotate(context, ANNOTATION.writerEpoch, formatWriterEpoch(epoch + 1));
-  if (epoch > (takeoverOf(context.cluster)?.epoch ?? Infinity))
+  if (epoch > (readForcedTakeover(context.cluster)?.epoch ?? Infinity))
     await annotate(context, ANNOTATION.tookOver, null);
 }
 
 /** Opens an unconfirmed leader, deposes it, or reports why it stays read-only. */
-export async function establishRole(
-  context: Context,
+export async function establishSiteRole(
+  context: ReconcileContext,
   leader: string,
-  own: SiteStatus,
-): Promise<Partial<Observed>> {
+  own: SiteReplicationStatus,
+): Promise<Partial<ObservedClusterState>> {
   const { cluster, observed } = context;
   const { name = "the other cluster", followed } = observed.site ?? {};
-  const role = decideRole({
+  const role = decideSiteRole({
     own,
-    ownIds: idsOf(context),
-    minimumWriterEpoch: minimumWriterEpochOf(cluster),
+    ownIds: listOwnIds(context),
+    minimumWriterEpoch: readMinimumWriterEpoch(cluster),
     hasReplicaOf: cluster.spec.replicaOf !== undefined,
     peer: await readPeer(context, leader),
     peerId: followed?.clusterId,
@@ -52,38 +55,49 @@ export async function establishRole(
       };
     case "writer":
       try {
-        await ownLeader(context, leader)?.order({ do: "reopen", confirmedEpoch: own.epoch });
+        await createOwnPrimaryClient(context, leader)?.order({ do: "reopen", confirmedEpoch: own.epoch });
         return { siteChange: "This cluster is confirmed as the writer and is opening." };
       } catch (error) {
-        return { siteChange: `This cluster is the writer but could not be opened yet: ${errorText(error)}.` };
+        return {
+          siteChange: `This cluster is the writer but could not be opened yet: ${getErrorMessage(error)}.`,
+        };
       }
   }
 }
 
 /** Deposes a cluster that is already open although the other site's data record a forced promotion. */
-export async function deposeIfReplaced(context: Context, { name, site }: MemberStatus): Promise<boolean> {
+export async function deposeWriterIfReplaced(
+  context: ReconcileContext,
+  { name, site }: MemberStatus,
+): Promise<boolean> {
   if (!site) return false;
   const peer = await readPeer(context, name);
-  const deposition = peer && depositionIn(peer, { ids: idsOf(context), epoch: site.epoch });
+  const deposition = peer && detectForcedDemotion(peer, { ids: listOwnIds(context), epoch: site.epoch });
   if (deposition) await depose(context, deposition);
   return deposition !== undefined;
 }
 
-const idsOf = ({ clusterId, formerClusterIds }: Context): string[] => [clusterId, ...formerClusterIds];
+const listOwnIds = ({ clusterId, formerClusterIds }: ReconcileContext): string[] => [
+  clusterId,
+  ...formerClusterIds,
+];
 
-async function readPeer(context: Context, leader: string): Promise<SiteStatus | undefined> {
-  const peer = await findPeerLeader(context, leader);
+async function readPeer(
+  context: ReconcileContext,
+  leader: string,
+): Promise<SiteReplicationStatus | undefined> {
+  const peer = await findPeerSiteLeader(context, leader);
   const answer = await peer?.order({ do: "await", gtids: "", forMs: 0 }).catch(() => undefined);
   return answer?.status;
 }
 
-const depose = (context: Context, deposed: Deposed): Promise<void> =>
+const depose = (context: ReconcileContext, deposed: DemotionNotice): Promise<void> =>
   annotate(
     context,
     ANNOTATION.deposed,
-    formatDeposition({ ...deposed, by: context.observed.site?.name ?? "" }),
+    formatForcedDemotion({ ...deposed, by: context.observed.site?.name ?? "" }),
   );
 
-async function annotate(context: Context, key: string, value: string | null): Promise<void> {
-  await context.kube.patch(clusterRef(context), { metadata: { annotations: { [key]: value } } });
+async function annotate(context: ReconcileContext, key: string, value: string | null): Promise<void> {
+  await context.kube.patch(buildClusterRef(context), { metadata: { annotations: { [key]: value } } });
 }

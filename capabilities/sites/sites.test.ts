@@ -1,40 +1,40 @@
 /** Tests the switchover between sites and the rejoining of a deposed site. */
 import { beforeEach, describe, expect, test } from "vitest";
-import type { SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
-import type { SiteLeader } from "../run/otherCluster";
-import { bringBack } from "./bringBack";
-import { handOver } from "./handOver";
+import type { WriterRoleResponse, WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
+import type { SitePrimaryClient } from "../run/otherCluster";
+import { advanceSiteRejoin } from "./bringBack";
+import { switchOverSites } from "./handOver";
 
-const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 0 };
-const WRITES: SiteStatus = { phase: "writes", epoch: 0 };
+const FOLLOWS: SiteReplicationStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 0 };
+const WRITES: SiteReplicationStatus = { phase: "writes", epoch: 0 };
 
 describe("a switchover between sites", () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   /** The number of missing transactions at each check. Later checks report 0. */
   let missing: number[] = [];
   let opens = true;
-  let refuses: SiteRequest["do"] | undefined;
+  let failingRequest: WriterRoleRequest["do"] | undefined;
 
-  const leader = (name: string, status: () => SiteStatus): SiteLeader => ({
-    async order(request: SiteRequest): Promise<SiteAnswer> {
-      asked.push(`${name} ${request.do}`);
-      if (request.do === refuses) throw new Error("it does not answer");
+  const leader = (name: string, status: () => SiteReplicationStatus): SitePrimaryClient => ({
+    async order(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+      requests.push(`${name} ${request.do}`);
+      if (request.do === failingRequest) throw new Error("it does not answer");
       return { status: status(), gtids: "", missing: name === "to" ? (missing.shift() ?? 0) : 0 };
     },
   });
-  const isNamed = (): boolean => asked.includes("from give");
+  const isNamed = (): boolean => requests.includes("from give");
   const from = leader("from", () => WRITES);
   const to = leader("to", () => (isNamed() && opens ? WRITES : FOLLOWS));
-  const run = () => handOver(from, { leader: to, clusterId: "b" });
+  const run = () => switchOverSites(from, { leader: to, clusterId: "b" });
 
   beforeEach(() => {
-    asked.length = 0;
-    [missing, opens, refuses] = [[], true, undefined];
+    requests.length = 0;
+    [missing, opens, failingRequest] = [[], true, undefined];
   });
 
   test("checks that the target has caught up before and after pausing writes", async () => {
     expect(await run()).toEqual({ is: "done" });
-    expect(asked).toEqual([
+    expect(requests).toEqual([
       "from await",
       "to await",
       "from await",
@@ -50,7 +50,7 @@ describe("a switchover between sites", () => {
     expect(await run()).toEqual({ is: "behind", missing: 7, nearer: true });
     missing = [7, 8, 9];
     expect(await run()).toEqual({ is: "behind", missing: 9, nearer: false });
-    expect(asked).not.toContain("from close");
+    expect(requests).not.toContain("from close");
   });
 
   test("succeeds when the target catches up during the checks", async () => {
@@ -59,16 +59,16 @@ describe("a switchover between sites", () => {
   });
 
   test("asks the writer to reopen when closing it fails", async () => {
-    refuses = "close";
+    failingRequest = "close";
     expect(await run()).toEqual({ is: "putBack", reason: "it does not answer" });
-    expect(asked.at(-1)).toBe("from reopen");
+    expect(requests.at(-1)).toBe("from reopen");
   });
 
   test("does not reopen the old writer once the target may have been appointed", async () => {
-    refuses = "give";
+    failingRequest = "give";
     expect(await run()).toEqual({ is: "named", reason: "it does not answer" });
-    expect(asked).not.toContain("from reopen");
-    [refuses, opens, asked.length] = [undefined, false, 0];
+    expect(requests).not.toContain("from reopen");
+    [failingRequest, opens, requests.length] = [undefined, false, 0];
     expect(await run()).toEqual({ is: "named", reason: "the target has not opened for writes yet" });
   });
 });
@@ -78,21 +78,21 @@ describe("rejoining a deposed site", () => {
     "aaaaaaaa-0000-4000-8000-000000000001:5",
     "aaaaaaaa-0000-4000-8000-000000000001:1-9",
   ];
-  const TAKEN: SiteStatus = { phase: "writes", epoch: 2, taken: { epoch: 2, former: "a" } };
+  const TAKEN: SiteReplicationStatus = { phase: "writes", epoch: 2, taken: { epoch: 2, former: "a" } };
 
   async function run(
-    status: SiteStatus,
+    status: SiteReplicationStatus,
     { toNote = [UNDONE, ALL], absent = [] as string[], missing = 0 } = {},
   ) {
-    const asked: string[] = [];
-    const leader: SiteLeader = {
+    const requests: string[] = [];
+    const leader: SitePrimaryClient = {
       async order(request) {
-        asked.push(request.do === "note" ? request.gtids : request.do);
+        requests.push(request.do === "note" ? request.gtids : request.do);
         return { status, gtids: "", missing: request.do === "note" ? missing : 0, toNote };
       },
     };
-    const { waitsFor } = await bringBack({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
-    return { asked, waitsFor };
+    const { waitsFor } = await advanceSiteRejoin({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
+    return { asked: requests, waitsFor };
   }
 
   test("marks the discarded transactions as executed before the transactions that rolled them back", async () => {
@@ -100,7 +100,7 @@ describe("rejoining a deposed site", () => {
     expect(await run(TAKEN, { missing: 7 })).toMatchObject({ asked: ["await", "return", UNDONE] });
   });
 
-  test.each<[string, SiteStatus]>([
+  test.each<[string, SiteReplicationStatus]>([
     ["is still a replica", { ...TAKEN, phase: "follows" }],
     ["has recorded no takeover", WRITES],
     ["took over in a different epoch", { ...TAKEN, taken: { epoch: 1, former: "a" } }],

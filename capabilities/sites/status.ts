@@ -1,31 +1,42 @@
 /** Builds `status.replicaOf` and the conditions of a replica cluster. Pure. */
-import { depositionOf } from "../../api/kinds/deposed";
-import { isByArchive, isFar, isOutsideName, movesIn } from "../../api/kinds/outside";
-import { siteDelayMs } from "../../api/kinds/siteDelay";
-import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import type { SiteStatus } from "../../api/wire/site";
+import { readForcedDemotion } from "../../api/kinds/deposed";
+import {
+  replicatesFromArchive,
+  replicatesFromRemoteCluster,
+  isExternalSourceName,
+  replicatesFromExternalServer,
+} from "../../api/kinds/outside";
+import { getReplicaClusterDelayMs } from "../../api/kinds/siteDelay";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import type { SiteReplicationStatus } from "../../api/wire/site";
 import { formatCount } from "../../lib/formatCount";
-import { lagMaxMs } from "../cluster/cluster";
-import { bad, stuck, type Facts, type Finding, type Status } from "../run/status/facts";
+import { getMaxReplicaLagMs } from "../cluster/cluster";
+import {
+  falseCondition,
+  stalledCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+  type ClusterStatus,
+} from "../run/status/facts";
 
-type ReplicaOf = NonNullable<Status["replicaOf"]>;
+type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 
 /** Omits `replicaOf` if the cluster is not a replica and is not configured to become one. */
-export function status(facts: Facts): Partial<Status> {
+export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<ClusterStatus> {
   const { cluster, members } = facts;
   const own = members.leader?.site;
-  const follows = own === undefined ? mayStillFollow(facts) : own.phase !== "writes";
-  if (cluster.spec.replicaOf === undefined && !follows && !depositionOf(cluster)) return {};
-  const missing = missingIn(facts);
-  const source = sourceOf(facts);
+  const follows = own === undefined ? mayStillBeReplica(facts) : own.phase !== "writes";
+  if (cluster.spec.replicaOf === undefined && !follows && !readForcedDemotion(cluster)) return {};
+  const missing = countMissingTransactions(facts);
+  const source = getSourceName(facts);
   const { differs } = facts.observed.secrets ?? {};
-  const message = messageOf(facts, missing);
+  const message = buildMessage(facts, missing);
   return {
     replicaOf: {
-      state: stateOf(facts, missing),
+      state: determineState(facts, missing),
       ...(source !== undefined && { source }),
-      ...lagIn(own),
-      ...givenUpIn(facts),
+      ...reportLag(own),
+      ...reportDiscardedTransactions(facts),
       ...(differs !== undefined && { secrets: differs }),
       ...(message !== undefined && { message: message.slice(0, 1_000) }),
     },
@@ -37,28 +48,32 @@ export function status(facts: Facts): Partial<Status> {
  * Without the link, the row that names this cluster as the writer would never arrive, and neither cluster
  * would accept writes.
  */
-const mayStillFollow = ({ cluster, members, observed }: Facts): boolean =>
+const mayStillBeReplica = ({ cluster, members, observed }: ClusterStatusContext): boolean =>
   cluster.status?.replicaOf !== undefined && (members.leader === undefined || observed.site !== undefined);
 
-const sourceOf = ({ cluster, observed }: Facts): string | undefined =>
+const getSourceName = ({ cluster, observed }: ClusterStatusContext): string | undefined =>
   observed.site?.name ?? cluster.status?.replicaOf?.source;
 
-const lagIn = (own: SiteStatus | undefined): Pick<ReplicaOf, "lag"> =>
+const reportLag = (own: SiteReplicationStatus | undefined): Pick<ReplicaOfStatus, "lag"> =>
   own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
 
 /**
  * Keeps the last value while there is no primary to report it, and while the data from before a clone is
  * retained.
  */
-function givenUpIn({ cluster, members: { leader }, observed }: Facts): Pick<ReplicaOf, "givenUp"> {
+function reportDiscardedTransactions({
+  cluster,
+  members: { leader },
+  observed,
+}: ClusterStatusContext): Pick<ReplicaOfStatus, "givenUp"> {
   const { givenUp: before } = cluster.status?.replicaOf ?? {};
-  const { phase, problem, givenUp: told } = leader?.site ?? {};
-  const ofCopy = phase === "returns" && problem !== undefined ? problem : before;
-  const givenUp = observed.exchange?.follows ? ofCopy : leader ? told : before;
+  const { phase, problem, givenUp: reported } = leader?.site ?? {};
+  const duringClone = phase === "returns" && problem !== undefined ? problem : before;
+  const givenUp = observed.exchange?.follows ? duringClone : leader ? reported : before;
   return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
 }
 
-function stateOf(facts: Facts, missing: number): ReplicaOf["state"] {
+function determineState(facts: ClusterStatusContext, missing: number): ReplicaOfStatus["state"] {
   const { members, observed } = facts;
   const own = members.leader?.site;
   if (own === undefined) return "Waiting";
@@ -67,10 +82,14 @@ function stateOf(facts: Facts, missing: number): ReplicaOf["state"] {
   if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
   if (own.phase === "writes") return "Writing";
   if (own.phase !== "follows") return "HandingOver";
-  return followerState(facts, own, missing);
+  return determineReplicaState(facts, own, missing);
 }
 
-function followerState({ cluster, observed }: Facts, own: SiteStatus, missing: number): ReplicaOf["state"] {
+function determineReplicaState(
+  { cluster, observed }: ClusterStatusContext,
+  own: SiteReplicationStatus,
+  missing: number,
+): ReplicaOfStatus["state"] {
   // The cluster is about to become the writer. No watch event signals that, and this state is polled.
   if (cluster.spec.replicaOf === undefined) return "Waiting";
   if (observed.site?.waitsFor !== undefined && own.problem === undefined) return "Waiting";
@@ -79,41 +98,48 @@ function followerState({ cluster, observed }: Facts, own: SiteStatus, missing: n
 }
 
 /** Compares this cluster with the GTID set that the source last reported. */
-function missingIn({ cluster, members, observed: { site } }: Facts): number {
+function countMissingTransactions({ cluster, members, observed: { site } }: ClusterStatusContext): number {
   const { executed, site: own } = members.leader ?? {};
   if (own?.archive) return 0;
-  if (site?.executed === undefined || executed === undefined || siteDelayMs(cluster.spec) > 0) return 0;
-  return countGtid(subtractGtid(parseGtidSet(site.executed), parseGtidSet(executed)));
+  if (site?.executed === undefined || executed === undefined || getReplicaClusterDelayMs(cluster.spec) > 0)
+    return 0;
+  return countGtids(subtractGtidSet(parseGtidSet(site.executed), parseGtidSet(executed)));
 }
 
-function messageOf(facts: Facts, missing: number): string | undefined {
+function buildMessage(facts: ClusterStatusContext, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
-  const told = obstacleIn(observed) ?? problem;
-  if (told !== undefined) return told;
+  const reported = describeBlocker(observed) ?? problem;
+  if (reported !== undefined) return reported;
   if (phase === "returns")
-    return `Discarding the transactions that ${sourceOf(facts)} does not have, in order to rejoin as its replica.`;
-  if (phase === undefined && depositionOf(cluster))
-    return `${sourceOf(facts)} was promoted by force. This cluster will become its replica once it has a primary again.`;
-  if (phase === "writes") return whyWriting(facts);
-  return phase === "follows" ? whyFollowing(facts, missing) : undefined;
+    return `Discarding the transactions that ${getSourceName(facts)} does not have, in order to rejoin as its replica.`;
+  if (phase === undefined && readForcedDemotion(cluster))
+    return `${getSourceName(facts)} was promoted by force. This cluster will become its replica once it has a primary again.`;
+  if (phase === "writes") return describeWriter(facts);
+  return phase === "follows" ? describeReplica(facts, missing) : undefined;
 }
 
-function obstacleIn({ site, restoring, siteFault, siteChange }: Facts["observed"]): string | undefined {
+function describeBlocker({
+  site,
+  restoring,
+  siteFault,
+  siteChange,
+}: ClusterStatusContext["observed"]): string | undefined {
   if (site?.waitsFor !== undefined) return `Waiting for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
   return restoring?.message ?? siteFault ?? siteChange;
 }
 
-function whyWriting(facts: Facts): string | undefined {
+function describeWriter(facts: ClusterStatusContext): string | undefined {
   const { spec } = facts.cluster;
-  if (movesIn(spec) || isByArchive(spec)) return "This cluster has been promoted. Remove spec.replicaOf.";
-  if (!isFar(spec)) return undefined;
+  if (replicatesFromExternalServer(spec) || replicatesFromArchive(spec))
+    return "This cluster has been promoted. Remove spec.replicaOf.";
+  if (!replicatesFromRemoteCluster(spec)) return undefined;
   const { problem } = facts.members.leader?.site?.far ?? {};
   const unknown = problem === undefined ? "" : ` The state of that cluster is unknown: ${problem}.`;
-  return `This cluster accepts writes until ${sourceOf(facts)} is promoted.${unknown}`;
+  return `This cluster accepts writes until ${getSourceName(facts)} is promoted.${unknown}`;
 }
 
-function whyFollowing(facts: Facts, missing: number): string | undefined {
+function describeReplica(facts: ClusterStatusContext, missing: number): string | undefined {
   const { cluster } = facts;
   const { archive } = facts.members.leader?.site ?? {};
   if (archive?.until !== undefined)
@@ -121,8 +147,8 @@ function whyFollowing(facts: Facts, missing: number): string | undefined {
   if (archive) return "Replicating from the binary log archive.";
   if (missing > 0) return `This cluster is ${formatCount(missing, "transaction")} behind its source.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
-  const other = sourceOf(facts) ?? "the other cluster";
-  if (isOutsideName(sourceOf(facts)))
+  const other = getSourceName(facts) ?? "the other cluster";
+  if (isExternalSourceName(getSourceName(facts)))
     return `Removing spec.replicaOf does not cut over from ${other}. Restore the field, then run a promote operation.`;
   return `To complete the promotion, set spec.replicaOf of ${other} to this cluster.`;
 }
@@ -131,29 +157,41 @@ function whyFollowing(facts: Facts, missing: number): string | undefined {
  * A healthy archive can appear this far behind, because it rarely records its position while the source is
  * idle.
  */
-const ARCHIVE_MS = 300_000;
+const ARCHIVE_LAG_TOLERANCE_MS = 300_000;
 
-export function conditions(facts: Facts): readonly Finding[] {
+export function buildReplicaClusterConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const own = facts.members.leader?.site;
   const { siteFault } = facts.observed;
   if (siteFault !== undefined && own && own.phase !== "writes")
-    return [bad("Replicating", "Broken", siteFault)];
+    return [falseCondition("Replicating", "Broken", siteFault)];
   if (own?.phase !== "follows" && own?.phase !== "returns") return [];
-  const source = sourceOf(facts) ?? "the other cluster";
+  const source = getSourceName(facts) ?? "the other cluster";
   if (own.problem !== undefined)
     return [
-      bad("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
-      ...applierStalled(own, source),
+      falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
+      ...reportApplierError(own, source),
     ];
   const { lagMs = 0 } = own;
-  return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec) + (own.archive ? ARCHIVE_MS : 0)
-    ? [bad("Replicating", "Lagging", `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.`)]
+  return lagMs >
+    getMaxReplicaLagMs(facts.cluster) +
+      getReplicaClusterDelayMs(facts.cluster.spec) +
+      (own.archive ? ARCHIVE_LAG_TOLERANCE_MS : 0)
+    ? [
+        falseCondition(
+          "Replicating",
+          "Lagging",
+          `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.`,
+        ),
+      ]
     : [];
 }
 
-function applierStalled({ hasApplierError, problem }: SiteStatus, source: string): readonly Finding[] {
+function reportApplierError(
+  { hasApplierError, problem }: SiteReplicationStatus,
+  source: string,
+): readonly ConditionFinding[] {
   if (hasApplierError !== true) return [];
   const remedy =
     "The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or create this cluster again from a new copy.";
-  return [stuck("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
+  return [stalledCondition("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
 }

@@ -4,38 +4,38 @@
  */
 import { expect, test } from "vitest";
 import type { KubeObject, Pod } from "../../kube/objects";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
-import type { RunResult } from "../run/queue";
-import type { Claim } from "./volume";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import type { ReconcileResult } from "../run/queue";
+import type { VolumeClaim } from "./volume";
 
 const GI = 2 ** 30;
 const SWEEP_S = 30;
 /** The interval at which the kubelet syncs an unchanged pod's volumes. */
 const NODE_S = 75;
 /** The interval at which the agents measure disk usage. */
-const FIGURES_S = 10;
+const MEASUREMENT_S = 10;
 const STORAGE_S = 2;
 
-const secondsAfter = (result: RunResult | undefined): number =>
+const secondsAfter = (result: ReconcileResult | undefined): number =>
   Math.ceil((result?.requeueAfterMs ?? SWEEP_S * 1_000) / 1_000);
 
-class FullCluster extends PlayedCluster {
+class FullCluster extends ClusterTestHarness {
   private seconds = 0;
   private nextLook = 0;
   private readonly askedAt = new Map<string, number>();
   private readonly podSeen = new Map<string, string>();
 
-  private claims(): Claim[] {
+  private claims(): VolumeClaim[] {
     return this.kube.all("PersistentVolumeClaim");
   }
 
-  private bytesOf = (claim: Claim): number =>
+  private bytesOf = (claim: VolumeClaim): number =>
     Number.parseInt(String(claim.status?.capacity?.["storage"]), 10) * GI;
 
   /** The agents measure their file systems, where 10 GiB is in use. */
   private measure(): void {
     for (const claim of this.claims()) {
-      const name = VOTERS.find((one) => claim.metadata.name.includes(one)) ?? "";
+      const name = SAMPLE_VOTER_NAMES.find((one) => claim.metadata.name.includes(one)) ?? "";
       const found = this.agents.members.get(name);
       const totalBytes = this.bytesOf(claim);
       const disk = { totalBytes, freeBytes: totalBytes - 10 * GI };
@@ -44,7 +44,7 @@ class FullCluster extends PlayedCluster {
   }
 
   /** The storage driver expands the disk and leaves the file system to the node. */
-  private store(): void {
+  private simulateDriver(): void {
     for (const claim of this.claims()) {
       const [asked, has] = [
         claim.spec?.resources?.requests?.["storage"],
@@ -60,7 +60,7 @@ class FullCluster extends PlayedCluster {
     }
   }
 
-  private node(): void {
+  private simulateKubelet(): void {
     for (const pod of this.kube.all("Pod") as Pod[]) {
       const { name, annotations } = pod.metadata;
       const text = JSON.stringify(annotations);
@@ -74,14 +74,14 @@ class FullCluster extends PlayedCluster {
   }
 
   /** Returns the seconds from the volumes filling up, unnoticed, until all of them have free space. */
-  async untilRoom(): Promise<number> {
+  async measureOutage(): Promise<number> {
     this.nextLook = secondsAfter(await this.run());
     while (this.claims().some((claim) => this.bytesOf(claim) <= 10 * GI)) {
       this.seconds += 1;
       if (this.seconds > 300) throw new Error("the volumes were not expanded within five minutes");
-      if (this.seconds % FIGURES_S === 0) this.measure();
-      this.store();
-      this.node();
+      if (this.seconds % MEASUREMENT_S === 0) this.measure();
+      this.simulateDriver();
+      this.simulateKubelet();
       if (this.seconds < this.nextLook) continue;
       this.nextLook = this.seconds + secondsAfter(await this.run());
     }
@@ -92,16 +92,16 @@ class FullCluster extends PlayedCluster {
 test("expands the full volumes of a paused cluster without waiting for the kubelet's periodic sync", async () => {
   const w = new FullCluster();
   const storage = { size: "10Gi", autoGrow: { max: "100Gi" } };
-  await w.ready({ storage });
-  w.change({ storage, paused: true });
-  expect(await w.untilRoom()).toBeLessThan(25);
+  await w.createReadyCluster({ storage });
+  w.applySpec({ storage, paused: true });
+  expect(await w.measureOutage()).toBeLessThan(25);
   const notes = w.kube.all("Pod").map(({ metadata }) => metadata.annotations?.["porpoise.dev/grows"]);
-  expect(notes).toEqual(VOTERS.map((name) => `data-${name}-0=13Gi`));
+  expect(notes).toEqual(SAMPLE_VOTER_NAMES.map((name) => `data-${name}-0=13Gi`));
 });
 
 test("does not poll a paused cluster without autoGrow", async () => {
   const w = new FullCluster();
-  await w.ready();
-  w.change({ paused: true });
+  await w.createReadyCluster();
+  w.applySpec({ paused: true });
   expect((await w.run())?.requeueAfterMs).toBeUndefined();
 });

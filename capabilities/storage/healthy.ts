@@ -1,17 +1,22 @@
 /** Builds the StorageHealthy condition, with a remedy for volumes that are low on space. Pure. */
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
-import { bad, good, type Facts, type Finding } from "../run/status/facts";
-import { memberCluster } from "../cluster/cluster";
+import {
+  falseCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../run/status/facts";
+import { resolveClusterForMember } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
 import type { VolumeState } from "../run/observed";
-import { isOverdue, isReplaced, sentenceOf } from "./growth";
+import { isVolumeExpansionStuck, needsVolumeReplacement, describePendingVolumeChange } from "./growth";
 
 /** The usage percentages at which the warning starts and ends. They differ to avoid flapping. */
-const FILLING = { from: 80, until: 77 } as const;
+const FILLING_PERCENT = { from: 80, until: 77 } as const;
 /** mysqld needs the remaining space for sorting and logs, so the next large transaction would stall it. */
-const FULL = { from: 97, until: 95 } as const;
+const FULL_PERCENT = { from: 97, until: 95 } as const;
 
-interface Volume {
+interface VolumeUsage {
   readonly name: string;
   readonly node?: string;
   /** A whole number, so that the status does not change with every commit. */
@@ -32,37 +37,41 @@ interface Volume {
  * Storage is healthy if every data volume has free space or is about to get it. A primary with a full disk is
  * replaced after its commits have hung for 10 s (docs/failover.md).
  */
-export function storageHealthy(facts: Facts): Finding {
+export function buildStorageHealthyCondition(facts: ClusterStatusContext): ConditionFinding {
   const { cluster, observed } = facts;
   const before = cluster.status?.conditions?.find(({ type }) => type === "StorageHealthy")?.reason;
   const wasFilling = ["Filling", "Full", "GrowFailed"].some((reason) => reason === before);
-  const from = ({ from, until }: typeof FILLING | typeof FULL, isOn: boolean): number =>
+  const from = ({ from, until }: typeof FILLING_PERCENT | typeof FULL_PERCENT, isOn: boolean): number =>
     isOn ? until : from;
-  const [filling, full] = [from(FILLING, wasFilling), from(FULL, before === "Full")];
+  const [filling, full] = [from(FILLING_PERCENT, wasFilling), from(FULL_PERCENT, before === "Full")];
   const tight = (observed.instances ?? [])
-    .flatMap((instance) => volumeOf(instance, facts) ?? [])
+    .flatMap((instance) => getVolumeUsage(instance, facts) ?? [])
     .filter(({ percent, state }) => percent >= (isGrowing(state, facts) ? full : filling))
     .sort((a, b) => b.percent - a.percent);
-  const failed = (observed.volumes ?? []).filter((state) => isOverdue(state, facts));
+  const failed = (observed.volumes ?? []).filter((state) => isVolumeExpansionStuck(state, facts));
   const [worst] = tight;
   if (worst === undefined && failed.length === 0)
-    return good("StorageHealthy", "All volumes have enough free space.");
-  const others = tight.filter(isFilledByOthers);
+    return trueCondition("StorageHealthy", "All volumes have enough free space.");
+  const others = tight.filter(isOnSharedDisk);
   const own = tight.filter((volume) => !others.includes(volume));
   const growth = failed.length > 0 ? failed : (observed.volumes ?? []).filter((one) => isGrowing(one, facts));
-  const texts = [...ownText(own, facts), ...others.map(othersText), ...growth.map(sentenceOf)];
+  const texts = [
+    ...describeDedicatedVolumes(own, facts),
+    ...others.map(describeSharedDisk),
+    ...growth.map(describePendingVolumeChange),
+  ];
   const reason = failed.length > 0 ? "GrowFailed" : (worst?.percent ?? 0) >= full ? "Full" : "Filling";
-  return bad("StorageHealthy", reason, texts.join(" "));
+  return falseCondition("StorageHealthy", reason, texts.join(" "));
 }
 
 /** Returns whether the volume is being expanded and needs no user action. */
-const isGrowing = (state: VolumeState | undefined, facts: Facts): boolean =>
-  state?.waitsFor !== undefined && !isReplaced(state) && !isOverdue(state, facts);
+const isGrowing = (state: VolumeState | undefined, facts: ClusterStatusContext): boolean =>
+  state?.waitsFor !== undefined && !needsVolumeReplacement(state) && !isVolumeExpansionStuck(state, facts);
 
-function volumeOf(
+function getVolumeUsage(
   { name, group, pod, member }: ObservedInstance,
-  { cluster, observed }: Facts,
-): Volume | undefined {
+  { cluster, observed }: ClusterStatusContext,
+): VolumeUsage | undefined {
   const { freeBytes, totalBytes, ownBytes, formerBytes } = member?.disk ?? {};
   if (freeBytes === undefined || totalBytes === undefined) return undefined;
   const state = observed.volumes?.find((one) => one.instance === name && one.extra === undefined);
@@ -73,13 +82,16 @@ function volumeOf(
     totalBytes,
     ...(ownBytes !== undefined && { ownBytes }),
     ...(formerBytes !== undefined && { formerBytes }),
-    claimBytes: state?.hasBytes ?? parseQuantity(memberCluster(cluster, { name, group }).spec.storage.size),
+    claimBytes:
+      state?.hasBytes ?? parseQuantity(resolveClusterForMember(cluster, { name, group }).spec.storage.size),
     ...(state && { state }),
-    ...placeInPod(cluster),
+    ...getEmptyDirMedium(cluster),
   };
 }
 
-function placeInPod({ spec: { storage } }: Facts["cluster"]): Pick<Volume, "inPod"> {
+function getEmptyDirMedium({
+  spec: { storage },
+}: ClusterStatusContext["cluster"]): Pick<VolumeUsage, "inPod"> {
   if (storage.emptyDir === undefined) return {};
   return { inPod: storage.emptyDir.medium === "Memory" ? "memory" : "disk" };
 }
@@ -89,39 +101,50 @@ function placeInPod({ spec: { storage } }: Facts["cluster"]): Pick<Volume, "inPo
  * system is larger than the claim, and other data can fill it. A claim that was not read may instead have
  * been expanded manually, so without the data size only a much larger file system counts as shared.
  */
-function isFilledByOthers({ percent, totalBytes, ownBytes, claimBytes, state, inPod }: Volume): boolean {
+function isOnSharedDisk({ percent, totalBytes, ownBytes, claimBytes, state, inPod }: VolumeUsage): boolean {
   if (inPod !== undefined) return inPod === "disk";
   if (state !== undefined) return state.isFolder === true;
   if (totalBytes < 1.2 * claimBytes) return false;
   return ownBytes === undefined ? totalBytes > 4 * claimBytes : ownBytes < (totalBytes * percent) / 200;
 }
 
-function ownText(volumes: readonly Volume[], { cluster }: Facts): string[] {
+function describeDedicatedVolumes(
+  volumes: readonly VolumeUsage[],
+  { cluster }: ClusterStatusContext,
+): string[] {
   if (volumes.length === 0) return [];
   const which = volumes.map(({ name, percent }) => `${name} is ${percent}% full`).join(", ");
-  const former = volumes.flatMap(formerText).join("");
+  const former = volumes.flatMap(describePreRestoreData).join("");
   const atMax = volumes.filter(({ state }) => state?.isAtMax).map(({ name }) => name);
   const { max = "" } = cluster.spec.storage.autoGrow ?? {};
   const limit =
     atMax.length === 0
       ? ""
       : ` ${atMax.join(", ")} reached spec.storage.autoGrow.max (${max}). Raise that limit.`;
-  const isHelped = volumes.every(({ state }) => state?.waitsFor !== undefined);
+  const areAllChanging = volumes.every(({ state }) => state?.waitsFor !== undefined);
   const larger = volumes.some(({ inPod }) => inPod !== undefined)
     ? "or create a cluster with a larger spec.storage.emptyDir.sizeLimit"
     : "or raise spec.storage.size";
   const advice = ` Delete data, lower binlog_expire_logs_seconds, ${larger}.`;
-  return [`Disk space is low: ${which}.${former}${limit}${isHelped || limit !== "" ? "" : advice}`];
+  return [`Disk space is low: ${which}.${former}${limit}${areAllChanging || limit !== "" ? "" : advice}`];
 }
 
-const formerText = ({ name, formerBytes }: Volume): string[] =>
+const describePreRestoreData = ({ name, formerBytes }: VolumeUsage): string[] =>
   formerBytes === undefined
     ? []
     : [
         ` ${name} holds ${formatQuantity(formerBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
       ];
 
-function othersText({ name, node, percent, totalBytes, ownBytes, claimBytes, inPod }: Volume): string {
+function describeSharedDisk({
+  name,
+  node,
+  percent,
+  totalBytes,
+  ownBytes,
+  claimBytes,
+  inPod,
+}: VolumeUsage): string {
   const disk = `a shared ${formatQuantity(totalBytes)} disk that is ${percent}% full`;
   const usage = ownBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(ownBytes)})`;
   const remedy = `Free up space on ${node === undefined ? "that disk" : `node ${node}`}`;

@@ -1,83 +1,94 @@
 /** Reads a cluster's claims and disk usage, and plans the size of each volume. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { membersOf, type SpecMember } from "../../api/kinds/members";
-import { names } from "../../api/kinds/names";
-import { isInPods } from "../../api/kinds/podData";
-import { isAllowed as isWaived } from "../../api/kinds/waivers";
+import { listDeclaredMembers, type DeclaredMember } from "../../api/kinds/members";
+import { resourceNames } from "../../api/kinds/names";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { hasWaiver as isWaived } from "../../api/kinds/waivers";
 import { parseQuantity } from "../../api/kinds/quantity";
-import { extraVolumes } from "../../api/plan/extraVolumes";
+import { listExtraVolumes } from "../../api/plan/extraVolumes";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { addressOf } from "../../agentClient/agents";
+import { getAgentAddress } from "../../agentClient/agents";
 import type { Pod, StatefulSet } from "../../kube/objects";
-import { groupCluster, type Cluster } from "../cluster/cluster";
-import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
-import { classFor, otherClass } from "./move";
-import { shrinkOf, type Shrink } from "./shrink";
-import { notedBytes, usedBytes, volumeOf, type Claim, type Volume } from "./volume";
-import { ruleOf, wishOf, type Wish } from "./wish";
+import { resolveClusterForGroup, type DefaultedCluster } from "../cluster/cluster";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState } from "../run/observed";
+import { getTargetStorageClass, getChangedStorageClass } from "./move";
+import { planVolumeShrink, type VolumeShrinkPlan } from "./shrink";
+import {
+  parseSizeAnnotation,
+  getUsedDiskBytes,
+  parseVolumeClaim,
+  type VolumeClaim,
+  type ObservedVolume,
+} from "./volume";
+import { parseVolumeSizePolicy, planVolumeSize, type VolumeSizePlan } from "./wish";
 
-export const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
+export const PVC_TYPE = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 
-type Answers = ReadonlyMap<string, MemberStatus>;
+type MemberStatuses = ReadonlyMap<string, MemberStatus>;
 
-function answersOf(instances: NonNullable<Observed["instances"]>): Answers {
+function indexMemberStatuses(instances: NonNullable<ObservedClusterState["instances"]>): MemberStatuses {
   return new Map(instances.flatMap(({ name, member }) => (member ? [[name, member] as const] : [])));
 }
 
 /** Queries the agents directly when the members reconciler has not run. Unresponsive members are omitted. */
-async function askMembers(context: Context): Promise<Answers> {
+async function queryMembers(context: ReconcileContext): Promise<MemberStatuses> {
   const { kube, agents, namespace, name, observed, cluster } = context;
   const { credentials } = observed;
   if (!credentials) return new Map();
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
-  const ask = async (member: SpecMember): Promise<[string, MemberStatus][]> => {
-    const pod = pods.find(({ metadata }) => metadata.name === names.pod(member.name));
+  const queryMember = async (member: DeclaredMember): Promise<[string, MemberStatus][]> => {
+    const pod = pods.find(({ metadata }) => metadata.name === resourceNames.pod(member.name));
     const ip = pod?.status?.podIP;
-    const address = addressOf(context, { name: member.name, ...(ip !== undefined && { pod: { ip } }) });
-    const said = address && (await agents.status(address, credentials).catch(() => undefined));
-    return said ? [[member.name, said]] : [];
+    const address = getAgentAddress(context, { name: member.name, ...(ip !== undefined && { pod: { ip } }) });
+    const status = address && (await agents.status(address, credentials).catch(() => undefined));
+    return status ? [[member.name, status]] : [];
   };
-  return new Map((await Promise.all(membersOf(cluster).map(ask))).flat());
+  return new Map((await Promise.all(listDeclaredMembers(cluster).map(queryMember))).flat());
 }
 
-interface Look {
-  readonly wishes: readonly Wish[];
+interface VolumeObservation {
+  readonly wishes: readonly VolumeSizePlan[];
   /** The instances whose claim is being deleted so that it can be replaced. */
   readonly exchanged: readonly string[];
 }
 
-export async function lookAtVolumes(context: Context): Promise<Look> {
-  if (isInPods(context.cluster.spec)) return { wishes: [], exchanged: [] };
+export async function observeVolumes(context: ReconcileContext): Promise<VolumeObservation> {
+  if (usesEphemeralStorage(context.cluster.spec)) return { wishes: [], exchanged: [] };
   const { instances } = context.observed;
-  const answers = instances === undefined ? await askMembers(context) : answersOf(instances);
+  const statuses = instances === undefined ? await queryMembers(context) : indexMemberStatuses(instances);
   const { kube, namespace, name, cluster } = context;
-  const claims = await kube.list<Claim>({ ...CLAIM, namespace, labels: { [LABEL.cluster]: name } });
-  const dataBytes = dataOf(answers.get(context.members.leader?.name ?? ""));
+  const claims = await kube.list<VolumeClaim>({ ...PVC_TYPE, namespace, labels: { [LABEL.cluster]: name } });
+  const dataBytes = estimateCloneBytes(statuses.get(context.members.leader?.name ?? ""));
   const isAllowed = isWaived(cluster, "shrink");
-  const looks = membersOf(cluster).map(async ({ name: instance, group, kind, ordinal }): Promise<Look> => {
-    const ofInstance = names.dataVolume(instance);
-    // A restored claim may lack the label.
-    const listed = claims.find(({ metadata }) => metadata.name === ofInstance);
-    const claim = listed ?? (await kube.get<Claim>({ ...CLAIM, namespace, name: ofInstance }));
-    const member = answers.get(instance);
-    const volume = claim && volumeOf(claim, { instance, group, ...(member?.disk && { disk: member.disk }) });
-    const own = groupCluster(cluster, group, ordinal);
-    if (volume === undefined) return { wishes: [], exchanged: isExchanged(claim, own) ? [instance] : [] };
-    const movesTo = kind === "witness" ? undefined : classFor(own, volume);
-    const isCopying = kind !== "witness" && member?.ready === false;
-    // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
-    // that size.
-    const isLeft = movesTo !== undefined || (await isToMove(context, own, volume));
-    const rule = { ...ruleOf(own.spec.storage), ...(isLeft && { sizeBytes: 0 }) };
-    const wish = wishOf(volume, rule, isCopying ? dataBytes : 0);
-    const shrink = kind === "witness" ? undefined : shrinkOf(volume, { ...rule, isAllowed, dataBytes });
-    return { wishes: [exchanging(wish, movesTo, shrink)], exchanged: [] };
-  });
-  const all = await Promise.all(looks);
+  const observations = listDeclaredMembers(cluster).map(
+    async ({ name: instance, group, kind, ordinal }): Promise<VolumeObservation> => {
+      const ofInstance = resourceNames.dataVolume(instance);
+      // A restored claim may lack the label.
+      const listed = claims.find(({ metadata }) => metadata.name === ofInstance);
+      const claim = listed ?? (await kube.get<VolumeClaim>({ ...PVC_TYPE, namespace, name: ofInstance }));
+      const member = statuses.get(instance);
+      const volume =
+        claim && parseVolumeClaim(claim, { instance, group, ...(member?.disk && { disk: member.disk }) });
+      const own = resolveClusterForGroup(cluster, group, ordinal);
+      if (volume === undefined)
+        return { wishes: [], exchanged: isBeingReplaced(claim, own) ? [instance] : [] };
+      const movesTo = kind === "witness" ? undefined : getTargetStorageClass(own, volume);
+      const isCopying = kind !== "witness" && member?.ready === false;
+      // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
+      // that size.
+      const willBeReplaced = movesTo !== undefined || (await isClassChangePending(context, own, volume));
+      const rule = { ...parseVolumeSizePolicy(own.spec.storage), ...(willBeReplaced && { sizeBytes: 0 }) };
+      const plan = planVolumeSize(volume, rule, isCopying ? dataBytes : 0);
+      const shrink =
+        kind === "witness" ? undefined : planVolumeShrink(volume, { ...rule, isAllowed, dataBytes });
+      return { wishes: [addReplacement(plan, movesTo, shrink)], exchanged: [] };
+    },
+  );
+  const all = await Promise.all(observations);
   return {
-    wishes: [...all.flatMap(({ wishes }) => wishes), ...extraWishes(cluster, claims)],
+    wishes: [...all.flatMap(({ wishes }) => wishes), ...planExtraVolumes(cluster, claims)],
     exchanged: all.flatMap(({ exchanged }) => exchanged),
   };
 }
@@ -86,39 +97,54 @@ export async function lookAtVolumes(context: Context): Promise<Look> {
  * A due or running expansion takes precedence over shrinking, because the free space is unknown until it
  * finishes.
  */
-function exchanging(found: Wish, movesTo: string | undefined, shrink: Shrink | undefined): Wish {
-  const wish = { ...found, ...(movesTo !== undefined && { movesTo }) };
-  if (shrink === undefined || wish.isDue || wish.waitsFor !== undefined) return wish;
+function addReplacement(
+  found: VolumeSizePlan,
+  movesTo: string | undefined,
+  shrink: VolumeShrinkPlan | undefined,
+): VolumeSizePlan {
+  const plan = { ...found, ...(movesTo !== undefined && { movesTo }) };
+  if (shrink === undefined || plan.isDue || plan.waitsFor !== undefined) return plan;
   const { toBytes, waitsFor } = shrink;
   return waitsFor === undefined
-    ? { ...wish, wantedBytes: toBytes, shrinks: true }
-    : { ...wish, isStuck: true, shrinks: true, waitsFor };
+    ? { ...plan, wantedBytes: toBytes, shrinks: true }
+    : { ...plan, isStuck: true, shrinks: true, waitsFor };
 }
 
 /** The usage of extra volumes is not measured, so only the spec expands them. Pure. */
-function extraWishes(cluster: Cluster, claims: readonly Claim[]): readonly Wish[] {
-  const members = membersOf(cluster).filter(({ kind }) => kind !== "witness");
+function planExtraVolumes(
+  cluster: DefaultedCluster,
+  claims: readonly VolumeClaim[],
+): readonly VolumeSizePlan[] {
+  const members = listDeclaredMembers(cluster).filter(({ kind }) => kind !== "witness");
   return members.flatMap(({ name: instance, group, ordinal }) =>
-    extraVolumes(groupCluster(cluster, group, ordinal).spec.storage).flatMap(({ name: extra, size }) => {
-      const claim = claims.find(({ metadata }) => metadata.name === names.extraVolume(instance, extra));
-      const volume = claim && volumeOf(claim, { instance, group, extra });
-      return volume ? [wishOf(volume, { sizeBytes: parseQuantity(size) })] : [];
-    }),
+    listExtraVolumes(resolveClusterForGroup(cluster, group, ordinal).spec.storage).flatMap(
+      ({ name: extra, size }) => {
+        const claim = claims.find(
+          ({ metadata }) => metadata.name === resourceNames.extraVolume(instance, extra),
+        );
+        const volume = claim && parseVolumeClaim(claim, { instance, group, extra });
+        return volume ? [planVolumeSize(volume, { sizeBytes: parseQuantity(size) })] : [];
+      },
+    ),
   );
 }
 
 /** Returns whether the StatefulSet still has to be recreated for a newly requested StorageClass. */
-async function isToMove({ kube, namespace }: Context, own: Cluster, volume: Volume): Promise<boolean> {
+async function isClassChangePending(
+  { kube, namespace }: ReconcileContext,
+  own: DefaultedCluster,
+  volume: ObservedVolume,
+): Promise<boolean> {
   const { storageClass } = own.spec.storage;
   if (storageClass === undefined || storageClass === volume.storageClass) return false;
   const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: volume.instance };
   const set = await kube.get<StatefulSet>(ref);
-  return set !== undefined && otherClass(set, own) !== undefined;
+  return set !== undefined && getChangedStorageClass(set, own) !== undefined;
 }
 
-function isExchanged(claim: Claim | undefined, { spec }: Cluster): boolean {
+function isBeingReplaced(claim: VolumeClaim | undefined, { spec }: DefaultedCluster): boolean {
   const { deletionTimestamp, annotations } = claim?.metadata ?? {};
-  const asked = notedBytes(annotations?.[ANNOTATION.specSize]) ?? 0;
+  const asked = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]) ?? 0;
   const isOther = annotations?.[ANNOTATION.movesTo] !== undefined || asked > parseQuantity(spec.storage.size);
   return deletionTimestamp !== undefined && isOther;
 }
@@ -127,8 +153,8 @@ function isExchanged(claim: Claim | undefined, { spec }: Cluster): boolean {
  * Returns the space that a clone needs: the primary's data without any pre-restore data. Undefined if
  * unknown.
  */
-function dataOf({ disk }: Partial<MemberStatus> = {}): number | undefined {
+function estimateCloneBytes({ disk }: Partial<MemberStatus> = {}): number | undefined {
   return disk?.ownBytes === undefined
     ? undefined
-    : Math.min(usedBytes(disk), disk.ownBytes) - (disk.formerBytes ?? 0);
+    : Math.min(getUsedDiskBytes(disk), disk.ownBytes) - (disk.formerBytes ?? 0);
 }

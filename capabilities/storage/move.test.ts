@@ -1,8 +1,8 @@
 /** A new StorageClass or a smaller size replaces the volumes one at a time. */
 import { describe, expect, test } from "vitest";
-import { describeRef, refOf, type KubeObject, type Ref } from "../../kube/objects";
-import { VOTERS } from "../../testkit/controller/playedCluster";
-import { PlayedVolumes } from "../../testkit/controller/playedVolumes";
+import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "../../kube/objects";
+import { SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import { VolumeTestHarness } from "../../testkit/controller/playedVolumes";
 
 interface Claim extends KubeObject {
   readonly spec?: {
@@ -12,14 +12,14 @@ interface Claim extends KubeObject {
 }
 
 /** Kubernetes keeps a claim that a pod uses. */
-class World extends PlayedVolumes {
+class ClusterWithProtectedClaims extends VolumeTestHarness {
   readonly givenUp: string[] = [];
 
   constructor() {
     super();
     const remove = this.kube.delete.bind(this.kube);
-    this.kube.delete = async (ref: Ref, uid?: string) => {
-      const claim = this.kube.find(describeRef(ref));
+    this.kube.delete = async (ref: KubeObjectRef, uid?: string) => {
+      const claim = this.kube.find(describeObjectRef(ref));
       if (ref.kind !== "PersistentVolumeClaim" || !claim) return remove(ref, uid);
       this.givenUp.push(ref.name);
       const deletionTimestamp = new Date(this.nowMs).toISOString();
@@ -28,7 +28,9 @@ class World extends PlayedVolumes {
   }
 
   private claims(): readonly (Claim | undefined)[] {
-    return VOTERS.map((name) => this.kube.find<Claim>(`PersistentVolumeClaim retail/data-${name}-0`));
+    return SAMPLE_VOTER_NAMES.map((name) =>
+      this.kube.find<Claim>(`PersistentVolumeClaim retail/data-${name}-0`),
+    );
   }
 
   classes(): (string | undefined)[] {
@@ -49,8 +51,8 @@ class World extends PlayedVolumes {
   /** The data size in GiB, on volumes of 200 GiB. */
   data = 0;
 
-  override answer(): void {
-    super.answer();
+  override refreshMemberStatuses(): void {
+    super.refreshMemberStatuses();
     const [totalBytes, ownBytes] = [200 * 2 ** 30, this.data * 2 ** 30];
     for (const [name, member] of this.agents.members)
       this.agents.members.set(name, {
@@ -63,10 +65,10 @@ class World extends PlayedVolumes {
 const spec = (storageClass: string) => ({ storage: { storageClass } });
 
 test("moves each instance to the new StorageClass without warnings, the primary last and after a switchover", async () => {
-  const w = new World();
-  await w.ready(spec("slow"));
-  w.change(spec("fast"));
-  w.answer();
+  const w = new ClusterWithProtectedClaims();
+  await w.createReadyCluster(spec("slow"));
+  w.applySpec(spec("fast"));
+  w.refreshMemberStatuses();
   const taken = await w.settle();
   taken.push(...(await w.settle()));
   expect(w.classes()).toEqual(["fast", "fast", "fast"]);
@@ -80,15 +82,15 @@ test("moves each instance to the new StorageClass without warnings, the primary 
 });
 
 test("deletes no claim while an instance is unhealthy, and reports the wait", async () => {
-  const w = new World();
-  await w.ready(spec("slow"));
-  w.change(spec("fast"));
-  w.answer();
+  const w = new ClusterWithProtectedClaims();
+  await w.createReadyCluster(spec("slow"));
+  w.applySpec(spec("fast"));
+  w.refreshMemberStatuses();
   const silent = w.agents.members.get("shop-1")!;
   w.agents.members.set("shop-1", { ...silent, ready: false, phase: "is cloning" });
   for (let run = 0; run < 8; run++) {
     await w.run();
-    w.kubernetes();
+    w.syncStatefulSets();
   }
   expect(w.givenUp).toEqual([]);
   expect(w.cluster().status?.pending?.join("\n")).toContain(
@@ -97,22 +99,22 @@ test("deletes no claim while an instance is unhealthy, and reports the wait", as
 });
 
 test("removing the class cancels a move and restores the volume templates", async () => {
-  const w = new World();
+  const w = new ClusterWithProtectedClaims();
   const templateClasses = () =>
-    VOTERS.map(
+    SAMPLE_VOTER_NAMES.map(
       (name) => w.kube.find(`StatefulSet retail/${name}`).spec.volumeClaimTemplates[0].spec.storageClassName,
     );
-  await w.ready({});
-  w.change(spec("fast"));
-  w.answer();
+  await w.createReadyCluster({});
+  w.applySpec(spec("fast"));
+  w.refreshMemberStatuses();
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1"), ready: false, phase: "is cloning" });
   for (let run = 0; run < 8; run++) {
     await w.run();
-    w.kubernetes();
+    w.syncStatefulSets();
   }
   expect(templateClasses()).toContain("fast");
-  w.change({ storage: {} });
-  w.answer();
+  w.applySpec({ storage: {} });
+  w.refreshMemberStatuses();
   expect([...(await w.settle()), ...(await w.settle())]).toEqual([]);
   expect(w.givenUp).toEqual([]);
   expect(templateClasses()).toEqual([undefined, undefined, undefined]);
@@ -120,25 +122,25 @@ test("removing the class cancels a move and restores the volume templates", asyn
 });
 
 test("leaves a volume that was manually created on another StorageClass", async () => {
-  const w = new World();
-  await w.ready(spec("slow"));
+  const w = new ClusterWithProtectedClaims();
+  await w.createReadyCluster(spec("slow"));
   const claim = w.claim("shop-1") as Claim;
   w.kube.put({ ...claim, spec: { ...claim.spec, storageClassName: "other" } } as KubeObject);
   await w.settle();
   expect(w.givenUp).toEqual([]);
-  expect(w.kube.find(describeRef(refOf(claim)))?.metadata.deletionTimestamp).toBeUndefined();
+  expect(w.kube.find(describeObjectRef(toObjectRef(claim)))?.metadata.deletionTimestamp).toBeUndefined();
 });
 
 describe("shrinking volumes", () => {
   const sized = (size: string) => ({ storage: { size } });
 
-  async function lowered(gib: number): Promise<World> {
-    const w = new World();
-    await w.ready(sized("200Gi"));
+  async function lowered(gib: number): Promise<ClusterWithProtectedClaims> {
+    const w = new ClusterWithProtectedClaims();
+    await w.createReadyCluster(sized("200Gi"));
     w.allowShrink();
-    w.change(sized("100Gi"));
+    w.applySpec(sized("100Gi"));
     w.data = gib;
-    w.answer();
+    w.refreshMemberStatuses();
     return w;
   }
 
@@ -161,7 +163,7 @@ describe("shrinking volumes", () => {
     const w = await lowered(90);
     for (let run = 0; run < 8; run++) {
       await w.run();
-      w.kubernetes();
+      w.syncStatefulSets();
     }
     expect(w.givenUp).toEqual([]);
     expect(w.condition("Reconciling").message).toContain(

@@ -1,11 +1,11 @@
 /** Tests the checks before a volume expansion, and the order of expansions. */
 import { expect, test } from "vitest";
-import { admitted, type ResourceQuota, type StorageClass } from "./obstacles";
-import type { Wish } from "./wish";
+import { applyVolumeExpansionLimits, type ResourceQuota, type StorageClass } from "./obstacles";
+import type { VolumeSizePlan } from "./wish";
 
 const GI = 2 ** 30;
 
-const due = (instance: string, more: Partial<Wish> = {}, free = 1): Wish => ({
+const due = (instance: string, more: Partial<VolumeSizePlan> = {}, free = 1): VolumeSizePlan => ({
   volume: {
     name: `data-${instance}-0`,
     instance,
@@ -34,18 +34,20 @@ const fast = (allowVolumeExpansion: boolean): StorageClass => ({
   allowVolumeExpansion,
 });
 
-const told = (wishes: readonly Wish[]): string[] =>
-  wishes.map(({ volume, isDue, waitsFor }) => `${volume.instance} ${isDue ? "grows" : waitsFor}`);
+const summarise = (plans: readonly VolumeSizePlan[]): string[] =>
+  plans.map(({ volume, isDue, waitsFor }) => `${volume.instance} ${isDue ? "grows" : waitsFor}`);
 const ALL = ["shop-0", "shop-1", "shop-2"];
 
 test("expands all volumes when no StorageClasses or quotas are known", () => {
-  const wishes = ALL.map((name) => due(name));
-  expect(told(admitted(wishes, { classes: [], quotas: [] }))).toEqual(ALL.map((name) => `${name} grows`));
+  const plans = ALL.map((name) => due(name));
+  expect(summarise(applyVolumeExpansionLimits(plans, { classes: [], quotas: [] }))).toEqual(
+    ALL.map((name) => `${name} grows`),
+  );
 });
 
 test("blocks a volume whose StorageClass does not allow expansion", () => {
-  const [first] = admitted([due("shop-0")], { classes: [fast(false)], quotas: [] });
-  expect(told(first ? [first] : [])).toEqual([
+  const [first] = applyVolumeExpansionLimits([due("shop-0")], { classes: [fast(false)], quotas: [] });
+  expect(summarise(first ? [first] : [])).toEqual([
     "shop-0 StorageClass fast to allow expansion (allowVolumeExpansion)",
   ]);
   expect(first?.isStuck).toBe(true);
@@ -53,9 +55,9 @@ test("blocks a volume whose StorageClass does not allow expansion", () => {
 
 test("expands no volume when the quota covers only two of three", () => {
   const quotas = [quota({ "requests.storage": "50Gi" }, { "requests.storage": "30Gi" })];
-  const wishes = ALL.map((name) => due(name));
+  const plans = ALL.map((name) => due(name));
   const why = "ResourceQuota storage to be raised (20Gi available, 30Gi needed)";
-  expect(told(admitted(wishes, { classes: [fast(true)], quotas }))).toEqual(
+  expect(summarise(applyVolumeExpansionLimits(plans, { classes: [fast(true)], quotas }))).toEqual(
     ALL.map((one) => `${one} ${why}`),
   );
 });
@@ -71,8 +73,8 @@ test("reserves quota for full volumes individually, the fullest first", () => {
     ),
   ];
   const full = { isUrgent: true };
-  const wishes = [due("shop-0"), due("shop-1", full, 0.5), due("shop-2", full, 0)];
-  expect(told(admitted(wishes, { classes: [fast(true)], quotas }))).toEqual([
+  const plans = [due("shop-0"), due("shop-1", full, 0.5), due("shop-2", full, 0)];
+  expect(summarise(applyVolumeExpansionLimits(plans, { classes: [fast(true)], quotas }))).toEqual([
     "shop-2 grows",
     "shop-1 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",
     "shop-0 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",

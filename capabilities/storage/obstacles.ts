@@ -2,9 +2,9 @@
  * Checks StorageClasses and ResourceQuotas before volumes are expanded, so that an impossible expansion is
  * not started and a cluster-wide one does not stop halfway. Pure.
  */
-import { canonicalQuantity, formatQuantity, parseQuantity } from "../../api/kinds/quantity";
+import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import type { KubeObject } from "../../kube/objects";
-import type { Wish } from "./wish";
+import type { VolumeSizePlan } from "./wish";
 
 export interface StorageClass extends KubeObject {
   readonly allowVolumeExpansion?: boolean;
@@ -19,72 +19,87 @@ export interface ResourceQuota extends KubeObject {
 }
 
 /** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */
-export interface Surroundings {
+export interface VolumeExpansionLimits {
   readonly classes: readonly StorageClass[];
   readonly quotas: readonly ResourceQuota[];
 }
 
 /** Marks the plans that a limit blocks, and returns all plans with the due ones in execution order. */
-export function admitted(wishes: readonly Wish[], { classes, quotas }: Surroundings): readonly Wish[] {
-  const possible = wishes.map((wish) => (wish.isDue ? withClass(wish, classes) : wish));
+export function applyVolumeExpansionLimits(
+  plans: readonly VolumeSizePlan[],
+  { classes, quotas }: VolumeExpansionLimits,
+): readonly VolumeSizePlan[] {
+  const possible = plans.map((plan) => (plan.isDue ? checkStorageClass(plan, classes) : plan));
   const due = possible.filter(({ isDue }) => isDue);
-  const left = quotas.flatMap(boundsOf);
-  const urgent = due.filter(({ isUrgent }) => isUrgent).sort((a, b) => freeShare(a) - freeShare(b));
-  const first = urgent.map((wish) => withQuota([wish], left)).flat();
-  const others = withQuota(
+  const left = quotas.flatMap(listAllowances);
+  const urgent = due
+    .filter(({ isUrgent }) => isUrgent)
+    .sort((a, b) => getFreeFraction(a) - getFreeFraction(b));
+  const first = urgent.map((plan) => reserveQuota([plan], left)).flat();
+  const others = reserveQuota(
     due.filter(({ isUrgent }) => !isUrgent),
     left,
   );
   return [...first, ...others, ...possible.filter(({ isDue }) => !isDue)];
 }
 
-const freeShare = ({ volume: { disk } }: Wish): number => (disk ? disk.freeBytes / disk.totalBytes : 1);
+const getFreeFraction = ({ volume: { disk } }: VolumeSizePlan): number =>
+  disk ? disk.freeBytes / disk.totalBytes : 1;
 
-const held = (wish: Wish, waitsFor: string): Wish => ({ ...wish, isDue: false, isStuck: true, waitsFor });
+const markBlocked = (plan: VolumeSizePlan, waitsFor: string): VolumeSizePlan => ({
+  ...plan,
+  isDue: false,
+  isStuck: true,
+  waitsFor,
+});
 
-function withClass(wish: Wish, classes: readonly StorageClass[]): Wish {
-  const { storageClass } = wish.volume;
+function checkStorageClass(plan: VolumeSizePlan, classes: readonly StorageClass[]): VolumeSizePlan {
+  const { storageClass } = plan.volume;
   const found = classes.find(({ metadata }) => metadata.name === storageClass);
-  if (found === undefined || found.allowVolumeExpansion === true) return wish;
-  return held(wish, `StorageClass ${found.metadata.name} to allow expansion (allowVolumeExpansion)`);
+  if (found === undefined || found.allowVolumeExpansion === true) return plan;
+  return markBlocked(plan, `StorageClass ${found.metadata.name} to allow expansion (allowVolumeExpansion)`);
 }
 
 /** The storage that remains under one quota limit. */
-interface Bound {
+interface QuotaAllowance {
   readonly quota: string;
   /** Absent if the limit applies to all classes. */
   readonly storageClass?: string;
   leftBytes: number;
 }
 
-const OF_ALL = "requests.storage";
-const OF_CLASS = `.storageclass.storage.k8s.io/${OF_ALL}`;
+const TOTAL_QUOTA_KEY = "requests.storage";
+const CLASS_QUOTA_SUFFIX = `.storageclass.storage.k8s.io/${TOTAL_QUOTA_KEY}`;
 
 /** Ignores scoped quotas, because only the API server knows which objects they cover. */
-function boundsOf({ metadata, spec, status }: ResourceQuota): Bound[] {
+function listAllowances({ metadata, spec, status }: ResourceQuota): QuotaAllowance[] {
   if (spec?.scopeSelector !== undefined || (spec?.scopes ?? []).length > 0) return [];
   return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
-    if (name !== OF_ALL && !name.endsWith(OF_CLASS)) return [];
+    if (name !== TOTAL_QUOTA_KEY && !name.endsWith(CLASS_QUOTA_SUFFIX)) return [];
     const leftBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");
-    const storageClass = name === OF_ALL ? {} : { storageClass: name.slice(0, -OF_CLASS.length) };
+    const storageClass =
+      name === TOTAL_QUOTA_KEY ? {} : { storageClass: name.slice(0, -CLASS_QUOTA_SUFFIX.length) };
     return [{ quota: metadata.name, ...storageClass, leftBytes }];
   });
 }
 
 /** Reserves quota for all of the plans or for none, because a partly applied spec change is of no use. */
-function withQuota(wishes: readonly Wish[], bounds: readonly Bound[]): readonly Wish[] {
+function reserveQuota(
+  plans: readonly VolumeSizePlan[],
+  bounds: readonly QuotaAllowance[],
+): readonly VolumeSizePlan[] {
   const needs = bounds.map((bound) => {
-    const own = wishes.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));
+    const own = plans.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));
     const bytes = own.reduce((sum, { volume, wantedBytes }) => sum + wantedBytes - volume.askedBytes, 0);
     return { bound, bytes };
   });
   const short = needs.find(({ bound, bytes }) => bytes > Math.max(0, bound.leftBytes));
   if (short === undefined) {
     needs.forEach(({ bound, bytes }) => (bound.leftBytes -= bytes));
-    return wishes;
+    return plans;
   }
   const { bound, bytes } = short;
   const left = formatQuantity(Math.max(0, bound.leftBytes));
-  const why = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicalQuantity(bytes)} needed)`;
-  return wishes.map((wish) => held(wish, why));
+  const why = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicaliseQuantity(bytes)} needed)`;
+  return plans.map((plan) => markBlocked(plan, why));
 }

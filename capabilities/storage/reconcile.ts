@@ -3,71 +3,84 @@
  * member, a failing reconciler or a paused cluster, because a full disk on the primary is an outage.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { WITNESS } from "../../api/kinds/members";
-import { canonicalQuantity, parseQuantity } from "../../api/kinds/quantity";
-import { isAllowed as isWaived } from "../../api/kinds/waivers";
-import { refusalOf } from "../../kube/errors";
-import { isStopped, memberCluster, type Cluster } from "../cluster/cluster";
-import type { Context } from "../run/context";
-import type { Observed, VolumeState } from "../run/observed";
-import { Unfinished } from "../run/runReconcilers";
-import { CLAIM, lookAtVolumes } from "./look";
-import { moveNext } from "./move";
-import { callNodes } from "./node";
-import { admitted, type ResourceQuota, type StorageClass, type Surroundings } from "./obstacles";
-import { renewTemplates } from "./template";
-import { noteFor } from "./shrink";
-import { isFolder, type Claim, type Volume } from "./volume";
-import { ruleOf, type Wish } from "./wish";
+import { WITNESS_GROUP } from "../../api/kinds/members";
+import { canonicaliseQuantity, parseQuantity } from "../../api/kinds/quantity";
+import { hasWaiver as isWaived } from "../../api/kinds/waivers";
+import { findPersistentApiRejection } from "../../kube/errors";
+import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../cluster/cluster";
+import type { ReconcileContext } from "../run/context";
+import type { ObservedClusterState, VolumeState } from "../run/observed";
+import { PartialReconcileError } from "../run/runReconcilers";
+import { PVC_TYPE, observeVolumes } from "./look";
+import { replaceNextVolume } from "./move";
+import { triggerFileSystemResizes } from "./node";
+import {
+  applyVolumeExpansionLimits,
+  type ResourceQuota,
+  type StorageClass,
+  type VolumeExpansionLimits,
+} from "./obstacles";
+import { updateVolumeClaimTemplates } from "./template";
+import { getSpecSizeToRecord } from "./shrink";
+import { isVolumeOnSharedDisk, type VolumeClaim, type ObservedVolume } from "./volume";
+import { parseVolumeSizePolicy, type VolumeSizePlan } from "./wish";
 
-export async function reconcileStorage(context: Context): Promise<Partial<Observed>> {
+export async function reconcileStorage(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   // If the cluster is paused or invalid, or its pods were not observed, only nearly full volumes are
   // expanded.
   const isHeld = context.observed.instances === undefined;
-  const { wishes: all, exchanged } = await lookAtVolumes(context);
-  const wishes = all.map((wish) => (isHeld && !wish.isUrgent ? { ...wish, isDue: false } : wish));
-  await callNodes(
+  const { wishes: all, exchanged } = await observeVolumes(context);
+  const plans = all.map((plan) => (isHeld && !plan.isUrgent ? { ...plan, isDue: false } : plan));
+  await triggerFileSystemResizes(
     context,
-    wishes.map(({ volume }) => volume),
+    plans.map(({ volume }) => volume),
   );
-  const isDue = wishes.some((wish) => wish.isDue);
-  const ordered = isDue ? admitted(wishes, await readSurroundings(context)) : wishes;
+  const isDue = plans.some((plan) => plan.isDue);
+  const ordered = isDue ? applyVolumeExpansionLimits(plans, await readExpansionLimits(context)) : plans;
   const failed: unknown[] = [];
   const volumes: VolumeState[] = [];
-  for (const wish of ordered) {
-    const waitsFor = wish.isDue ? await grow(context, wish).catch((error: unknown) => refused(error)) : {};
-    if (waitsFor.error !== undefined) failed.push(waitsFor.error);
-    volumes.push(stateOf({ ...wish, ...waitsFor.found }));
+  for (const plan of ordered) {
+    const outcome = plan.isDue
+      ? await requestExpansion(context, plan).catch((error: unknown) => classifyError(error))
+      : {};
+    if (outcome.error !== undefined) failed.push(outcome.error);
+    volumes.push(toVolumeState({ ...plan, ...outcome.found }));
   }
-  const growsWhileHeld = isHeld && growsByItself(context.cluster);
+  const growsWhileHeld = isHeld && hasAutoGrow(context.cluster);
   const found = { volumes: volumes.sort((a, b) => (a.name < b.name ? -1 : 1)), exchanged, growsWhileHeld };
-  if (failed.length > 0) throw new Unfinished(found, new AggregateError(failed, "failed to expand volumes"));
-  if (isHeld || isStopped(context.cluster)) return found;
-  await noteSizes(
+  if (failed.length > 0)
+    throw new PartialReconcileError(found, new AggregateError(failed, "failed to expand volumes"));
+  if (isHeld || isStopRequested(context.cluster)) return found;
+  await recordSpecSizes(
     context,
-    wishes.map(({ volume }) => volume),
+    plans.map(({ volume }) => volume),
   );
-  await renewTemplates(context, found.volumes);
-  return { ...found, volumes: await moveNext(context, found.volumes) };
+  await updateVolumeClaimTemplates(context, found.volumes);
+  return { ...found, volumes: await replaceNextVolume(context, found.volumes) };
 }
 
 /** Records the spec's size on each claim. A volume shrinks only if the spec previously requested more. */
-async function noteSizes({ kube, namespace, cluster }: Context, volumes: readonly Volume[]): Promise<void> {
+async function recordSpecSizes(
+  { kube, namespace, cluster }: ReconcileContext,
+  volumes: readonly ObservedVolume[],
+): Promise<void> {
   const isAllowed = isWaived(cluster, "shrink");
   const notes = volumes.map(async (volume) => {
-    const { size } = memberCluster(cluster, { name: volume.instance, group: volume.group }).spec.storage;
-    const bytes = noteFor(volume, { sizeBytes: parseQuantity(size), isAllowed });
-    if (volume.extra !== undefined || volume.group === WITNESS || bytes === undefined) return;
-    const annotations = { [ANNOTATION.specSize]: canonicalQuantity(bytes) };
-    await kube.patch({ ...CLAIM, namespace, name: volume.name }, { metadata: { annotations } });
+    const { size } = resolveClusterForMember(cluster, { name: volume.instance, group: volume.group }).spec
+      .storage;
+    const bytes = getSpecSizeToRecord(volume, { sizeBytes: parseQuantity(size), isAllowed });
+    if (volume.extra !== undefined || volume.group === WITNESS_GROUP || bytes === undefined) return;
+    const annotations = { [ANNOTATION.specSize]: canonicaliseQuantity(bytes) };
+    await kube.patch({ ...PVC_TYPE, namespace, name: volume.name }, { metadata: { annotations } });
   });
   await Promise.all(notes);
 }
 
-const growsByItself = ({ spec }: Cluster): boolean => ruleOf(spec.storage).autoGrow !== undefined;
+const hasAutoGrow = ({ spec }: DefaultedCluster): boolean =>
+  parseVolumeSizePolicy(spec.storage).autoGrow !== undefined;
 
 /** A list that the controller may not read blocks nothing. */
-async function readSurroundings({ kube, namespace }: Context): Promise<Surroundings> {
+async function readExpansionLimits({ kube, namespace }: ReconcileContext): Promise<VolumeExpansionLimits> {
   const [classes, quotas] = await Promise.all([
     kube.list<StorageClass>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }).catch(() => []),
     kube.list<ResourceQuota>({ apiVersion: "v1", kind: "ResourceQuota", namespace }).catch(() => []),
@@ -75,17 +88,20 @@ async function readSurroundings({ kube, namespace }: Context): Promise<Surroundi
   return { classes, quotas };
 }
 
-interface Outcome {
-  readonly found?: Pick<Wish, "waitsFor" | "isStuck">;
+interface ExpansionOutcome {
+  readonly found?: Pick<VolumeSizePlan, "waitsFor" | "isStuck">;
   readonly error?: unknown;
 }
 
-async function grow({ kube, namespace, log }: Context, { volume, wantedBytes }: Wish): Promise<Outcome> {
-  const ref = { ...CLAIM, namespace, name: volume.name };
+async function requestExpansion(
+  { kube, namespace, log }: ReconcileContext,
+  { volume, wantedBytes }: VolumeSizePlan,
+): Promise<ExpansionOutcome> {
+  const ref = { ...PVC_TYPE, namespace, name: volume.name };
   const { totalBytes } = volume.disk ?? {};
   const annotations = totalBytes === undefined ? undefined : { [ANNOTATION.grownFrom]: String(totalBytes) };
-  const storage = canonicalQuantity(wantedBytes);
-  await kube.patch<Claim>(ref, {
+  const storage = canonicaliseQuantity(wantedBytes);
+  await kube.patch<VolumeClaim>(ref, {
     // The resourceVersion protects a concurrent manual expansion, which may request more.
     metadata: { resourceVersion: volume.resourceVersion, ...(annotations && { annotations }) },
     spec: { resources: { requests: { storage } } },
@@ -95,8 +111,8 @@ async function grow({ kube, namespace, log }: Context, { volume, wantedBytes }: 
 }
 
 /** A permanent rejection is reported in the status. Other errors are retried soon. */
-function refused(error: unknown): Outcome {
-  const lasting = refusalOf([error]);
+function classifyError(error: unknown): ExpansionOutcome {
+  const lasting = findPersistentApiRejection([error]);
   if (!lasting) return { error, found: { waitsFor: "the API server" } };
   return {
     found: {
@@ -106,8 +122,8 @@ function refused(error: unknown): Outcome {
   };
 }
 
-function stateOf(wish: Wish): VolumeState {
-  const { volume, wantedBytes, waitsFor, isStuck, isAtMax, movesTo, shrinks } = wish;
+function toVolumeState(plan: VolumeSizePlan): VolumeState {
+  const { volume, wantedBytes, waitsFor, isStuck, isAtMax, movesTo, shrinks } = plan;
   const { name, instance, hasBytes, storageClass, extra } = volume;
   return {
     name,
@@ -121,6 +137,6 @@ function stateOf(wish: Wish): VolumeState {
     ...(storageClass !== undefined && { storageClass }),
     ...(movesTo !== undefined && { movesTo }),
     ...(shrinks && { shrinks }),
-    ...(isFolder(volume) && { isFolder: true as const }),
+    ...(isVolumeOnSharedDisk(volume) && { isFolder: true as const }),
   };
 }

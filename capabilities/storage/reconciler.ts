@@ -1,15 +1,15 @@
 /** Manages volume sizes. No other reconciler changes the size that a claim requests. */
 import type { Reconciler } from "../run/reconciler";
-import { whileRunning } from "../run/status/facts";
-import { growing, growthEvents, volumesShown } from "./growth";
-import { storageHealthy } from "./healthy";
+import { evaluateConditionUnlessStopped } from "../run/status/facts";
+import { buildVolumeChangeConditions, buildStorageEvents, buildVolumeStatuses } from "./growth";
+import { buildStorageHealthyCondition } from "./healthy";
 import { reconcileStorage } from "./reconcile";
 
 /**
  * Short enough to catch a disk that fills quickly, given that the members' measurements are already seconds
  * old.
  */
-const GROWING_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 /** Runs after the members reconciler, because each member reports its own disk usage. */
 export const storageReconciler: Reconciler = {
@@ -43,17 +43,17 @@ export const storageReconciler: Reconciler = {
   alsoWhileHeld: true,
   reconcile: reconcileStorage,
   conditions: (facts) => [
-    whileRunning("StorageHealthy", facts, () => storageHealthy(facts)),
-    ...growing(facts),
+    evaluateConditionUnlessStopped("StorageHealthy", facts, () => buildStorageHealthyCondition(facts)),
+    ...buildVolumeChangeConditions(facts),
   ],
   status: (facts) => {
-    const volumes = volumesShown(facts);
+    const volumes = buildVolumeStatuses(facts);
     return volumes ? { volumes: [...volumes] } : {};
   },
-  events: growthEvents,
+  events: buildStorageEvents,
   // While the cluster is otherwise not being reconciled, nothing else polls its disk usage.
   comeAgainMs: (_, { volumes = [], growsWhileHeld = false }) =>
     growsWhileHeld || volumes.some(({ waitsFor, isStuck }) => waitsFor !== undefined && !isStuck)
-      ? GROWING_MS
+      ? POLL_INTERVAL_MS
       : undefined,
 };

@@ -5,10 +5,10 @@
  * requests less and `porpoise.dev/allow: shrink` is set. Pure.
  */
 import { formatQuantity } from "../../api/kinds/quantity";
-import { SHRUNK_FILL } from "../../api/plan/growth";
-import type { Volume } from "./volume";
+import { MAX_USAGE_AFTER_SHRINK } from "../../api/plan/growth";
+import type { ObservedVolume } from "./volume";
 
-export interface ShrinkRule {
+export interface VolumeShrinkInput {
   /** The size that the spec currently requests. */
   readonly sizeBytes: number;
   /** Whether `porpoise.dev/allow: shrink` is set. */
@@ -17,35 +17,38 @@ export interface ShrinkRule {
   readonly dataBytes: number | undefined;
 }
 
-export interface Shrink {
+export interface VolumeShrinkPlan {
   readonly toBytes: number;
   /** Set if the volume cannot shrink yet. */
   readonly waitsFor?: string;
 }
 
 /** Returns undefined unless the volume should be replaced by a smaller one. */
-export function shrinkOf(volume: Volume, rule: ShrinkRule): Shrink | undefined {
+export function planVolumeShrink(
+  volume: ObservedVolume,
+  rule: VolumeShrinkInput,
+): VolumeShrinkPlan | undefined {
   const { sizeBytes, isAllowed, dataBytes } = rule;
   if (!isAllowed || !isLowered(volume, sizeBytes)) return undefined;
   if (dataBytes === undefined) return { toBytes: sizeBytes, waitsFor: "the primary to report its data size" };
-  if (dataBytes <= SHRUNK_FILL * sizeBytes) return { toBytes: sizeBytes };
+  if (dataBytes <= MAX_USAGE_AFTER_SHRINK * sizeBytes) return { toBytes: sizeBytes };
   const data = formatQuantity(dataBytes);
   return {
     toBytes: sizeBytes,
-    waitsFor: `the data (${data}) to fit within ${100 * SHRUNK_FILL}% of the new size (${formatQuantity(sizeBytes)})`,
+    waitsFor: `the data (${data}) to fit within ${100 * MAX_USAGE_AFTER_SHRINK}% of the new size (${formatQuantity(sizeBytes)})`,
   };
 }
 
-const isLowered = ({ specBytes, hasBytes }: Volume, sizeBytes: number): boolean =>
+const isLowered = ({ specBytes, hasBytes }: ObservedVolume, sizeBytes: number): boolean =>
   specBytes !== undefined && specBytes > sizeBytes && hasBytes > sizeBytes;
 
 /**
  * Returns the size to record on the claim, or undefined to leave it unchanged. A shrinking volume keeps the
  * previous size until it is replaced.
  */
-export function noteFor(
-  volume: Volume,
-  rule: Pick<ShrinkRule, "sizeBytes" | "isAllowed">,
+export function getSpecSizeToRecord(
+  volume: ObservedVolume,
+  rule: Pick<VolumeShrinkInput, "sizeBytes" | "isAllowed">,
 ): number | undefined {
   const { sizeBytes, isAllowed } = rule;
   if (volume.specBytes === sizeBytes || (isAllowed && isLowered(volume, sizeBytes))) return undefined;

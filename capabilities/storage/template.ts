@@ -4,41 +4,45 @@
  * An outdated template blocks nothing.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { names } from "../../api/kinds/names";
-import { isStopped, memberCluster, type Cluster } from "../cluster/cluster";
-import { isTemplateBehind } from "../cluster/dataClaim";
+import { resourceNames } from "../../api/kinds/names";
+import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../cluster/cluster";
+import { isClaimTemplateOutdated } from "../cluster/dataClaim";
 import type { ObservedInstance } from "../cluster/instance";
-import { freeVolumes } from "../cluster/volumes";
-import { afterDisruption } from "../run/disruption";
-import type { Context } from "../run/context";
+import { releaseVolumeOwnership } from "../cluster/volumes";
+import { describeDisruptionWait } from "../run/disruption";
+import type { ReconcileContext } from "../run/context";
 import type { VolumeState } from "../run/observed";
-import { otherClass, templateClassOf } from "./move";
-import { refOf, type KubeObject, type StatefulSet } from "../../kube/objects";
+import { getChangedStorageClass, getTemplateStorageClass } from "./move";
+import { toObjectRef, type KubeObject, type StatefulSet } from "../../kube/objects";
 
 /** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
-export async function renewTemplates(context: Context, volumes: readonly VolumeState[]): Promise<void> {
+export async function updateVolumeClaimTemplates(
+  context: ReconcileContext,
+  volumes: readonly VolumeState[],
+): Promise<void> {
   const { cluster, kube, namespace, observed, members, disruption } = context;
-  if (isStopped(cluster) || !members.leader) return;
-  if (volumes.some(({ waitsFor }) => waitsFor !== undefined) || afterDisruption(disruption)) return;
-  for (const instance of (observed.instances ?? []).filter(isAtRest)) {
+  if (isStopRequested(cluster) || !members.leader) return;
+  if (volumes.some(({ waitsFor }) => waitsFor !== undefined) || describeDisruptionWait(disruption)) return;
+  for (const instance of (observed.instances ?? []).filter(isIdle)) {
     const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: instance.name };
     const set = await kube.get<StatefulSet>(ref);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
-    const group = memberCluster(cluster, instance);
+    const group = resolveClusterForMember(cluster, instance);
     if (await renewTemplate(context, set, group)) return;
   }
 }
 
 /** @returns false if the StatefulSet's volume template is up to date. */
 async function renewTemplate(
-  { kube, namespace }: Context,
+  { kube, namespace }: ReconcileContext,
   set: StatefulSet,
-  group: Cluster,
+  group: DefaultedCluster,
 ): Promise<boolean> {
-  const isBehind = isTemplateBehind(set, group);
-  const isClassRemoved = templateClassOf(set) !== undefined && group.spec.storage.storageClass === undefined;
+  const isBehind = isClaimTemplateOutdated(set, group);
+  const isClassRemoved =
+    getTemplateStorageClass(set) !== undefined && group.spec.storage.storageClass === undefined;
   if (!isBehind && !isClassRemoved) return false;
-  const name = names.dataVolume(set.metadata.name);
+  const name = resourceNames.dataVolume(set.metadata.name);
   const claim = await kube.get<KubeObject>({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -50,13 +54,13 @@ async function renewTemplate(
   const isCancelled = isClassRemoved && isMarkedForMove(claim);
   if (!isBehind && !isCancelled) return false;
   // A volume that the StatefulSet still owns could be deleted with it.
-  if (await freeVolumes(kube, [set], [claim])) return true;
+  if (await releaseVolumeOwnership(kube, [set], [claim])) return true;
   const markClaim = (movesTo: string | null) =>
-    kube.patch(refOf(claim), { metadata: { annotations: { [ANNOTATION.movesTo]: movesTo } } });
-  const movesTo = otherClass(set, group);
+    kube.patch(toObjectRef(claim), { metadata: { annotations: { [ANNOTATION.movesTo]: movesTo } } });
+  const movesTo = getChangedStorageClass(set, group);
   // The move is recorded first, because the new template does not show that the volume must be replaced.
   if (movesTo !== undefined) await markClaim(movesTo);
-  await kube.release(refOf(set), set.metadata.uid);
+  await kube.release(toObjectRef(set), set.metadata.uid);
   if (isCancelled) await markClaim(null);
   return true;
 }
@@ -65,15 +69,7 @@ const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[ANNOTATION.movesTo] !== undefined;
 
 /** Recreating the StatefulSet of a busy instance would lose pending requests for it or its pod. */
-const isAtRest = ({
-  wanted,
-  kind,
-  pod,
-  target,
-  fillsFrom,
-  volumeDeleted,
-  member,
-}: ObservedInstance): boolean =>
+const isIdle = ({ wanted, kind, pod, target, fillsFrom, volumeDeleted, member }: ObservedInstance): boolean =>
   wanted &&
   kind !== "witness" &&
   pod?.terminating === false &&

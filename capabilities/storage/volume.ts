@@ -1,19 +1,19 @@
 /** Describes an instance's volume from its claim and its agent's report. Pure. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../api/kinds/labels";
-import type { GroupName } from "../../api/kinds/members";
-import { exactQuantity, parseQuantity } from "../../api/kinds/quantity";
+import type { MemberGroupName } from "../../api/kinds/members";
+import { parseQuantityNanos, parseQuantity } from "../../api/kinds/quantity";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import type { Built } from "../../kube/objects";
+import type { TypedKubeObject } from "../../kube/objects";
 
-export type Claim = Built<V1PersistentVolumeClaim>;
+export type VolumeClaim = TypedKubeObject<V1PersistentVolumeClaim>;
 
-export interface Volume {
+export interface ObservedVolume {
   /** The claim's name. */
   readonly name: string;
   readonly resourceVersion?: string;
   readonly instance: string;
-  readonly group: GroupName;
+  readonly group: MemberGroupName;
   /** The volume's name in `spec.storage.extra`. Absent for the data volume. */
   readonly extra?: string;
   readonly storageClass?: string;
@@ -37,15 +37,15 @@ export interface Volume {
 }
 
 /** The instance that uses a volume, and the disk usage that it reports. */
-export interface Owner {
+export interface VolumeOwner {
   readonly instance: string;
-  readonly group: GroupName;
+  readonly group: MemberGroupName;
   readonly extra?: string;
   readonly disk?: MemberStatus["disk"];
 }
 
 /** Returns undefined for a claim that is unbound or being deleted, because it cannot be resized. */
-export function volumeOf(claim: Claim, owner: Owner): Volume | undefined {
+export function parseVolumeClaim(claim: VolumeClaim, owner: VolumeOwner): ObservedVolume | undefined {
   const { metadata, spec, status } = claim;
   const [asked, has] = [spec?.resources?.requests?.["storage"], status?.capacity?.["storage"]];
   if (metadata.deletionTimestamp !== undefined || asked === undefined || has === undefined) return undefined;
@@ -55,15 +55,18 @@ export function volumeOf(claim: Claim, owner: Owner): Volume | undefined {
     askedBytes: parseQuantity(asked),
     hasBytes: parseQuantity(has),
     ...(spec?.storageClassName !== undefined && { storageClass: spec.storageClassName }),
-    ...noted(metadata),
-    ...troubleOf(claim),
+    ...parseClaimMetadata(metadata),
+    ...parseExpansionState(claim),
   };
 }
 
-function noted({ resourceVersion, annotations }: Claim["metadata"]): Partial<Volume> {
+function parseClaimMetadata({
+  resourceVersion,
+  annotations,
+}: VolumeClaim["metadata"]): Partial<ObservedVolume> {
   const grownFrom = Number(annotations?.[ANNOTATION.grownFrom] ?? Number.NaN);
   const movesTo = annotations?.[ANNOTATION.movesTo];
-  const specBytes = notedBytes(annotations?.[ANNOTATION.specSize]);
+  const specBytes = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]);
   return {
     ...(specBytes !== undefined && { specBytes }),
     ...(resourceVersion !== undefined && { resourceVersion }),
@@ -73,20 +76,23 @@ function noted({ resourceVersion, annotations }: Claim["metadata"]): Partial<Vol
 }
 
 /** Returns undefined if the annotation is missing or invalid. */
-export function notedBytes(text: string | undefined): number | undefined {
-  const isSize = text !== undefined && exactQuantity(text) !== undefined;
+export function parseSizeAnnotation(text: string | undefined): number | undefined {
+  const isSize = text !== undefined && parseQuantityNanos(text) !== undefined;
   return isSize ? parseQuantity(text) : undefined;
 }
 
 /** Reads the conditions and states that Kubernetes records for an expansion. */
-function troubleOf({ status }: Claim): Pick<Volume, "refused" | "failed" | "waitsForNode"> {
+function parseExpansionState({
+  status,
+}: VolumeClaim): Pick<ObservedVolume, "refused" | "failed" | "waitsForNode"> {
   const isOn = (wanted: string) =>
     status?.conditions?.find((one) => one.type === wanted && one.status === "True");
   const error = isOn("ControllerResizeError") ?? isOn("NodeResizeError");
-  const said = (error?.message ?? "").replace(/\s+/g, " ").slice(0, 200);
+  const message = (error?.message ?? "").replace(/\s+/g, " ").slice(0, 200);
   const state = status?.allocatedResourceStatuses?.["storage"] ?? "";
-  if (state.endsWith("Infeasible")) return { refused: said === "" ? "the size is not supported" : said };
-  if (error) return { failed: said === "" ? "the last attempt failed" : said };
+  if (state.endsWith("Infeasible"))
+    return { refused: message === "" ? "the size is not supported" : message };
+  if (error) return { failed: message === "" ? "the last attempt failed" : message };
   return isOn("FileSystemResizePending") ? { waitsForNode: true } : {};
 }
 
@@ -94,9 +100,9 @@ function troubleOf({ status }: Claim): Pick<Volume, "refused" | "failed" | "wait
  * A directory on the node's disk (local-path, hostPath) has no size of its own. Its file system is larger
  * than the request, and expanding the claim adds no space.
  */
-export function isFolder({ disk, hasBytes, askedBytes }: Volume): boolean {
+export function isVolumeOnSharedDisk({ disk, hasBytes, askedBytes }: ObservedVolume): boolean {
   return disk !== undefined && disk.totalBytes > 1.2 * Math.max(hasBytes, askedBytes);
 }
 
-export const usedBytes = ({ freeBytes, totalBytes }: NonNullable<Volume["disk"]>): number =>
+export const getUsedDiskBytes = ({ freeBytes, totalBytes }: NonNullable<ObservedVolume["disk"]>): number =>
   totalBytes - freeBytes;

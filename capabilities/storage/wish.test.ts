@@ -1,7 +1,7 @@
 /** Tests how the spec, disk usage, manual changes and driver errors determine a volume's size. */
 import { expect, test } from "vitest";
-import type { Volume } from "./volume";
-import { ruleOf, wishOf, type Wish } from "./wish";
+import type { ObservedVolume } from "./volume";
+import { parseVolumeSizePolicy, planVolumeSize, type VolumeSizePlan } from "./wish";
 
 const GI = 2 ** 30;
 
@@ -18,7 +18,7 @@ interface Case {
   readonly data?: number;
 }
 
-function volume({ has, asked = has, used, disk = 0.99 * has, grownFrom, ...more }: Case): Volume {
+function volume({ has, asked = has, used, disk = 0.99 * has, grownFrom, ...more }: Case): ObservedVolume {
   const { data: _, ...trouble } = more;
   return {
     name: "data-shop-0-0",
@@ -33,12 +33,17 @@ function volume({ has, asked = has, used, disk = 0.99 * has, grownFrom, ...more 
 }
 
 const auto = { at: "80%", by: "20%", max: "100Gi" } as const;
-type Storage = Parameters<typeof ruleOf>[0];
+type Storage = Parameters<typeof parseVolumeSizePolicy>[0];
 const rule = (size: string, autoGrow?: Storage["autoGrow"]) =>
-  ruleOf({ size, accessModes: ["ReadWriteOnce"], scaleIn: "retain", ...(autoGrow && { autoGrow }) });
+  parseVolumeSizePolicy({
+    size,
+    accessModes: ["ReadWriteOnce"],
+    scaleIn: "retain",
+    ...(autoGrow && { autoGrow }),
+  });
 
-function told({ volume: _, wantedBytes, ...wish }: Wish): string {
-  const flags = Object.entries(wish).flatMap(([name, value]) =>
+function summarise({ volume: _, wantedBytes, ...plan }: VolumeSizePlan): string {
+  const flags = Object.entries(plan).flatMap(([name, value]) =>
     value === true ? [name] : typeof value === "string" ? [value] : [],
   );
   return [`${wantedBytes / GI}`, ...flags].join(", ");
@@ -169,5 +174,5 @@ test.each<[string, string, Storage["autoGrow"], Case, string]>([
   ],
 ])("%s", (...[, size, autoGrow, given, expected]) => {
   const data = (given.data ?? 0) * GI;
-  expect(told(wishOf(volume(given), rule(size, autoGrow), data))).toBe(expected);
+  expect(summarise(planVolumeSize(volume(given), rule(size, autoGrow), data))).toBe(expected);
 });

@@ -5,27 +5,30 @@
  */
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { isFolder, usedBytes, type Volume } from "./volume";
+import { isVolumeOnSharedDisk, getUsedDiskBytes, type ObservedVolume } from "./volume";
 
 const MI = 1024 ** 2;
 const GI = 1024 ** 3;
 
 /** The parts of spec.storage that determine a volume's size. */
-export interface SizeRule {
+export interface VolumeSizePolicy {
   readonly sizeBytes: number;
   /** Absent if autoGrow is disabled. */
   readonly autoGrow?: { readonly at: number; readonly by: string; readonly maxBytes: number };
 }
 
-export function ruleOf({ size, autoGrow }: DefaultedMySQLClusterSpec["storage"]): SizeRule {
+export function parseVolumeSizePolicy({
+  size,
+  autoGrow,
+}: DefaultedMySQLClusterSpec["storage"]): VolumeSizePolicy {
   const sizeBytes = parseQuantity(size);
   if (autoGrow === undefined || autoGrow.enabled === false) return { sizeBytes };
   const { at = "80%", by = "20%", max } = autoGrow;
   return { sizeBytes, autoGrow: { at: Number.parseInt(at, 10) / 100, by, maxBytes: parseQuantity(max) } };
 }
 
-export interface Wish {
-  readonly volume: Volume;
+export interface VolumeSizePlan {
+  readonly volume: ObservedVolume;
   readonly wantedBytes: number;
   /** The volume is full or nearly full, so it takes priority. */
   readonly isUrgent: boolean;
@@ -44,33 +47,40 @@ export interface Wish {
 }
 
 /** `dataBytes` is the space needed by a clone that the volume has yet to receive. */
-export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
+export function planVolumeSize(
+  volume: ObservedVolume,
+  rule: VolumeSizePolicy,
+  dataBytes = 0,
+): VolumeSizePlan {
   const { askedBytes, hasBytes, refused } = volume;
   const isGrowing = refused === undefined && askedBytes > hasBytes;
   // Expansions run one at a time, because the free space is unknown until one finishes.
-  const room = isGrowing ? undefined : roomFor(volume, rule.autoGrow, dataBytes);
-  const bounded = room === undefined ? 0 : Math.min(room, rule.autoGrow?.maxBytes ?? 0);
+  const neededBytes = isGrowing ? undefined : computeAutoGrowSize(volume, rule.autoGrow, dataBytes);
+  const bounded = neededBytes === undefined ? 0 : Math.min(neededBytes, rule.autoGrow?.maxBytes ?? 0);
   const asked = Math.max(rule.sizeBytes, bounded, hasBytes);
   const wantedBytes = refused === undefined ? Math.max(asked, askedBytes) : asked;
-  const wish = {
+  const plan = {
     volume,
     wantedBytes,
     isUrgent: bounded > hasBytes,
-    ...(room !== undefined && bounded <= hasBytes && { isAtMax: true as const }),
+    ...(neededBytes !== undefined && bounded <= hasBytes && { isAtMax: true as const }),
   };
-  if (isGrowing) return { ...wish, isDue: false, ...growthOf(volume) };
-  if (wantedBytes === hasBytes) return { ...wish, isDue: false };
+  if (isGrowing) return { ...plan, isDue: false, ...describeExpansionWait(volume) };
+  if (wantedBytes === hasBytes) return { ...plan, isDue: false };
   // The same size would be rejected again.
   if (wantedBytes === askedBytes)
-    return { ...wish, isDue: false, isStuck: true, waitsFor: refusalOf(volume) };
-  return { ...wish, isDue: true };
+    return { ...plan, isDue: false, isStuck: true, waitsFor: describeRejection(volume) };
+  return { ...plan, isDue: true };
 }
 
-const refusalOf = ({ askedBytes, refused = "" }: Volume): string =>
+const describeRejection = ({ askedBytes, refused = "" }: ObservedVolume): string =>
   `a size that the storage driver accepts. It rejected ${formatQuantity(askedBytes)}: ${refused}`;
 
 /** Returns what a requested expansion is waiting for. */
-function growthOf({ failed, waitsForNode }: Volume): Pick<Wish, "waitsFor" | "isStuck"> {
+function describeExpansionWait({
+  failed,
+  waitsForNode,
+}: ObservedVolume): Pick<VolumeSizePlan, "waitsFor" | "isStuck"> {
   if (failed !== undefined)
     return { waitsFor: `the storage driver to retry the expansion: ${failed}`, isStuck: true };
   return {
@@ -81,23 +91,27 @@ function growthOf({ failed, waitsForNode }: Volume): Pick<Wish, "waitsFor" | "is
 /**
  * Returns the size that restores enough free space, or undefined if there is enough or the usage is unknown.
  */
-function roomFor(volume: Volume, auto: SizeRule["autoGrow"], dataBytes: number): number | undefined {
+function computeAutoGrowSize(
+  volume: ObservedVolume,
+  auto: VolumeSizePolicy["autoGrow"],
+  dataBytes: number,
+): number | undefined {
   const { disk, hasBytes, grownFromBytes = 0 } = volume;
   // A measurement from before the last expansion would trigger another one.
-  if (!auto || !disk || isFolder(volume) || disk.totalBytes <= grownFromBytes) return undefined;
-  const used = Math.max(usedBytes(disk), dataBytes);
+  if (!auto || !disk || isVolumeOnSharedDisk(volume) || disk.totalBytes <= grownFromBytes) return undefined;
+  const used = Math.max(getUsedDiskBytes(disk), dataBytes);
   if (used < auto.at * disk.totalBytes) return undefined;
   // One step must be enough however full the volume is, because some providers allow only one expansion every
   // few hours.
   const enough = (used / auto.at / disk.totalBytes) * hasBytes;
-  return rounded(Math.max(hasBytes + stepOf(auto.by, hasBytes), enough));
+  return roundUpSize(Math.max(hasBytes + computeIncrement(auto.by, hasBytes), enough));
 }
 
-const stepOf = (by: string, hasBytes: number): number =>
+const computeIncrement = (by: string, hasBytes: number): number =>
   by.endsWith("%") ? (hasBytes * Number.parseInt(by, 10)) / 100 : parseQuantity(by);
 
 /** Rounds up to a size that is readable and that most providers can allocate. */
-function rounded(bytes: number): number {
+function roundUpSize(bytes: number): number {
   const unit = bytes >= 10 * GI ? GI : MI;
   return Math.ceil(bytes / unit) * unit;
 }

@@ -3,38 +3,42 @@
  * stays in use.
  */
 import { beforeEach, expect, test } from "vitest";
-import { ADMIN_PORT } from "../../api/wire/agent";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
-import { issue, makeAuthority, type KeyPair } from "../cluster/certificates";
-import { valueOf } from "../cluster/secrets";
+import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../testkit/controller/playedCluster";
+import {
+  issueCertificate,
+  createCertificateAuthority,
+  type CertificateKeyPair,
+} from "../cluster/certificates";
+import { decodeSecretValue } from "../cluster/secrets";
 import type { Secret } from "../../kube/objects";
-import { TOLD_MS } from "./changeover";
-import { certificatesIn } from "./given";
-import type { IssuedCertificate } from "./issued";
+import { CA_PROPAGATION_MS } from "./changeover";
+import { splitPemCertificates } from "./given";
+import type { CertManagerResource } from "./issued";
 
 const DAY_MS = 86_400_000;
 /** Certificates requested for an earlier release have only this name. */
 const HOST = "shop-primary.retail.svc.cluster.local";
 const FRONT = "shop.retail.svc.cluster.local";
 const spec: MySQLClusterSpec = { tls: { secretName: "corp" } };
-let w: PlayedCluster;
-let company: KeyPair;
+let w: ClusterTestHarness;
+let company: CertificateKeyPair;
 
 const secret = (name: string): Secret => w.kube.find<Secret>(`Secret retail/${name}`)!;
-const value = (name: string, key: string): string => valueOf(secret(name), key);
-const shown = (): string => value("shop-tls", "tls.crt").trim();
-const told = (): readonly string[] => certificatesIn(value("shop-app", "ca.crt"));
+const value = (name: string, key: string): string => decodeSecretValue(secret(name), key);
+const servedCertificate = (): string => value("shop-tls", "tls.crt").trim();
+const applicationAuthorities = (): readonly string[] => splitPemCertificates(value("shop-app", "ca.crt"));
 const [own, theirs] = [() => value("shop-ca", "ca.crt").trim(), () => company.certificate.trim()];
 
-async function give(
-  authority: KeyPair,
+async function storeExternalCertificate(
+  authority: CertificateKeyPair,
   dnsNames: readonly string[] = [HOST],
   days = 90,
   ipAddresses: readonly string[] = [],
 ): Promise<string> {
   const period = { notBefore: new Date(w.nowMs - DAY_MS), notAfter: new Date(w.nowMs + days * DAY_MS) };
-  const leaf = await issue(authority, {
+  const leaf = await issueCertificate(authority, {
     commonName: "x",
     dnsNames,
     ipAddresses,
@@ -55,126 +59,126 @@ async function give(
 }
 
 /** Simulates members that have restarted and report the admin port. */
-function restarted(names: readonly string[] = VOTERS): void {
+function simulateRestart(names: readonly string[] = SAMPLE_VOTER_NAMES): void {
   for (const name of names) {
     const member = w.agents.members.get(name)!;
-    const source = member.role === "primary" ? {} : { source: ADMIN_PORT };
-    w.agents.members.set(name, { ...member, ports: { members: ADMIN_PORT, ...source } });
+    const source = member.role === "primary" ? {} : { source: MYSQL_ADMIN_PORT };
+    w.agents.members.set(name, { ...member, ports: { members: MYSQL_ADMIN_PORT, ...source } });
   }
 }
 
 /** Reconciles repeatedly while the simulated Kubernetes restarts pods. */
 const runs = async (count = 8): Promise<void> => {
   for (let i = 0; i < count; i += 1) {
-    w.kubernetes();
+    w.syncStatefulSets();
     await w.run();
   }
 };
 
 beforeEach(async () => {
-  w = new PlayedCluster();
-  company = await makeAuthority(
+  w = new ClusterTestHarness();
+  company = await createCertificateAuthority(
     "Example Corp",
     new Date(w.nowMs - DAY_MS),
     new Date(w.nowMs + 3_000 * DAY_MS),
   );
-  await w.ready();
+  await w.createReadyCluster();
 });
 
 test("serves an external certificate once all members use the admin port and clients have its CA", async () => {
-  const leaf = await give(company);
-  const before = shown();
-  w.change(spec);
+  const leaf = await storeExternalCertificate(company);
+  const before = servedCertificate();
+  w.applySpec(spec);
   await runs();
-  expect(told()).toEqual([own(), theirs()]);
+  expect(applicationAuthorities()).toEqual([own(), theirs()]);
   expect(w.condition("TLSValid")).toMatchObject({
     status: "True",
     message: expect.stringContaining("shop-0, shop-1, shop-2 to restart and use the admin port") as string,
   });
-  restarted(["shop-1", "shop-2"]);
-  w.nowMs += TOLD_MS;
+  simulateRestart(["shop-1", "shop-2"]);
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
-  expect(shown()).toBe(before);
-  restarted();
+  expect(servedCertificate()).toBe(before);
+  simulateRestart();
   await runs();
-  expect([shown(), value("shop-tls", "tls.key")]).toEqual([leaf, value("corp", "tls.key")]);
-  expect(told()).toEqual([theirs(), own()]);
+  expect([servedCertificate(), value("shop-tls", "tls.key")]).toEqual([leaf, value("corp", "tls.key")]);
+  expect(applicationAuthorities()).toEqual([theirs(), own()]);
   expect(w.condition("TLSValid").status).toBe("True");
   expect(w.cluster().status?.tls?.issuer).toBe("CN=Example Corp");
   // Members still trust only the cluster's own CA.
   expect(value("shop-agent", "ca.crt").trim()).toBe(own());
 });
 
-async function showing(): Promise<string> {
-  const leaf = await give(company);
-  w.change(spec);
+async function rollOutExternalCertificate(): Promise<string> {
+  const leaf = await storeExternalCertificate(company);
+  w.applySpec(spec);
   await runs();
-  restarted();
-  w.nowMs += TOLD_MS;
+  simulateRestart();
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
-  expect(shown()).toBe(leaf);
+  expect(servedCertificate()).toBe(leaf);
   return leaf;
 }
 
 test("keeps the previous certificate and reports a remedy when the new one is invalid", async () => {
-  const leaf = await showing();
-  await give(company, ["db.example.com"]);
+  const leaf = await rollOutExternalCertificate();
+  await storeExternalCertificate(company, ["db.example.com"]);
   await runs();
   const { status, reason, message } = w.condition("TLSValid");
   expect([status, reason]).toEqual(["False", "SecretInvalid"]);
   expect(message).toContain(
     `Secret corp: the certificate is not valid for ${FRONT}. Request a certificate that includes`,
   );
-  expect(shown()).toBe(leaf);
+  expect(servedCertificate()).toBe(leaf);
   expect(w.condition("Ready").status).toBe("True");
   await w.kube.delete({ apiVersion: "v1", kind: "Secret", namespace: "retail", name: "corp" });
   await runs();
   expect(w.condition("TLSValid").message).toContain("Secret corp does not exist.");
-  expect(shown()).toBe(leaf);
+  expect(servedCertificate()).toBe(leaf);
 });
 
 test("serves a renewal immediately, but a certificate from a new CA only after clients have that CA", async () => {
-  const first = await showing();
+  const first = await rollOutExternalCertificate();
   w.nowMs += DAY_MS;
-  const renewed = await give(company);
+  const renewed = await storeExternalCertificate(company);
   await runs();
-  expect(shown()).toBe(renewed);
+  expect(servedCertificate()).toBe(renewed);
   expect(renewed).not.toBe(first);
-  const next = await makeAuthority(
+  const next = await createCertificateAuthority(
     "Next Corp",
     new Date(w.nowMs - DAY_MS),
     new Date(w.nowMs + 3_000 * DAY_MS),
   );
-  const other = await give(next);
+  const other = await storeExternalCertificate(next);
   await runs();
-  expect(shown()).toBe(renewed);
-  expect(told()).toEqual([theirs(), own(), next.certificate.trim()]);
-  w.nowMs += TOLD_MS;
+  expect(servedCertificate()).toBe(renewed);
+  expect(applicationAuthorities()).toEqual([theirs(), own(), next.certificate.trim()]);
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
-  expect(shown()).toBe(other);
-  expect(told()).toEqual([next.certificate.trim(), own(), theirs()]);
+  expect(servedCertificate()).toBe(other);
+  expect(applicationAuthorities()).toEqual([next.certificate.trim(), own(), theirs()]);
   w.nowMs += DAY_MS;
   await runs();
-  expect(told()).toEqual([next.certificate.trim(), own()]);
-  expect(certificatesIn(value("shop-tls", "ca.crt"))).toEqual([own(), next.certificate.trim()]);
+  expect(applicationAuthorities()).toEqual([next.certificate.trim(), own()]);
+  expect(splitPemCertificates(value("shop-tls", "ca.crt"))).toEqual([own(), next.certificate.trim()]);
 });
 
 test("returns to the cluster's own certificate when secretName is removed, and keeps both CAs for a day", async () => {
-  await showing();
-  w.change({});
+  await rollOutExternalCertificate();
+  w.applySpec({});
   await runs();
   expect(w.cluster().status?.tls?.issuer).toBe("CN=porpoise retail/shop");
-  expect(told()).toEqual([own(), theirs()]);
+  expect(applicationAuthorities()).toEqual([own(), theirs()]);
   w.nowMs += 2 * DAY_MS;
   await runs();
-  expect(told()).toEqual([own()]);
+  expect(applicationAuthorities()).toEqual([own()]);
 });
 
 test("requests a certificate from cert-manager, reports its errors and serves the result", async () => {
   const sans = ["db.example.com", "10.1.2.3"];
-  w.change({ tls: { issuer: { name: "company", kind: "ClusterIssuer" }, sans } });
+  w.applySpec({ tls: { issuer: { name: "company", kind: "ClusterIssuer" }, sans } });
   await runs();
-  const asked = () => w.kube.find<IssuedCertificate>("Certificate retail/shop-issued")!;
+  const asked = () => w.kube.find<CertManagerResource>("Certificate retail/shop-issued")!;
   expect(asked().spec).toEqual({
     secretName: "shop-issued",
     issuerRef: { name: "company", kind: "ClusterIssuer", group: "cert-manager.io" },
@@ -197,7 +201,7 @@ test("requests a certificate from cert-manager, reports its errors and serves th
     ) as string,
   });
   w.kube.put({ ...asked(), status: {} });
-  const leaf = await give(company, ["db.example.com"], 90, ["10.1.2.3"]);
+  const leaf = await storeExternalCertificate(company, ["db.example.com"], 90, ["10.1.2.3"]);
   const { data } = secret("corp");
   const metadata = { name: "shop-issued", namespace: "retail" };
   w.kube.put({ ...secret("corp"), data: { ...data, "ca.crt": "" }, metadata } as never);
@@ -207,30 +211,34 @@ test("requests a certificate from cert-manager, reports its errors and serves th
   );
   w.kube.put({ ...secret("corp"), metadata: { name: "shop-issued", namespace: "retail" } });
   await runs();
-  restarted();
-  w.nowMs += TOLD_MS;
+  simulateRestart();
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
-  expect(shown()).toBe(leaf);
+  expect(servedCertificate()).toBe(leaf);
   // The Certificate must be deleted, or cert-manager would renew it indefinitely.
-  w.change({});
+  w.applySpec({});
   await runs(1);
   expect(w.kube.find("Certificate retail/shop-issued")).toBeUndefined();
 });
 
 test("reports cert-manager's message for a missing issuer, and fails after five minutes", async () => {
   const words = 'Referenced "Issuer" not found';
-  const object = (kind: string, name: string, status: IssuedCertificate["status"]): IssuedCertificate => ({
+  const object = (
+    kind: string,
+    name: string,
+    status: CertManagerResource["status"],
+  ): CertManagerResource => ({
     apiVersion: "cert-manager.io/v1",
     kind,
     metadata: { name, namespace: "retail" },
     spec: {},
     status,
   });
-  w.change({ tls: { issuer: { name: "company" } } });
+  w.applySpec({ tls: { issuer: { name: "company" } } });
   await runs();
   const lastTransitionTime = new Date(w.nowMs).toISOString();
   const issuing = { type: "Issuing", status: "True", message: "no Secret", lastTransitionTime };
-  const asked = w.kube.find<IssuedCertificate>("Certificate retail/shop-issued")!;
+  const asked = w.kube.find<CertManagerResource>("Certificate retail/shop-issued")!;
   w.kube.put({ ...asked, status: { revision: 2, conditions: [issuing] } });
   const pending = { type: "Ready", status: "False", message: words };
   w.kube.put(object("CertificateRequest", "shop-issued-3", { conditions: [pending] }));
@@ -253,25 +261,25 @@ test("reports cert-manager's message for a missing issuer, and fails after five 
 });
 
 test("serves a certificate that does not cover the application host, and warns about it", async () => {
-  const leaf = await give(company, ["db.example.com"]);
-  w.change({ tls: { secretName: "corp", sans: ["db.example.com"] } });
+  const leaf = await storeExternalCertificate(company, ["db.example.com"]);
+  w.applySpec({ tls: { secretName: "corp", sans: ["db.example.com"] } });
   await runs();
-  restarted();
-  w.nowMs += TOLD_MS;
+  simulateRestart();
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
-  expect(shown()).toBe(leaf);
+  expect(servedCertificate()).toBe(leaf);
   const { status, message } = w.condition("TLSValid");
   expect(status).toBe("True");
   expect(message).toContain(`The certificate is not valid for ${FRONT}, the host in Secret shop-app`);
-  await give(company, ["db.example.com", HOST]);
+  await storeExternalCertificate(company, ["db.example.com", HOST]);
   await runs();
   expect(w.condition("TLSValid").message).not.toContain("not valid for");
   // Applications get the host name that the certificate covers.
-  w.nowMs += TOLD_MS;
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
   expect(value("shop-app", "host")).toBe(HOST);
-  await give(company, ["db.example.com", HOST, FRONT]);
-  w.nowMs += TOLD_MS;
+  await storeExternalCertificate(company, ["db.example.com", HOST, FRONT]);
+  w.nowMs += CA_PROPAGATION_MS;
   await runs();
   expect(value("shop-app", "host")).toBe(FRONT);
 });

@@ -7,11 +7,11 @@
  * The time allowed for clients to pick up a new CA. Kubelets deliver a changed Secret within two minutes, and
  * applications reread it periodically.
  */
-export const TOLD_MS = 300_000;
+export const CA_PROPAGATION_MS = 300_000;
 /** How long the previous CA stays trusted, for slow clients and for certificates that it signed. */
-export const KEPT_MS = 86_400_000;
+export const PREVIOUS_CA_RETENTION_MS = 86_400_000;
 
-export interface Shown {
+export interface ServedCertificate {
   readonly certificate: string;
   /** The PEM CA certificates published to clients. */
   readonly clients: readonly string[];
@@ -21,12 +21,12 @@ export interface Shown {
   readonly isGood: boolean;
 }
 
-export interface Next {
+export interface DesiredCertificate {
   readonly certificate: string;
   readonly clients: readonly string[];
 }
 
-export type Step =
+export type CertificateChangeStep =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly untilMs: number }
   /**
@@ -35,22 +35,26 @@ export type Step =
    */
   | { readonly do: "tell" | "show" | "forget"; readonly clients: readonly string[] };
 
-export function nextStep(shown: Shown, next: Next, nowMs: number): Step {
-  const isKnown = next.clients.every((one) => shown.clients.includes(one));
+export function planCertificateChange(
+  served: ServedCertificate,
+  next: DesiredCertificate,
+  nowMs: number,
+): CertificateChangeStep {
+  const isKnown = next.clients.every((one) => served.clients.includes(one));
   const all = (first: readonly string[], then: readonly string[]): string[] => [
     ...new Set([...first, ...then]),
   ];
-  if (shown.certificate !== next.certificate) {
-    if (!shown.isGood) return { do: "show", clients: all(next.clients, shown.clients) };
-    if (!isKnown) return { do: "tell", clients: all(shown.clients, next.clients) };
-    const untilMs = shown.changedMs + TOLD_MS;
+  if (served.certificate !== next.certificate) {
+    if (!served.isGood) return { do: "show", clients: all(next.clients, served.clients) };
+    if (!isKnown) return { do: "tell", clients: all(served.clients, next.clients) };
+    const untilMs = served.changedMs + CA_PROPAGATION_MS;
     return nowMs < untilMs
       ? { do: "wait", untilMs }
-      : { do: "show", clients: all(next.clients, shown.clients) };
+      : { do: "show", clients: all(next.clients, served.clients) };
   }
-  if (!isKnown) return { do: "tell", clients: all(next.clients, shown.clients) };
-  const isLonger = shown.clients.length > next.clients.length;
-  return isLonger && nowMs >= shown.changedMs + KEPT_MS
+  if (!isKnown) return { do: "tell", clients: all(next.clients, served.clients) };
+  const isLonger = served.clients.length > next.clients.length;
+  return isLonger && nowMs >= served.changedMs + PREVIOUS_CA_RETENTION_MS
     ? { do: "forget", clients: next.clients }
     : { do: "nothing" };
 }

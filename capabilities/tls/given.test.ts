@@ -3,64 +3,69 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { issue, makeAuthority, type KeyPair, type LeafRequest } from "../cluster/certificates";
-import { certificatesIn, judge, type GivenData } from "./given";
+import {
+  issueCertificate,
+  createCertificateAuthority,
+  type CertificateKeyPair,
+  type LeafCertificateRequest,
+} from "../cluster/certificates";
+import { splitPemCertificates, validateExternalCertificate, type ExternalCertificateInput } from "./given";
 
 const now = new Date("2026-12-01T00:00:00Z");
 const at = (days: number): Date => new Date(now.getTime() + days * 86_400_000);
 const names = ["db.example.com"];
-let root: KeyPair;
-let leaf: KeyPair;
+let root: CertificateKeyPair;
+let leaf: CertificateKeyPair;
 let directory: string;
 
-const leafOf = (
-  ca: KeyPair,
+const issueLeaf = (
+  ca: CertificateKeyPair,
   {
     dnsNames = names,
     from = -1,
     to = 90,
     usages = ["server"],
-  }: Partial<LeafRequest> & { from?: number; to?: number } = {},
-): Promise<KeyPair> =>
-  issue(ca, { commonName: "x", dnsNames, usages, notBefore: at(from), notAfter: at(to) });
+  }: Partial<LeafCertificateRequest> & { from?: number; to?: number } = {},
+): Promise<CertificateKeyPair> =>
+  issueCertificate(ca, { commonName: "x", dnsNames, usages, notBefore: at(from), notAfter: at(to) });
 
 beforeAll(async () => {
-  root = await makeAuthority("Example Corp", at(-10), at(3_650));
-  leaf = await leafOf(root);
+  root = await createCertificateAuthority("Example Corp", at(-10), at(3_650));
+  leaf = await issueLeaf(root);
   directory = mkdtempSync(join(tmpdir(), "given-"));
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const judged = (data: Partial<GivenData>, publicAuthorities: readonly string[] = []) =>
-  judge(
+const validate = (data: Partial<ExternalCertificateInput>, publicAuthorities: readonly string[] = []) =>
+  validateExternalCertificate(
     { from: "Secret corp", ...leaf, authority: root.certificate, ...data },
     { names, now, publicAuthorities },
   );
 
 test("accepts a key pair with its CA, and publishes only the CA to clients", () => {
-  expect(judged({})).toMatchObject({ clients: certificatesIn(root.certificate), notAfter: at(90) });
+  expect(validate({})).toMatchObject({ clients: splitPemCertificates(root.certificate), notAfter: at(90) });
 });
 
 test("publishes the public root CA when ca.crt is empty", async () => {
-  const other = await makeAuthority("Other", at(-10), at(3_650));
-  const found = judged({ authority: "" }, [other.certificate, root.certificate]);
-  expect(found).toMatchObject({ clients: certificatesIn(root.certificate) });
+  const other = await createCertificateAuthority("Other", at(-10), at(3_650));
+  const found = validate({ authority: "" }, [other.certificate, root.certificate]);
+  expect(found).toMatchObject({ clients: splitPemCertificates(root.certificate) });
 });
 
 test("reports each certificate problem with a remedy", async () => {
-  const other = await makeAuthority("Other", at(-10), at(3_650));
-  const rows: [Partial<GivenData>, string][] = [
+  const other = await createCertificateAuthority("Other", at(-10), at(3_650));
+  const rows: [Partial<ExternalCertificateInput>, string][] = [
     [{ certificate: "" }, "tls.crt contains no certificate. Store"],
     [{ key: "" }, "tls.key contains no readable private key. Store"],
     [{ key: other.key }, "tls.key does not match the certificate in tls.crt. Store"],
-    [await leafOf(root, { dnsNames: ["x"] }), "the certificate is not valid for db.example.com. Request"],
+    [await issueLeaf(root, { dnsNames: ["x"] }), "the certificate is not valid for db.example.com. Request"],
     [
-      await leafOf(root, { usages: ["client"] }),
+      await issueLeaf(root, { usages: ["client"] }),
       "the certificate does not allow server authentication. Request",
     ],
-    [await leafOf(root, { to: -0.5 }), "CN=x expired at 2026-11-30T12:00:00.000Z. Renew"],
+    [await issueLeaf(root, { to: -0.5 }), "CN=x expired at 2026-11-30T12:00:00.000Z. Renew"],
     [
-      await leafOf(root, { from: 1 }),
+      await issueLeaf(root, { from: 1 }),
       "CN=x is not valid before 2026-12-02T00:00:00.000Z. It will be used from that time",
     ],
     [
@@ -70,7 +75,7 @@ test("reports each certificate problem with a remedy", async () => {
     [{ authority: other.certificate }, "the certificate chain is missing the issuer of CN=x. Add"],
   ];
   for (const [data, text] of rows)
-    expect(judged(data)).toEqual({ problem: expect.stringContaining(`Secret corp: ${text}`) as string });
+    expect(validate(data)).toEqual({ problem: expect.stringContaining(`Secret corp: ${text}`) as string });
 });
 
 /**
@@ -87,8 +92,11 @@ test("treats a self-signed certificate from cert-manager as its own root", () =>
   openssl("req", "-x509", ...key, ...files, ...added);
   const [certificate, authority] = [text("self.crt"), text("self.crt")];
   const data = { from: "Secret corp", key: text("self.key"), certificate, authority };
-  const found = judge(data, { names, now: new Date(), publicAuthorities: [] });
-  expect(found).toMatchObject({ clients: certificatesIn(authority), chain: certificatesIn(authority) });
+  const found = validateExternalCertificate(data, { names, now: new Date(), publicAuthorities: [] });
+  expect(found).toMatchObject({
+    clients: splitPemCertificates(authority),
+    chain: splitPemCertificates(authority),
+  });
 });
 
 test("gives intermediate certificates to mysqld but not to clients", () => {
@@ -105,12 +113,12 @@ test("gives intermediate certificates to mysqld but not to clients", () => {
   }
   const data = { from: "Secret corp", key: text("l.key"), certificate: text("l.crt") + text("i.crt") };
   const today = { names, now: new Date(), publicAuthorities: [] };
-  const found = judge({ ...data, authority: text("r.crt") }, today);
+  const found = validateExternalCertificate({ ...data, authority: text("r.crt") }, today);
   expect(found).toMatchObject({
-    clients: certificatesIn(text("r.crt")),
-    chain: certificatesIn(text("i.crt") + text("r.crt")),
+    clients: splitPemCertificates(text("r.crt")),
+    chain: splitPemCertificates(text("i.crt") + text("r.crt")),
   });
-  expect(judge({ ...data, authority: text("i.crt") }, today)).toEqual({
+  expect(validateExternalCertificate({ ...data, authority: text("i.crt") }, today)).toEqual({
     problem:
       "Secret corp: the certificate chain is missing the issuer of CN=i. Add the certificate of CN=Root to ca.crt.",
   });

@@ -5,7 +5,7 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
 import { isIP } from "node:net";
 
-export interface GivenData {
+export interface ExternalCertificateInput {
   /** The source, for messages, such as "Secret corp". */
   readonly from: string;
   /** The contents of tls.crt: the certificate, followed by all or part of its chain. */
@@ -17,7 +17,7 @@ export interface GivenData {
   readonly addTo?: string;
 }
 
-export interface Expected {
+export interface CertificateRequirements {
   /** The host names and IP addresses that clients use. */
   readonly names: readonly string[];
   readonly now: Date;
@@ -25,7 +25,7 @@ export interface Expected {
   readonly publicAuthorities: readonly string[];
 }
 
-export interface Given {
+export interface ValidatedCertificate {
   readonly certificate: string;
   readonly key: string;
   /** The PEM CA certificates that clients need, with the certificate's own root first. */
@@ -35,62 +35,67 @@ export interface Given {
   readonly notAfter: Date;
 }
 
-export interface Wrong {
+export interface CertificateProblem {
   /** The problem and its remedy, in complete sentences. */
   readonly problem: string;
 }
 
-const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+const SERVER_AUTH_OID = "1.3.6.1.5.5.7.3.1";
 
-export const certificatesIn = (pem: string): readonly string[] =>
+export const splitPemCertificates = (pem: string): readonly string[] =>
   (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((one) =>
     one.replaceAll("\r", ""),
   );
 
 /** Joins certificates into one PEM file without duplicates. */
-export const bundleOf = (certificates: readonly string[]): string =>
+export const joinPemCertificates = (certificates: readonly string[]): string =>
   `${[...new Set(certificates)].join("\n")}\n`;
 
-export function judge(data: GivenData, expected: Expected): Given | Wrong {
+export function validateExternalCertificate(
+  data: ExternalCertificateInput,
+  expected: CertificateRequirements,
+): ValidatedCertificate | CertificateProblem {
   const { from, certificate, key, authority, addTo = "ca.crt" } = data;
-  const [leaf, ...others] = parsed(certificate);
+  const [leaf, ...others] = parseCertificates(certificate);
   if (leaf === undefined)
-    return wrong(
+    return buildProblem(
       from,
       "tls.crt contains no certificate",
       "Store the PEM certificate there, followed by any intermediate certificates.",
     );
-  const problem = wrongKey(key, leaf) ?? wrongUse(leaf, expected);
-  if (problem) return wrong(from, ...problem);
-  const known = parsed(authority);
-  const { path, unknown } = pathFrom(leaf, [...others, ...known], expected.publicAuthorities);
+  const problem = checkKey(key, leaf) ?? checkUsageAndNames(leaf, expected);
+  if (problem) return buildProblem(from, ...problem);
+  const known = parseCertificates(authority);
+  const { path, unknown } = buildChain(leaf, [...others, ...known], expected.publicAuthorities);
   if (unknown !== undefined)
-    return wrong(
+    return buildProblem(
       from,
-      `the certificate chain is missing the issuer of ${nameOf(unknown)}`,
+      `the certificate chain is missing the issuer of ${formatSubject(unknown)}`,
       `Add the certificate of ${oneLine(unknown.issuer)} to ${addTo}.`,
     );
-  const late = [leaf, ...path].map((one) => wrongDate(one, expected.now)).find((one) => one !== undefined);
-  if (late) return wrong(from, ...late);
+  const dateProblem = [leaf, ...path]
+    .map((one) => checkValidityPeriod(one, expected.now))
+    .find((one) => one !== undefined);
+  if (dateProblem) return buildProblem(from, ...dateProblem);
   const root = path.at(-1) ?? leaf;
-  const clients = [root, ...known].map(textOf);
+  const clients = [root, ...known].map(toPem);
   return {
-    certificate: bundleOf([leaf, ...others].map(textOf)),
+    certificate: joinPemCertificates([leaf, ...others].map(toPem)),
     key,
     clients: [...new Set(clients)],
-    chain: [...new Set([...path.map(textOf), ...clients])],
-    notAfter: [leaf, ...path].map(endOf).reduce((a, b) => (a < b ? a : b)),
+    chain: [...new Set([...path.map(toPem), ...clients])],
+    notAfter: [leaf, ...path].map(getExpiry).reduce((a, b) => (a < b ? a : b)),
   };
 }
 
-type Reason = readonly [what: string, remedy: string];
+type ProblemWithRemedy = readonly [what: string, remedy: string];
 
-const wrong = (from: string, what: string, remedy: string): Wrong => ({
+const buildProblem = (from: string, what: string, remedy: string): CertificateProblem => ({
   problem: `${from}: ${what}. ${remedy}`,
 });
 
-function parsed(pem: string): X509Certificate[] {
-  return certificatesIn(pem).flatMap((one) => {
+function parseCertificates(pem: string): X509Certificate[] {
+  return splitPemCertificates(pem).flatMap((one) => {
     try {
       return [new X509Certificate(one)];
     } catch {
@@ -99,7 +104,7 @@ function parsed(pem: string): X509Certificate[] {
   });
 }
 
-function wrongKey(pem: string, leaf: X509Certificate): Reason | undefined {
+function checkKey(pem: string, leaf: X509Certificate): ProblemWithRemedy | undefined {
   let key: KeyObject;
   try {
     key = createPrivateKey(pem);
@@ -112,9 +117,12 @@ function wrongKey(pem: string, leaf: X509Certificate): Reason | undefined {
 }
 
 /** Checks that clients would accept the certificate for this server. */
-function wrongUse(leaf: X509Certificate, { names }: Expected): Reason | undefined {
+function checkUsageAndNames(
+  leaf: X509Certificate,
+  { names }: CertificateRequirements,
+): ProblemWithRemedy | undefined {
   const { keyUsage } = leaf as { readonly keyUsage?: readonly string[] };
-  if (keyUsage !== undefined && !keyUsage.includes(SERVER_AUTH))
+  if (keyUsage !== undefined && !keyUsage.includes(SERVER_AUTH_OID))
     return [
       "the certificate does not allow server authentication",
       "Request a certificate with the serverAuth extended key usage.",
@@ -129,30 +137,32 @@ function wrongUse(leaf: X509Certificate, { names }: Expected): Reason | undefine
   ];
 }
 
-function wrongDate(certificate: X509Certificate, now: Date): Reason | undefined {
+function checkValidityPeriod(certificate: X509Certificate, now: Date): ProblemWithRemedy | undefined {
   const begin = new Date(certificate.validFrom);
   if (now < begin)
     return [
-      `${nameOf(certificate)} is not valid before ${begin.toISOString()}`,
+      `${formatSubject(certificate)} is not valid before ${begin.toISOString()}`,
       "It will be used from that time.",
     ];
-  const end = endOf(certificate);
-  return now < end ? undefined : [`${nameOf(certificate)} expired at ${end.toISOString()}`, "Renew it."];
+  const end = getExpiry(certificate);
+  return now < end
+    ? undefined
+    : [`${formatSubject(certificate)} expired at ${end.toISOString()}`, "Renew it."];
 }
 
 /** Follows the issuers up to a root. `unknown` is the certificate whose issuer could not be found. */
-function pathFrom(
+function buildChain(
   leaf: X509Certificate,
   others: readonly X509Certificate[],
   publicAuthorities: readonly string[],
 ): { readonly path: readonly X509Certificate[]; readonly unknown?: X509Certificate } {
   const path: X509Certificate[] = [];
-  for (let at = leaf; !isSelfSigned(at);) {
-    const isNext = (one: X509Certificate): boolean => !path.includes(one) && isSignedBy(at, one);
-    const signer = others.find(isNext) ?? parsed(publicAuthorities.join("\n")).find(isNext);
-    if (signer === undefined) return { path, unknown: at };
+  for (let current = leaf; !isSelfSigned(current);) {
+    const isNext = (one: X509Certificate): boolean => !path.includes(one) && isSignedBy(current, one);
+    const signer = others.find(isNext) ?? parseCertificates(publicAuthorities.join("\n")).find(isNext);
+    if (signer === undefined) return { path, unknown: current };
     path.push(signer);
-    at = signer;
+    current = signer;
   }
   return { path };
 }
@@ -167,7 +177,7 @@ const isSignedBy = (one: X509Certificate, signer: X509Certificate): boolean =>
 const isSelfSigned = (one: X509Certificate): boolean =>
   one.subject === one.issuer && one.verify(one.publicKey);
 
-const endOf = ({ validTo }: X509Certificate): Date => new Date(validTo);
-const textOf = (certificate: X509Certificate): string => certificate.toString().trim();
+const getExpiry = ({ validTo }: X509Certificate): Date => new Date(validTo);
+const toPem = (certificate: X509Certificate): string => certificate.toString().trim();
 const oneLine = (name: string): string => name.split("\n").join(", ");
-const nameOf = ({ subject }: X509Certificate): string => oneLine(subject || "the certificate");
+const formatSubject = ({ subject }: X509Certificate): string => oneLine(subject || "the certificate");

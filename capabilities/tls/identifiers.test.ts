@@ -5,36 +5,36 @@
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
-import { formerAuthority, formerLeaf } from "../../test/samples/formerCertificates";
-import { nextStep } from "../installation/certificates";
-import { makePair } from "../installation/renewal";
-import { SERVICE_NAME } from "../installation/names";
-import { valueOf } from "../cluster/secrets";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { createLegacyCa, issueLegacyCertificate } from "../../test/samples/formerCertificates";
+import { decideWebhookCertificateStep } from "../installation/certificates";
+import { createWebhookCertificate } from "../installation/renewal";
+import { WEBHOOK_SERVICE_HOST } from "../installation/names";
+import { decodeSecretValue } from "../cluster/secrets";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 import {
   hasKeyIdentifiers,
-  identifiedAuthority,
-  issue,
-  makeAuthority,
-  type KeyPair,
+  addKeyIdentifiersToCa,
+  issueCertificate,
+  createCertificateAuthority,
+  type CertificateKeyPair,
 } from "../cluster/certificates";
-import { agentNames, serverNames } from "./names";
+import { listAgentCertificateNames, listServerCertificateNames } from "./names";
 import type { Secret } from "../../kube/objects";
 
 const DAY_MS = 86_400_000;
 const SECRETS = ["shop-ca", "shop-tls", "shop-agent"] as const;
-let w: PlayedCluster;
-let ca: KeyPair;
+let w: ClusterTestHarness;
+let ca: CertificateKeyPair;
 
 const validity = () => ({
   notBefore: new Date(w.nowMs - 10 * DAY_MS),
   notAfter: new Date(w.nowMs + 80 * DAY_MS),
 });
 const secret = (name: string): Secret => w.kube.find<Secret>(`Secret retail/${name}`)!;
-const certificate = (name: string): string => valueOf(secret(name), "tls.crt");
+const certificate = (name: string): string => decodeSecretValue(secret(name), "tls.crt");
 const parsed = (pem: string) => new X509Certificate(pem);
 
-async function store(name: string, pair: KeyPair, authority: string): Promise<void> {
+async function store(name: string, pair: CertificateKeyPair, authority: string): Promise<void> {
   const values = { "tls.crt": pair.certificate, "tls.key": pair.key, "ca.crt": authority };
   const data = Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString("base64")]);
   const { kind, apiVersion, metadata } = secret(name);
@@ -44,18 +44,18 @@ async function store(name: string, pair: KeyPair, authority: string): Promise<vo
 
 /** Starts a ready cluster with the certificates of an earlier release. */
 beforeEach(async () => {
-  w = new PlayedCluster();
-  await w.ready();
+  w = new ClusterTestHarness();
+  await w.createReadyCluster();
   const { notBefore } = validity();
-  ca = await formerAuthority("porpoise retail/shop", notBefore, new Date(w.nowMs + 3_640 * DAY_MS));
+  ca = await createLegacyCa("porpoise retail/shop", notBefore, new Date(w.nowMs + 3_640 * DAY_MS));
   await store("shop-ca", ca, ca.certificate);
   const names = {
-    "shop-tls": serverNames("shop", "retail", "cluster.local"),
-    "shop-agent": agentNames("shop", "retail", "cluster.local"),
+    "shop-tls": listServerCertificateNames("shop", "retail", "cluster.local"),
+    "shop-agent": listAgentCertificateNames("shop", "retail", "cluster.local"),
   };
   for (const [name, dnsNames] of Object.entries(names)) {
     const request = { commonName: "x", dnsNames, usages: [], ...validity() };
-    await store(name, await formerLeaf(ca, request), ca.certificate);
+    await store(name, await issueLegacyCertificate(ca, request), ca.certificate);
   }
 });
 
@@ -66,7 +66,7 @@ test("reissues certificates without key identifiers, keeping the CA compatible w
   await w.run();
   expect(SECRETS.map(certificate).map(hasKeyIdentifiers)).toEqual([true, true, true]);
   const [before, after] = [parsed(ca.certificate), parsed(certificate("shop-ca"))];
-  expect(valueOf(secret("shop-ca"), "tls.key")).toBe(ca.key);
+  expect(decodeSecretValue(secret("shop-ca"), "tls.key")).toBe(ca.key);
   for (const field of ["subject", "issuer", "validFrom", "validTo"] as const)
     expect(after[field]).toBe(before[field]);
   expect(after.serialNumber).not.toBe(before.serialNumber);
@@ -78,7 +78,7 @@ test("reissues certificates without key identifiers, keeping the CA compatible w
       true,
     ]);
     expect([old.verify(after.publicKey), next.verify(before.publicKey)]).toEqual([true, true]);
-    expect(valueOf(secret(name), "ca.crt")).toBe(certificate("shop-ca"));
+    expect(decodeSecretValue(secret(name), "ca.crt")).toBe(certificate("shop-ca"));
   }
   expect(w.events("CertificateRenewed").sort()).toEqual(
     [...SECRETS]
@@ -90,7 +90,7 @@ test("reissues certificates without key identifiers, keeping the CA compatible w
   const once = SECRETS.map(certificate);
   await w.run();
   expect(SECRETS.map(certificate)).toEqual(once);
-  expect(valueOf(secret("shop-app"), "ca.crt")).toBe(certificate("shop-ca"));
+  expect(decodeSecretValue(secret("shop-app"), "ca.crt")).toBe(certificate("shop-ca"));
 });
 
 test("leaves a user-supplied CA and certificate unchanged and reports no problem", async () => {
@@ -110,41 +110,45 @@ test("leaves a user-supplied CA and certificate unchanged and reports no problem
 test("reissues a CA only if Porpoise created it and its key matches", async () => {
   const { notBefore, notAfter } = validity();
   const [foreign, other] = [
-    await formerAuthority("Example Corp", notBefore, notAfter),
-    await formerAuthority("porpoise retail/other", notBefore, notAfter),
+    await createLegacyCa("Example Corp", notBefore, notAfter),
+    await createLegacyCa("porpoise retail/other", notBefore, notAfter),
   ];
   const mixed = { certificate: ca.certificate, key: other.key };
   for (const pair of [foreign, mixed, { certificate: "x", key: "y" }])
-    expect(await identifiedAuthority(pair)).toBeUndefined();
-  expect(await identifiedAuthority(await makeAuthority("porpoise a/b", notBefore, notAfter))).toBeUndefined();
-  expect(await identifiedAuthority(ca)).toMatchObject({ key: ca.key });
+    expect(await addKeyIdentifiersToCa(pair)).toBeUndefined();
+  expect(
+    await addKeyIdentifiersToCa(await createCertificateAuthority("porpoise a/b", notBefore, notAfter)),
+  ).toBeUndefined();
+  expect(await addKeyIdentifiersToCa(ca)).toMatchObject({ key: ca.key });
 });
 
 test("renews a webhook certificate without key identifiers", async () => {
   const now = new Date(w.nowMs);
-  const request = { commonName: "x", dnsNames: [SERVICE_NAME], usages: [], ...validity() };
-  const leaf = await formerLeaf(ca, request);
+  const request = { commonName: "x", dnsNames: [WEBHOOK_SERVICE_HOST], usages: [], ...validity() };
+  const leaf = await issueLegacyCertificate(ca, request);
   const facts = (of: string, authority: string) => ({
     stored: { certificate: of, authority },
     bundles: [authority, authority],
-    hosts: [SERVICE_NAME],
+    hosts: [WEBHOOK_SERVICE_HOST],
     now,
   });
-  expect(nextStep(facts(leaf.certificate, ca.certificate))).toMatchObject({
+  expect(decideWebhookCertificateStep(facts(leaf.certificate, ca.certificate))).toMatchObject({
     what: "renew",
     why: "the certificate has no key identifiers",
     trusted: [ca.certificate.trim()],
   });
-  const made = await makePair(now);
-  expect(nextStep(facts(made.leaf.certificate, made.authority))).toEqual({ what: "nothing" });
+  const made = await createWebhookCertificate(now);
+  expect(decideWebhookCertificateStep(facts(made.leaf.certificate, made.authority))).toEqual({
+    what: "nothing",
+  });
 });
 
 test("a leaf certificate uses its issuer's key identifier, even a custom one", async () => {
   const { notBefore, notAfter } = validity();
   const request = { commonName: "x", dnsNames: ["x"], usages: ["server"], notBefore, notAfter } as const;
-  const own = await formerAuthority("Example Corp", notBefore, notAfter, "0102030405");
-  for (const signer of [own, ca, (await identifiedAuthority(ca))!]) {
-    const leaf = await issue(signer, request);
+  const own = await createLegacyCa("Example Corp", notBefore, notAfter, "0102030405");
+  for (const signer of [own, ca, (await addKeyIdentifiersToCa(ca))!]) {
+    const leaf = await issueCertificate(signer, request);
     expect(parsed(leaf.certificate).checkIssued(parsed(signer.certificate))).toBe(true);
   }
 });

@@ -4,19 +4,19 @@
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
-import { inForceDigest } from "../../api/plan/inForce";
-import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { valueOf } from "../cluster/secrets";
+import { digestActiveCertificate } from "../../api/plan/inForce";
+import { OperationTestHarness } from "../../testkit/controller/playedOperations";
+import { decodeSecretValue } from "../cluster/secrets";
 import type { Secret } from "../../kube/objects";
-import { TOLD_MS } from "./changeover";
-import { certificatesIn } from "./given";
+import { CA_PROPAGATION_MS } from "./changeover";
+import { splitPemCertificates } from "./given";
 
-let w: PlayedOperations;
+let w: OperationTestHarness;
 
 const value = (name: string, key: string): string =>
-  valueOf(w.kube.find<Secret>(`Secret retail/${name}`), key);
+  decodeSecretValue(w.kube.find<Secret>(`Secret retail/${name}`), key);
 const LEAVES = ["shop-tls", "shop-agent"] as const;
-const trustedBy = (name: string): readonly string[] => certificatesIn(value(name, "ca.crt"));
+const trustedBy = (name: string): readonly string[] => splitPemCertificates(value(name, "ca.crt"));
 
 /** The files in the pods, which lag behind the Secrets until the kubelet updates them. */
 let pods: { readonly leaves: readonly string[]; readonly trusted: readonly (readonly string[])[] };
@@ -27,9 +27,11 @@ const inSecrets = (): typeof pods => ({
 });
 
 /** Simulates kubelets delivering the Secrets, and agents and mysqld loading them. */
-function takeUp(): void {
+function loadCertificates(): void {
   pods = inSecrets();
-  const [mysqld, agent] = LEAVES.map((name) => inForceDigest(value(name, "tls.crt"), value(name, "ca.crt")));
+  const [mysqld, agent] = LEAVES.map((name) =>
+    digestActiveCertificate(value(name, "tls.crt"), value(name, "ca.crt")),
+  );
   for (const [name, member] of w.agents.members)
     w.agents.members.set(name, { ...member, certificates: { agent: agent ?? "", mysqld } });
 }
@@ -52,27 +54,27 @@ async function runs(count = 4): Promise<void> {
 }
 
 beforeEach(async () => {
-  w = new PlayedOperations();
-  await w.ready();
-  takeUp();
+  w = new OperationTestHarness();
+  await w.createReadyCluster();
+  loadCertificates();
 });
 
 test("a CA rotation trusts the new CA, signs with it and removes the old one without ever breaking trust", async () => {
   const former = value("shop-ca", "tls.crt");
-  w.ask("renew", { type: "rotate", rotate: { what: "ca" } });
+  w.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
   await runs();
   expect(trustedBy("shop-app")).toHaveLength(2);
   expect(value("shop-ca", "tls.crt")).toBe(former);
-  w.nowMs += 2 * TOLD_MS;
+  w.nowMs += 2 * CA_PROPAGATION_MS;
   await runs();
-  expect(w.waits("renew")).toContain("shop-0, shop-1, shop-2 to load the updated certificates");
-  takeUp();
+  expect(w.getProgressMessage("renew")).toContain("shop-0, shop-1, shop-2 to load the updated certificates");
+  loadCertificates();
   await runs();
   expect(value("shop-ca", "tls.crt")).not.toBe(former);
   const signed = LEAVES.map((name) => isTrusted(value(name, "tls.crt"), [value("shop-ca", "tls.crt")]));
   expect(signed).toEqual([true, true]);
   expect(w.status("renew").phase).toBe("Running");
-  takeUp();
+  loadCertificates();
   await runs();
   expect(w.status("renew")).toMatchObject({
     phase: "Succeeded",
@@ -89,11 +91,11 @@ test("a CA rotation trusts the new CA, signs with it and removes the old one wit
 test("rotating only the certificates keeps the CA", async () => {
   const [ca, before] = [value("shop-ca", "tls.crt"), inSecrets().leaves];
   w.nowMs += 60_000;
-  w.ask("renew", { type: "rotate", rotate: { what: "certificates" } });
+  w.createOperation("renew", { type: "rotate", rotate: { what: "certificates" } });
   await runs();
   const after = inSecrets().leaves;
   expect(after.map((leaf, at) => leaf !== before[at])).toEqual([true, true]);
-  takeUp();
+  loadCertificates();
   await runs();
   expect(w.status("renew")).toMatchObject({
     phase: "Succeeded",
@@ -105,7 +107,7 @@ test("rotating only the certificates keeps the CA", async () => {
 test("a user-supplied CA is not rotated", async () => {
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-ca" };
   await w.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null }, ownerReferences: null } });
-  w.ask("renew", { type: "rotate", rotate: { what: "ca" } });
+  w.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
   await runs(2);
   expect(w.status("renew")).toMatchObject({
     phase: "Failed",

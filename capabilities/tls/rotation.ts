@@ -3,9 +3,9 @@
  * all certificates, and the old CA is removed once those are in use everywhere. All state is in the
  * `<cluster>-ca` Secret.
  */
-import { KEPT_MS, TOLD_MS } from "./changeover";
+import { PREVIOUS_CA_RETENTION_MS, CA_PROPAGATION_MS } from "./changeover";
 
-export interface Rotation {
+export interface CaRotationState {
   /** A rotation was requested after the current CA was created. */
   readonly isDue: boolean;
   /** The new CA exists but signs nothing yet. */
@@ -18,14 +18,14 @@ export interface Rotation {
   readonly behind?: string;
 }
 
-export type RotationStep =
+export type CaRotationStep =
   | { readonly do: "announce" | "sign" | "forget" | "nothing" }
   | { readonly do: "wait"; readonly waitsFor: string };
 
-export function rotationStep(rotation: Rotation, nowMs: number): RotationStep {
+export function planCaRotationStep(rotation: CaRotationState, nowMs: number): CaRotationStep {
   const { isDue, isAnnounced, hasFormer, changedMs, behind } = rotation;
   if (isAnnounced) {
-    const untilMs = changedMs + TOLD_MS;
+    const untilMs = changedMs + CA_PROPAGATION_MS;
     if (behind !== undefined) return { do: "wait", waitsFor: behind };
     const until = new Date(untilMs).toISOString();
     return nowMs < untilMs
@@ -34,5 +34,5 @@ export function rotationStep(rotation: Rotation, nowMs: number): RotationStep {
   }
   if (behind !== undefined) return isDue || hasFormer ? { do: "wait", waitsFor: behind } : { do: "nothing" };
   if (isDue) return { do: "announce" };
-  return hasFormer && nowMs >= changedMs + KEPT_MS ? { do: "forget" } : { do: "nothing" };
+  return hasFormer && nowMs >= changedMs + PREVIOUS_CA_RETENTION_MS ? { do: "forget" } : { do: "nothing" };
 }

@@ -2,23 +2,32 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { createServer, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { beforeAll, expect, test } from "vitest";
-import { issue, makeAuthority, readCertificate, type KeyPair } from "../cluster/certificates";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import {
+  issueCertificate,
+  createCertificateAuthority,
+  inspectCertificate,
+  type CertificateKeyPair,
+} from "../cluster/certificates";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { ClusterTestHarness } from "../../testkit/controller/playedCluster";
 import type { Secret } from "../../kube/objects";
-import { agentNames, serverNames } from "./names";
-import { renewalReason, validFor } from "../cluster/certificateRenewal";
+import { listAgentCertificateNames, listServerCertificateNames } from "./names";
+import { findCertificateRenewalReason, computeValidityFromDays } from "../cluster/certificateRenewal";
 
 const now = new Date();
 const leaf = (dnsNames: string[]) => ({ commonName: "x", dnsNames, usages: ["server", "client"] as const });
-let ca: KeyPair;
-let agent: KeyPair;
+let ca: CertificateKeyPair;
+let agent: CertificateKeyPair;
 
 beforeAll(async () => {
-  const { notBefore, notAfter } = validFor(3650, now);
-  ca = await makeAuthority("porpoise retail/shop", notBefore, notAfter);
-  const names = agentNames("shop", "retail", "cluster.local");
-  agent = await issue(ca, { ...leaf(names), usages: ["server", "client"], ...validFor(90, now) });
+  const { notBefore, notAfter } = computeValidityFromDays(3650, now);
+  ca = await createCertificateAuthority("porpoise retail/shop", notBefore, notAfter);
+  const names = listAgentCertificateNames("shop", "retail", "cluster.local");
+  agent = await issueCertificate(ca, {
+    ...leaf(names),
+    usages: ["server", "client"],
+    ...computeValidityFromDays(90, now),
+  });
 });
 
 test("OpenSSL accepts the chain, key, names and usages of an issued certificate", () => {
@@ -61,23 +70,27 @@ const at = (days: number) => ({
 });
 
 test("a certificate is renewed when it is missing, untrusted, expiring or without a required name", async () => {
-  const names = agentNames("shop", "retail", "cluster.local");
-  const facts = await readCertificate(agent.certificate, ca.certificate);
+  const names = listAgentCertificateNames("shop", "retail", "cluster.local");
+  const facts = await inspectCertificate(agent.certificate, ca.certificate);
   expect(facts?.issuer).toBe("CN=porpoise retail/shop");
-  expect(renewalReason(facts, names, at(0))).toBeUndefined();
-  expect(renewalReason(undefined, names, at(0))).toBe("missing");
-  expect(renewalReason(facts, [...names, "new"], at(0))).toBe("names");
-  expect(renewalReason(facts, names, at(59))).toBeUndefined();
-  expect(renewalReason(facts, names, at(61))).toBe("expiring");
-  const other = await makeAuthority("porpoise retail/shop", now, new Date(now.getTime() + 1e9));
-  expect(renewalReason(await readCertificate(agent.certificate, other.certificate), names, at(0))).toBe(
-    "untrusted",
-  );
-  expect(await readCertificate("nonsense", ca.certificate)).toBeUndefined();
+  expect(findCertificateRenewalReason(facts, names, at(0))).toBeUndefined();
+  expect(findCertificateRenewalReason(undefined, names, at(0))).toBe("missing");
+  expect(findCertificateRenewalReason(facts, [...names, "new"], at(0))).toBe("names");
+  expect(findCertificateRenewalReason(facts, names, at(59))).toBeUndefined();
+  expect(findCertificateRenewalReason(facts, names, at(61))).toBe("expiring");
+  const other = await createCertificateAuthority("porpoise retail/shop", now, new Date(now.getTime() + 1e9));
+  expect(
+    findCertificateRenewalReason(
+      await inspectCertificate(agent.certificate, other.certificate),
+      names,
+      at(0),
+    ),
+  ).toBe("untrusted");
+  expect(await inspectCertificate("nonsense", ca.certificate)).toBeUndefined();
 });
 
 test("mysqld's certificate covers every name that a client may use", () => {
-  const names = serverNames("shop", "retail", "cluster.local");
+  const names = listServerCertificateNames("shop", "retail", "cluster.local");
   expect(names).toEqual(
     expect.arrayContaining([
       "shop",
@@ -91,17 +104,17 @@ test("mysqld's certificate covers every name that a client may use", () => {
 });
 
 test("the certificate honours spec.tls.sans and spec.tls.duration", async () => {
-  const w = new PlayedCluster();
+  const w = new ClusterTestHarness();
   const tls = {
     sans: ["mysql.example.com", "2001:0DB8::0005", "10.1.2.3"],
     duration: "48h",
     renewBefore: "12h",
   };
-  w.kube.put(sample({ tls }));
+  w.kube.put(buildSampleCluster({ tls }));
   await w.run();
   const shown = async () => {
     const pem = Buffer.from(w.kube.find<Secret>("Secret retail/shop-tls")?.data?.["tls.crt"] ?? "", "base64");
-    return readCertificate(pem.toString(), pem.toString());
+    return inspectCertificate(pem.toString(), pem.toString());
   };
   const made = await shown();
   expect(made?.names).toEqual(expect.arrayContaining(["mysql.example.com", "2001:db8::5", "10.1.2.3"]));

@@ -1,23 +1,25 @@
 /** Tests MySQLUser and MySQLDatabase reconciliation against a fake API server and agent. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
-import { isHashOf } from "../../api/mysql/passwordHash";
-import { sample } from "../../testkit/controller/fakes";
-import { PlayedAccounts } from "../../testkit/controller/playedAccounts";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { AccountsTestHarness } from "../../testkit/controller/playedAccounts";
 import type { Secret } from "../../kube/objects";
-import type { User } from "./kind";
+import type { UserResource } from "./kind";
 
-let w: PlayedAccounts;
+let w: AccountsTestHarness;
 
 beforeEach(() => {
-  w = new PlayedAccounts();
+  w = new AccountsTestHarness();
 });
 
 test("a minimal MySQLUser gets an account, a password and a connection Secret", async () => {
-  w.user("api", { grants: [{ scope: "shop_eu.*", preset: "readWrite" }] });
-  await w.look();
-  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api exists in MySQL and matches the spec.");
-  const { password, "password-hashes": record, ...values } = w.secret("api-mysql");
+  w.applyUser("api", { grants: [{ scope: "shop_eu.*", preset: "readWrite" }] });
+  await w.reconcile();
+  expect(w.describeStatus("MySQLUser retail/api")).toBe(
+    "Ready: Account api exists in MySQL and matches the spec.",
+  );
+  const { password, "password-hashes": record, ...values } = w.readSecret("api-mysql");
   const masked = JSON.parse(JSON.stringify(values).replaceAll(password, "…")) as object;
   expect(masked).toMatchInlineSnapshot(`
     {
@@ -37,8 +39,8 @@ test("a minimal MySQLUser gets an account, a password and a connection Secret", 
       "username": "api",
     }
   `);
-  expect(isHashOf(w.hashes()[0], password)).toBe(true);
-  expect(JSON.parse(record)).toMatchObject({ hashes: w.hashes() });
+  expect(matchesPasswordHash(w.getSentHashes()[0], password)).toBe(true);
+  expect(JSON.parse(record)).toMatchObject({ hashes: w.getSentHashes() });
   expect(w.find("MySQLUser retail/api").status).toMatchObject({
     name: "api",
     secret: "api-mysql",
@@ -52,13 +54,13 @@ test("a minimal MySQLUser gets an account, a password and a connection Secret", 
 });
 
 test("unchanged accounts cause no API requests or agent updates, even after a controller restart", async () => {
-  w.user("api");
-  w.database("shop");
-  await w.look(3);
+  w.applyUser("api");
+  w.applyDatabase("shop");
+  await w.reconcile(3);
   const [before, told] = [w.kube.calls.length, w.agents.wantedAccounts];
-  await w.look(3);
-  w.startAnew();
-  await w.look(3);
+  await w.reconcile(3);
+  w.restartController();
+  await w.reconcile(3);
   expect(w.kube.calls.slice(before)).toEqual([]);
   expect(w.agents.wantedAccounts).toBe(told);
 });
@@ -73,56 +75,60 @@ describe("a MySQLUser's password", () => {
     } as Secret);
 
   test("is read only from a Secret labelled for that MySQLUser", async () => {
-    w.user("api", { password: { secretName: "mine" } });
+    w.applyUser("api", { password: { secretName: "mine" } });
     const waits =
       "Pending: Waiting for Secret mine with the label porpoise.dev/user=api. Create the Secret, or add the label to allow this MySQLUser to read it.";
     for (const labels of [undefined, {}, { [LABEL.user]: "another" }]) {
       if (labels) own(labels);
-      await w.look();
-      expect(w.said("MySQLUser retail/api")).toBe(waits);
+      await w.reconcile();
+      expect(w.describeStatus("MySQLUser retail/api")).toBe(waits);
       expect(w.agents.wantedAccounts?.users ?? []).toEqual([]);
     }
     own({ [LABEL.user]: "api" }, { other: "x" });
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe(
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
       'Pending: Key "password" of Secret mine is missing or empty. Store the password there.',
     );
     own({ [LABEL.user]: "api" });
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toContain("Ready");
-    expect(isHashOf(w.hashes()[0], "mine")).toBe(true);
-    expect(w.secret("api-mysql")["uri"]).toContain("api:mine@");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toContain("Ready");
+    expect(matchesPasswordHash(w.getSentHashes()[0], "mine")).toBe(true);
+    expect(w.readSecret("api-mysql")["uri"]).toContain("api:mine@");
   });
 
   test("takes effect when edited, and the previous one works for another day", async () => {
-    w.user("api");
-    await w.look();
-    const former = w.secret("api-mysql")["password"];
+    w.applyUser("api");
+    await w.reconcile();
+    const former = w.readSecret("api-mysql")["password"];
     const edited = w.kube.find<Secret>("Secret retail/api-mysql")!;
     w.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } } as Secret);
-    await w.look();
-    expect(w.hashes().map((hash) => [isHashOf(hash, "edited"), isHashOf(hash, former)])).toEqual([
+    await w.reconcile();
+    expect(
+      w
+        .getSentHashes()
+        .map((hash) => [matchesPasswordHash(hash, "edited"), matchesPasswordHash(hash, former)]),
+    ).toEqual([
       [true, false],
       [false, true],
     ]);
-    expect(w.secret("api-mysql")["uri"]).toContain("api:edited@");
+    expect(w.readSecret("api-mysql")["uri"]).toContain("api:edited@");
     w.now = new Date("2026-11-22T12:00:01Z");
-    await w.look();
-    expect(w.hashes().map((hash) => isHashOf(hash, "edited"))).toEqual([true]);
+    await w.reconcile();
+    expect(w.getSentHashes().map((hash) => matchesPasswordHash(hash, "edited"))).toEqual([true]);
   });
 
   test("works for another day after its Secret is deleted, and an event reports the new one", async () => {
-    w.user("api");
-    await w.look();
-    const former = w.secret("api-mysql")["password"];
+    w.applyUser("api");
+    await w.reconcile();
+    const former = w.readSecret("api-mysql")["password"];
     const deleted = w.kube.find<Secret>("Secret retail/api-mysql")!;
     w.kube.objects.delete("Secret retail/api-mysql");
     w.controller.gone(deleted);
-    await w.look();
-    const { password } = w.secret("api-mysql");
+    await w.reconcile();
+    const { password } = w.readSecret("api-mysql");
     expect(password).not.toBe(former);
     const letIn = (): string[] =>
-      [password, former].filter((one) => w.hashes().some((hash) => isHashOf(hash, one)));
+      [password, former].filter((one) => w.getSentHashes().some((hash) => matchesPasswordHash(hash, one)));
     expect(letIn()).toEqual([password, former]);
     expect(w.kube.all("Event")).toMatchObject([
       {
@@ -131,15 +137,19 @@ describe("a MySQLUser's password", () => {
       },
     ]);
     w.now = new Date("2026-11-22T12:00:01Z");
-    await w.look();
+    await w.reconcile();
     expect(letIn()).toEqual([password]);
   });
 
   test("works with and without its trailing line break", async () => {
-    w.user("api", { password: { secretName: "mine" } });
+    w.applyUser("api", { password: { secretName: "mine" } });
     own({ [LABEL.user]: "api" }, { password: "mine\n" });
-    await w.look();
-    expect(w.hashes().map((hash) => [isHashOf(hash, "mine\n"), isHashOf(hash, "mine")])).toEqual([
+    await w.reconcile();
+    expect(
+      w
+        .getSentHashes()
+        .map((hash) => [matchesPasswordHash(hash, "mine\n"), matchesPasswordHash(hash, "mine")]),
+    ).toEqual([
       [true, false],
       [false, true],
     ]);
@@ -147,9 +157,9 @@ describe("a MySQLUser's password", () => {
 
   test("never overwrites an unrelated Secret", async () => {
     w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name: "api-mysql", namespace: "retail" } });
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe(
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
       "Pending: Secret api-mysql already exists and does not belong to this MySQLUser. Delete or rename one of them.",
     );
     expect(w.kube.find<Secret>("Secret retail/api-mysql")?.data).toBeUndefined();
@@ -159,69 +169,77 @@ describe("a MySQLUser's password", () => {
 describe("a MySQLUser or MySQLDatabase", () => {
   test("waits for its cluster to be created", async () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop, which does not exist.");
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
+      "Pending: Waiting for cluster shop, which does not exist.",
+    );
   });
 
   test("waits for a primary", async () => {
-    w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
-    w.database("shop");
-    await w.look();
-    expect(w.said("MySQLDatabase retail/shop")).toBe("Pending: Waiting for cluster shop to have a primary.");
+    w.controller.places.update("retail/shop", { authority: "CA", host: "shop", port: 3306 });
+    w.applyDatabase("shop");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLDatabase retail/shop")).toBe(
+      "Pending: Waiting for cluster shop to have a primary.",
+    );
   });
 
   test("waits while its cluster is paused", async () => {
-    w.kube.put(sample({ paused: true }));
-    w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop to be unpaused.");
+    w.kube.put(buildSampleCluster({ paused: true }));
+    w.controller.places.update("retail/shop", { authority: "CA", host: "shop", port: 3306 });
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
+      "Pending: Waiting for cluster shop to be unpaused.",
+    );
   });
 
   test("stays Ready during a failover unless its spec changes", async () => {
-    w.user("api");
-    await w.look();
-    w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
+    w.applyUser("api");
+    await w.reconcile();
+    w.controller.places.update("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     const before = w.kube.calls.length;
-    await w.look();
+    await w.reconcile();
     expect(w.kube.calls.slice(before)).toEqual([]);
     const stored = w.find("MySQLUser retail/api");
     w.kube.put({ ...stored, metadata: { ...stored.metadata, generation: 2 } });
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop to have a primary.");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
+      "Pending: Waiting for cluster shop to have a primary.",
+    );
   });
 
   test("waits until the cluster allows its namespace", async () => {
     w.put("MySQLUser", "api", { cluster: "shop", clusterNamespace: "retail" }, { namespace: "sales" });
-    await w.look();
-    expect(w.said("MySQLUser sales/api")).toContain("retail/shop does not allow namespace sales");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser sales/api")).toContain("retail/shop does not allow namespace sales");
     expect(w.agents.wantedAccounts).toBeUndefined();
   });
 
   test("waits for an agent that supports account management", async () => {
-    const { OldAgent } = await import("../../agentClient/agents");
-    w.agents.accounts = () => Promise.reject(new OldAgent("404"));
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe(
+    const { AgentTooOldError } = await import("../../agentClient/agents");
+    w.agents.accounts = () => Promise.reject(new AgentTooOldError("404"));
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
       "Pending: Waiting for the agent of shop-0 to be updated to a release that supports account management.",
     );
   });
 
   test("is retried soon if the agent is no longer the leader", async () => {
     w.agents.accounts = () => Promise.reject(new Error("this member does not lead"));
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toContain("Waiting for the agent of shop-0");
-    expect(await w.controller.look("retail/shop")).toEqual({ requeueAfterMs: 5_000 });
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toContain("Waiting for the agent of shop-0");
+    expect(await w.controller.reconcile("retail/shop")).toEqual({ requeueAfterMs: 5_000 });
   });
 
   test("fails with MySQL's error message", async () => {
     w.agents.refusedByMysql.set("retail/api", "MySQL: Table 'shop.t' doesn't exist");
-    w.user("api");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Failed: MySQL: Table 'shop.t' doesn't exist");
+    w.applyUser("api");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe("Failed: MySQL: Table 'shop.t' doesn't exist");
   });
 });
 
@@ -229,35 +247,35 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
   const deleted = { deletionTimestamp: "2026-11-21T13:00:00Z" };
 
   test("waits until the account is dropped", async () => {
-    w.user("api", {}, deleted);
+    w.applyUser("api", {}, deleted);
     w.agents.refusedByMysql.set("retail/api", "MySQL: the lock is taken");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Deleting: MySQL: the lock is taken");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe("Deleting: MySQL: the lock is taken");
     w.agents.refusedByMysql.clear();
-    await w.look();
+    await w.reconcile();
     expect(w.agents.wantedAccounts?.users[0]?.present).toBe(false);
     expect(w.find("MySQLUser retail/api")).toBeUndefined();
   });
 
   test("explains how to skip the drop while MySQL is unavailable", async () => {
-    w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
-    w.user("api", {}, deleted);
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe(
+    w.controller.places.update("retail/shop", { authority: "CA", host: "shop", port: 3306 });
+    w.applyUser("api", {}, deleted);
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
       "Deleting: Waiting for cluster shop to have a primary. To delete this resource immediately without changing MySQL, set spec.deletionPolicy: retain.",
     );
   });
 
   test.each<{ what: string; before: () => void }>([
     { what: "there is no cluster", before: () => w.kube.objects.delete("MySQLCluster retail/shop") },
-    { what: "the cluster is also being deleted", before: () => w.kube.put(sample({}, deleted)) },
-    { what: "the cluster never had a primary", before: () => w.kube.put(sample()) },
+    { what: "the cluster is also being deleted", before: () => w.kube.put(buildSampleCluster({}, deleted)) },
+    { what: "the cluster never had a primary", before: () => w.kube.put(buildSampleCluster()) },
   ])("completes immediately if $what", async ({ before }) => {
     before();
-    w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
-    w.user("api", {}, deleted);
-    w.database("shop", { deletionPolicy: "delete" }, deleted);
-    await w.look();
+    w.controller.places.update("retail/shop", { authority: "CA", host: "shop", port: 3306 });
+    w.applyUser("api", {}, deleted);
+    w.applyDatabase("shop", { deletionPolicy: "delete" }, deleted);
+    await w.reconcile();
     expect([w.find("MySQLUser retail/api"), w.find("MySQLDatabase retail/shop")]).toEqual([
       undefined,
       undefined,
@@ -265,22 +283,22 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
   });
 
   test("keeps the account and its Secret with deletionPolicy: retain", async () => {
-    w.user("api", { deletionPolicy: "retain" });
-    await w.look();
-    const stored = w.find("MySQLUser retail/api") as User;
+    w.applyUser("api", { deletionPolicy: "retain" });
+    await w.reconcile();
+    const stored = w.find("MySQLUser retail/api") as UserResource;
     w.kube.put({ ...stored, metadata: { ...stored.metadata, ...deleted } });
-    await w.look();
+    await w.reconcile();
     expect(w.find("MySQLUser retail/api")).toBeUndefined();
     expect(w.kube.find("Secret retail/api-mysql")?.metadata.ownerReferences).toEqual([]);
-    w.user("api");
-    await w.look();
+    w.applyUser("api");
+    await w.reconcile();
     expect(w.kube.find("Secret retail/api-mysql")?.metadata.ownerReferences).toHaveLength(1);
   });
 
   test("drops a database only with deletionPolicy: delete", async () => {
-    w.database("kept", {}, deleted);
-    w.database("dropped", { deletionPolicy: "delete" }, deleted);
-    await w.look();
+    w.applyDatabase("kept", {}, deleted);
+    w.applyDatabase("dropped", { deletionPolicy: "delete" }, deleted);
+    await w.reconcile();
     expect(w.agents.wantedAccounts?.databases.map(({ name, present }) => [name, present])).toEqual([
       ["dropped", false],
     ]);
@@ -288,14 +306,14 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
 });
 
 test("ensure: absent drops the account and keeps the MySQLUser", async () => {
-  w.user("api", { ensure: "absent" });
-  await w.look();
-  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api does not exist in MySQL.");
+  w.applyUser("api", { ensure: "absent" });
+  await w.reconcile();
+  expect(w.describeStatus("MySQLUser retail/api")).toBe("Ready: Account api does not exist in MySQL.");
 });
 
 test("sends 500 users to the agent in one document", async () => {
-  for (let at = 0; at < 500; at += 1) w.user(`u${at}`);
-  await w.look(1);
+  for (let at = 0; at < 500; at += 1) w.applyUser(`u${at}`);
+  await w.reconcile(1);
   expect(w.agents.wantedAccounts?.users).toHaveLength(500);
-  expect(w.said("MySQLUser retail/u499")).toContain("Ready");
+  expect(w.describeStatus("MySQLUser retail/u499")).toContain("Ready");
 }, 120_000);

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { DeclaredBook } from "./book";
-import type { Declared } from "./kind";
+import { AccountResourceCache } from "./book";
+import type { AccountResource } from "./kind";
 
-const user = (resourceVersion: string): Declared => ({
+const user = (resourceVersion: string): AccountResource => ({
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLUser",
   spec: { cluster: "shop" },
@@ -10,15 +10,15 @@ const user = (resourceVersion: string): Declared => ({
 });
 
 test("ignores a superseded version from a lagging watch", () => {
-  const book = new DeclaredBook();
-  const version = () => book.of("retail/shop")[0]?.metadata.resourceVersion;
-  book.note(user("1"));
-  book.write(user("2"), "1");
-  book.note(user("1"));
+  const cache = new AccountResourceCache();
+  const version = () => cache.listForCluster("retail/shop")[0]?.metadata.resourceVersion;
+  cache.upsert(user("1"));
+  cache.recordWrite(user("2"), "1");
+  cache.upsert(user("1"));
   expect(version()).toBe("2");
-  book.note(user("3"));
+  cache.upsert(user("3"));
   expect(version()).toBe("3");
-  book.forget(user("3"));
-  book.note(user("1"));
+  cache.remove(user("3"));
+  cache.upsert(user("1"));
   expect(version()).toBe("1");
 });

@@ -1,61 +1,63 @@
 /** Caches MySQLUsers and MySQLDatabases from watches and resyncs, indexed by cluster. */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
-import { clusterKeyOf } from "../records/openRecords";
-import { isUser, keyOf, type Declared } from "./kind";
-import { isShortened, userLabel } from "./userLabel";
+import { getRecordClusterKey } from "../records/openRecords";
+import { isUserResource, getAccountResourceKey, type AccountResource } from "./kind";
+import { isShortenedUserLabel, getUserLabelValue } from "./userLabel";
 
-export class DeclaredBook {
-  private readonly objects = new Map<string, Declared>();
+export class AccountResourceCache {
+  private readonly objects = new Map<string, AccountResource>();
   private readonly byCluster = new Map<string, Set<string>>();
   /**
    * The resource version that the controller last overwrote, by object. A lagging watch may deliver it again.
    */
-  private readonly former = new Map<string, string>();
+  private readonly supersededVersions = new Map<string, string>();
 
   /** Stores an object that the controller has just written. */
-  write(object: Declared, over: string | undefined): void {
-    if (over !== undefined) this.former.set(keyOf(object), over);
-    this.note(object);
+  recordWrite(object: AccountResource, supersededVersion: string | undefined): void {
+    if (supersededVersion !== undefined)
+      this.supersededVersions.set(getAccountResourceKey(object), supersededVersion);
+    this.upsert(object);
   }
 
-  note(object: Declared): void {
-    const key = keyOf(object);
+  upsert(object: AccountResource): void {
+    const key = getAccountResourceKey(object);
     const { resourceVersion } = object.metadata;
-    if (resourceVersion !== undefined && this.former.get(key) === resourceVersion) return;
+    if (resourceVersion !== undefined && this.supersededVersions.get(key) === resourceVersion) return;
     this.objects.set(key, object);
-    const cluster = clusterKeyOf(object);
+    const cluster = getRecordClusterKey(object);
     this.byCluster.set(cluster, (this.byCluster.get(cluster) ?? new Set()).add(key));
   }
 
-  forget(object: Pick<Declared, "kind" | "metadata">): void {
-    const key = keyOf(object);
+  remove(object: Pick<AccountResource, "kind" | "metadata">): void {
+    const key = getAccountResourceKey(object);
     const known = this.objects.get(key);
     if (!known) return;
     this.objects.delete(key);
-    this.former.delete(key);
-    const cluster = clusterKeyOf(known);
+    this.supersededVersions.delete(key);
+    const cluster = getRecordClusterKey(known);
     const own = this.byCluster.get(cluster);
     own?.delete(key);
     if (own?.size === 0) this.byCluster.delete(cluster);
   }
 
   /** Replaces all cached objects of one kind. */
-  replace(kind: Declared["kind"], objects: readonly Declared[]): void {
-    const there = new Set(objects.map(keyOf));
+  replace(kind: AccountResource["kind"], objects: readonly AccountResource[]): void {
+    const presentKeys = new Set(objects.map(getAccountResourceKey));
     for (const [key, object] of this.objects)
-      if (object.kind === kind && !there.has(key)) this.forget(object);
-    objects.forEach((object) => this.note(object));
+      if (object.kind === kind && !presentKeys.has(key)) this.remove(object);
+    objects.forEach((object) => this.upsert(object));
   }
 
-  of(cluster: string): readonly Declared[] {
+  listForCluster(cluster: string): readonly AccountResource[] {
     return [...(this.byCluster.get(cluster) ?? [])].flatMap((key) => this.objects.get(key) ?? []);
   }
 
   /** Finds the MySQLUser that a Secret's user label refers to. */
-  findUser(namespace: string, label: string): Declared | undefined {
-    if (!isShortened(label)) return this.objects.get(`${MYSQLUSER_KIND} ${namespace}/${label}`);
+  findUser(namespace: string, label: string): AccountResource | undefined {
+    if (!isShortenedUserLabel(label)) return this.objects.get(`${MYSQLUSER_KIND} ${namespace}/${label}`);
     return [...this.objects.values()].find(
-      (one) => isUser(one) && one.metadata.namespace === namespace && userLabel(one) === label,
+      (one) =>
+        isUserResource(one) && one.metadata.namespace === namespace && getUserLabelValue(one) === label,
     );
   }
 

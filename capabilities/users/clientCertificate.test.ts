@@ -6,20 +6,20 @@ import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { FakeKube } from "../../testkit/controller/fakes";
-import { makeAuthority, type KeyPair } from "../cluster/certificates";
+import { createCertificateAuthority, type CertificateKeyPair } from "../cluster/certificates";
 import type { Secret } from "../../kube/objects";
-import { prepareCertificate, type ClientCertificate } from "./clientCertificate";
-import type { User } from "./kind";
+import { reconcileClientCertificate, type ClientCertificate } from "./clientCertificate";
+import type { UserResource } from "./kind";
 
 const DAY_MS = 86_400_000;
 const START_MS = Date.parse("2026-11-21T12:00:00Z");
 const CLIENT = "Secret retail/api-client";
 
 let kube: FakeKube;
-let authority: KeyPair;
+let authority: CertificateKeyPair;
 let day: number;
 
-const user = (name: string, clientCertificate = true): User => ({
+const user = (name: string, clientCertificate = true): UserResource => ({
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLUser",
   metadata: { name, namespace: "retail", uid: name },
@@ -30,7 +30,7 @@ const encoded = (values: Record<string, string>): Record<string, string> =>
 
 async function newAuthority(): Promise<void> {
   const [from, until] = [START_MS - DAY_MS, START_MS + 3_650 * DAY_MS];
-  authority = await makeAuthority("porpoise retail/shop", new Date(from), new Date(until));
+  authority = await createCertificateAuthority("porpoise retail/shop", new Date(from), new Date(until));
   const metadata = { name: "shop-ca", namespace: "retail" };
   const data = encoded({ "tls.crt": authority.certificate, "tls.key": authority.key });
   kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as Secret);
@@ -42,8 +42,8 @@ beforeEach(async () => {
   await newAuthority();
 });
 
-const prepare = (of = user("api")): ReturnType<typeof prepareCertificate> =>
-  prepareCertificate(
+const prepare = (of = user("api")): ReturnType<typeof reconcileClientCertificate> =>
+  reconcileClientCertificate(
     {
       kube,
       now: new Date(START_MS + day * DAY_MS),
@@ -53,14 +53,15 @@ const prepare = (of = user("api")): ReturnType<typeof prepareCertificate> =>
     },
     of,
   );
-const subject = async (of?: User): Promise<string> => ((await prepare(of)) as ClientCertificate).subject;
-const held = (): X509Certificate =>
+const subject = async (of?: UserResource): Promise<string> =>
+  ((await prepare(of)) as ClientCertificate).subject;
+const storedCertificate = (): X509Certificate =>
   new X509Certificate(Buffer.from(kube.find<Secret>(CLIENT)?.data?.["tls.crt"] ?? "", "base64"));
 
 test("each account gets a client certificate with a unique subject", async () => {
   expect(await subject()).toMatch(/^\/CN=api\.[0-9a-f]{24}$/);
-  expect(`/${held().subject}`).toBe(await subject());
-  expect(held().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
+  expect(`/${storedCertificate().subject}`).toBe(await subject());
+  expect(storedCertificate().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
   expect(await subject(user("web"))).not.toBe(await subject());
   expect(kube.find<Secret>(CLIENT)).toMatchObject({
     type: "kubernetes.io/tls",
@@ -70,20 +71,20 @@ test("each account gets a client certificate with a unique subject", async () =>
 
 test("renews a client certificate 30 days before expiry with the same subject", async () => {
   const first = await subject();
-  const { serialNumber } = held();
+  const { serialNumber } = storedCertificate();
   day = 59;
-  expect([await subject(), held().serialNumber]).toEqual([first, serialNumber]);
+  expect([await subject(), storedCertificate().serialNumber]).toEqual([first, serialNumber]);
   day = 60.1;
   expect(await subject()).toBe(first);
-  expect(held().serialNumber).not.toBe(serialNumber);
-  expect(Date.parse(held().validTo)).toBeGreaterThan(START_MS + 149 * DAY_MS);
+  expect(storedCertificate().serialNumber).not.toBe(serialNumber);
+  expect(Date.parse(storedCertificate().validTo)).toBeGreaterThan(START_MS + 149 * DAY_MS);
 });
 
 test("reissues a client certificate when the CA changes", async () => {
   await prepare();
   await newAuthority();
   await prepare();
-  expect(held().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
+  expect(storedCertificate().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
 });
 
 test("deleting the Secret revokes the previous certificate by changing the subject", async () => {

@@ -1,10 +1,10 @@
 /** Builds the contents of the `<name>-mysql` Secret, with connection strings for common drivers. */
 import type { MySQLUserSpec } from "../../api/kinds/mysqluser";
-import { hostsOf } from "../cluster/applicationHost";
-import { JDBC_TLS } from "../cluster/jdbc";
-import { NODE_TLS } from "../cluster/nodeUrl";
+import { buildApplicationHosts } from "../cluster/applicationHost";
+import { JDBC_TLS_PARAMETERS } from "../cluster/jdbc";
+import { MYSQL2_TLS_PARAMETER } from "../cluster/nodeUrl";
 
-export interface Connection {
+export interface ConnectionSecretInput {
   readonly username: string;
   readonly password: string;
   /** The default database, if the account has one. */
@@ -23,7 +23,7 @@ export interface Connection {
  * Every connection string works unchanged, and all except `uri` and `php-dsn` always request TLS. To verify
  * the server, an application must also use `ca.crt`.
  */
-export function connectionValues({
+export function buildConnectionSecretValues({
   username,
   password,
   database,
@@ -32,8 +32,10 @@ export function connectionValues({
   host,
   port,
   needsTls = false,
-}: Connection): Record<string, string> {
-  const { replicas } = hostsOf(cluster.name, cluster.namespace, { clusterDomain: cluster.domain });
+}: ConnectionSecretInput): Record<string, string> {
+  const { replicas } = buildApplicationHosts(cluster.name, cluster.namespace, {
+    clusterDomain: cluster.domain,
+  });
   const path = encodeURIComponent(database ?? "");
   const login = `${encodeURIComponent(username)}:${encodeURIComponent(password)}`;
   const query = new URLSearchParams({ user: username, password }).toString();
@@ -48,18 +50,18 @@ export function connectionValues({
     port: String(port),
     "replicas-host": replicas,
     ...(database !== undefined && { database }),
-    uri: `${uri}${needsTls ? `?${NODE_TLS}` : ""}`,
-    "node-url": `${uri}?${NODE_TLS}`,
-    "jdbc-url": `jdbc:mysql://${host}:${port}/${path}?${query}&${JDBC_TLS.unchecked}`,
+    uri: `${uri}${needsTls ? `?${MYSQL2_TLS_PARAMETER}` : ""}`,
+    "node-url": `${uri}?${MYSQL2_TLS_PARAMETER}`,
+    "jdbc-url": `jdbc:mysql://${host}:${port}/${path}?${query}&${JDBC_TLS_PARAMETERS.unchecked}`,
     "go-dsn": `${username}:${password}@tcp(${host}:${port})/${path}?tls=preferred&parseTime=true`,
-    "python-url": `mysql+pymysql://${encodeURIComponent(username)}:${encodeURIComponent(inLatin1(password))}@${host}:${port}/${path}?charset=utf8mb4&ssl_check_hostname=false`,
+    "python-url": `mysql+pymysql://${encodeURIComponent(username)}:${encodeURIComponent(toLatin1(password))}@${host}:${port}/${path}?charset=utf8mb4&ssl_check_hostname=false`,
     "php-dsn": `mysql:host=${host};port=${port};${database === undefined ? "" : `dbname=${database};`}charset=utf8mb4`,
     "ca.crt": authority,
   };
 }
 
 /** Returns undefined if the URI is not valid. */
-export function passwordIn(uri: string): string | undefined {
+export function parseUriPassword(uri: string): string | undefined {
   if (!URL.canParse(uri)) return undefined;
   try {
     return decodeURIComponent(new URL(uri).password);
@@ -71,10 +73,10 @@ export function passwordIn(uri: string): string | undefined {
 /**
  * PyMySQL sends each character as one byte, so it needs one character for each UTF-8 byte of the password.
  */
-const inLatin1 = (password: string): string => Buffer.from(password).toString("latin1");
+const toLatin1 = (password: string): string => Buffer.from(password).toString("latin1");
 
 /** Returns the first database that a grant names without a wildcard. */
-export function databaseOf({ grants = [] }: Pick<MySQLUserSpec, "grants">): string | undefined {
+export function findDefaultDatabase({ grants = [] }: Pick<MySQLUserSpec, "grants">): string | undefined {
   const names = grants.map(({ scope }) => scope.slice(0, scope.indexOf(".")));
   const plain = names.find((name) => name !== "*" && !/(^|[^\\])%/.test(name));
   return plain?.replace(/\\([_%])/g, "$1");

@@ -1,13 +1,17 @@
 /** Builds the document of desired accounts and databases that the leader's agent applies. */
 import { createHash } from "node:crypto";
-import type { WantedAccounts, WantedDatabase, WantedGrant, WantedUser } from "../../api/wire/users";
-import { databaseName } from "../../api/kinds/mysqldatabase";
+import type { DesiredAccounts, DesiredDatabase, DesiredGrant, DesiredUser } from "../../api/wire/users";
+import { getDatabaseName } from "../../api/kinds/mysqldatabase";
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
-import { accountName } from "../../api/kinds/mysqluser";
-import { ownerOf, type Database, type User } from "./kind";
+import { getAccountName } from "../../api/kinds/mysqluser";
+import { formatAccountOwner, type DatabaseResource, type UserResource } from "./kind";
 
 /** `hashes` is empty for an account that is to be dropped. `subject` is that of its client certificate. */
-export function wantedUser(user: User, hashes: readonly string[], subject?: string): WantedUser {
+export function buildDesiredUser(
+  user: UserResource,
+  hashes: readonly string[],
+  subject?: string,
+): DesiredUser {
   const { spec } = user;
   const {
     connections = 0,
@@ -16,40 +20,40 @@ export function wantedUser(user: User, hashes: readonly string[], subject?: stri
     connectionsPerHour = 0,
   } = spec.limits ?? {};
   return {
-    owner: ownerOf(user),
-    name: accountName(user),
-    present: isWanted(user),
+    owner: formatAccountOwner(user),
+    name: getAccountName(user),
+    present: shouldExistInMysql(user),
     adopt: spec.adopt === true,
     hosts: spec.hosts ?? MySQLUserDefaults.hosts,
     hashes,
     require: spec.require ?? "none",
     ...(spec.password && { expires: true as const }),
     ...(subject !== undefined && { subject }),
-    grants: (spec.grants ?? []).map(wantedGrant),
+    grants: (spec.grants ?? []).map(buildDesiredGrant),
     roles: spec.roles ?? [],
     limits: { connections, queriesPerHour, updatesPerHour, connectionsPerHour },
     locked: spec.locked === true,
   };
 }
 
-const wantedGrant = ({
+const buildDesiredGrant = ({
   scope,
   privileges,
   preset,
   grantOption = false,
-}: NonNullable<User["spec"]["grants"]>[number]): WantedGrant => ({
+}: NonNullable<UserResource["spec"]["grants"]>[number]): DesiredGrant => ({
   scope,
   grantOption,
   ...(privileges && { privileges }),
   ...(preset && { preset }),
 });
 
-export function wantedDatabase(database: Database): WantedDatabase {
+export function buildDesiredDatabase(database: DatabaseResource): DesiredDatabase {
   const { charset, collation, adopt, readOnly, encrypted } = database.spec;
   return {
-    owner: ownerOf(database),
-    name: databaseName(database),
-    present: isWanted(database),
+    owner: formatAccountOwner(database),
+    name: getDatabaseName(database),
+    present: shouldExistInMysql(database),
     adopt: adopt === true,
     ...(charset !== undefined && { charset }),
     ...(collation !== undefined && { collation }),
@@ -58,14 +62,14 @@ export function wantedDatabase(database: Database): WantedDatabase {
   };
 }
 
-export const isWanted = ({ metadata, spec }: User | Database): boolean =>
+export const shouldExistInMysql = ({ metadata, spec }: UserResource | DatabaseResource): boolean =>
   metadata.deletionTimestamp === undefined && spec.ensure !== "absent";
 
 /** The revision is a hash of the content. The agent reports which revision it is applying. */
-export function documentOf(
+export function buildAccountsDocument(
   clusterId: string,
-  { users = [], databases = [], ...more }: Partial<Omit<WantedAccounts, "clusterId" | "revision">>,
-): WantedAccounts {
+  { users = [], databases = [], ...more }: Partial<Omit<DesiredAccounts, "clusterId" | "revision">>,
+): DesiredAccounts {
   const byOwner = (a: { readonly owner: string }, b: { readonly owner: string }): number =>
     a.owner < b.owner ? -1 : 1;
   const content = {

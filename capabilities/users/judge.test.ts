@@ -1,27 +1,32 @@
 /** When two resources for the same account pass admission concurrently, one must own it permanently. */
 import { expect, test } from "vitest";
-import { refuse } from "../../api/kinds/problem";
-import { sample } from "../../testkit/controller/fakes";
-import type { Declared, DeclaredRules } from "./kind";
-import { judge, MOST } from "./judge";
+import { rejectField } from "../../api/kinds/problem";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import type { AccountResource, AccountResourceValidators } from "./kind";
+import { classifyAccountResources, MAX_ACCOUNT_RESOURCES } from "./judge";
 
 /** Rejects the later resource, as the webhook does. */
-const taken = (_: unknown, __: unknown, others: readonly Declared[]) =>
+const taken = (_: unknown, __: unknown, others: readonly AccountResource[]) =>
   others
     .slice(0, 1)
-    .map(({ metadata }) => refuse(["spec", "name"], `belongs to ${metadata.name}`, { remedy: "Edit that." }));
-const rules: DeclaredRules = { user: taken, database: taken };
+    .map(({ metadata }) =>
+      rejectField(["spec", "name"], `belongs to ${metadata.name}`, { remedy: "Edit that." }),
+    );
+const rules: AccountResourceValidators = { user: taken, database: taken };
 
-const user = (name: string, { second = 0, phase }: { second?: number; phase?: string } = {}): Declared =>
+const user = (
+  name: string,
+  { second = 0, phase }: { second?: number; phase?: string } = {},
+): AccountResource =>
   ({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLUser",
     metadata: { name, namespace: "retail", creationTimestamp: `2026-11-21T00:00:0${second}Z` },
     spec: { cluster: "shop", name: "api" },
     ...(phase !== undefined && { status: { phase } }),
-  }) as Declared;
+  }) as AccountResource;
 
-test.each<{ what: string; seen: readonly Declared[]; owner: string }>([
+test.each<{ what: string; seen: readonly AccountResource[]; owner: string }>([
   { what: "the older resource", seen: [user("a", { second: 1 }), user("b")], owner: "b" },
   { what: "the first seen of two equally old resources", seen: [user("b"), user("a")], owner: "b" },
   {
@@ -30,7 +35,7 @@ test.each<{ what: string; seen: readonly Declared[]; owner: string }>([
     owner: "b",
   },
 ])("$what owns a contested account", ({ seen, owner }) => {
-  const { open, told, done } = judge(seen, sample(), rules);
+  const { open, told, done } = classifyAccountResources(seen, buildSampleCluster(), rules);
   expect(open.map(({ metadata }) => metadata.name)).toEqual([owner]);
   expect(told.map(([, { message }]) => message)).toEqual([`spec.name: belongs to ${owner}. Edit that.`]);
   expect(done).toEqual([]);
@@ -39,8 +44,8 @@ test.each<{ what: string; seen: readonly Declared[]; owner: string }>([
 test("rejects resources beyond the limit of 5,000 without displacing existing ones", () => {
   const named = (name: string, second: number) => ({ ...user(name, { second }), spec: { cluster: "shop" } });
   const late = named("late", 5);
-  const seen = [late, ...Array.from({ length: MOST }, (_, at) => named(`u${at}`, 1))];
-  const { open, told } = judge(seen, sample(), rules);
+  const seen = [late, ...Array.from({ length: MAX_ACCOUNT_RESOURCES }, (_, at) => named(`u${at}`, 1))];
+  const { open, told } = classifyAccountResources(seen, buildSampleCluster(), rules);
   expect(open).toEqual(seen.slice(1));
   expect(told.map(([one, { message }]) => [one.metadata.name, message])).toEqual([
     [
@@ -51,7 +56,7 @@ test("rejects resources beyond the limit of 5,000 without displacing existing on
 });
 
 test("at the limit, the cluster's own namespace takes priority over older resources from other namespaces", () => {
-  const named = (name: string, second: number): Declared => ({
+  const named = (name: string, second: number): AccountResource => ({
     ...user(name, { second }),
     spec: { cluster: "shop" },
   });
@@ -59,8 +64,10 @@ test("at the limit, the cluster's own namespace takes priority over older resour
     ...named("guest", 0),
     metadata: { name: "guest", namespace: "b", creationTimestamp: "2026-11-20T00:00:00Z" },
     spec: { cluster: "shop", clusterNamespace: "retail" },
-  } as Declared;
-  const own = Array.from({ length: MOST }, (_, at) => named(`u${at}`, 1));
-  const admitting = sample({ allowedNamespaces: ["b"] });
-  expect(judge([guest, ...own], admitting, rules).told.map(([one]) => one)).toEqual([guest]);
+  } as AccountResource;
+  const own = Array.from({ length: MAX_ACCOUNT_RESOURCES }, (_, at) => named(`u${at}`, 1));
+  const admitting = buildSampleCluster({ allowedNamespaces: ["b"] });
+  expect(classifyAccountResources([guest, ...own], admitting, rules).told.map(([one]) => one)).toEqual([
+    guest,
+  ]);
 });

@@ -3,15 +3,15 @@ import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldat
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Problem } from "../../api/kinds/problem";
-import { KEEP, type Right } from "../../api/kinds/rights";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../api/kinds/rights";
 import type { KubeObject } from "../../kube/objects";
 
-export type User = MySQLUser & KubeObject;
-export type Database = MySQLDatabase & KubeObject;
-export type Declared = User | Database;
+export type UserResource = MySQLUser & KubeObject;
+export type DatabaseResource = MySQLDatabase & KubeObject;
+export type AccountResource = UserResource | DatabaseResource;
 
-export const RIGHTS: readonly Right[] = [
+export const ACCOUNT_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
@@ -25,28 +25,35 @@ export const RIGHTS: readonly Right[] = [
     verbs: ["patch"],
     why: "reports the status of accounts and databases",
   },
-  { apiVersion: "v1", kinds: ["Secret"], verbs: KEEP, why: "stores the password of each MySQLUser" },
+  {
+    apiVersion: "v1",
+    kinds: ["Secret"],
+    verbs: MANAGED_RESOURCE_VERBS,
+    why: "stores the password of each MySQLUser",
+  },
 ];
 
-export const isUser = (object: Declared): object is User => object.kind === MYSQLUSER_KIND;
-export const isDatabase = (object: Declared): object is Database => object.kind === MYSQLDATABASE_KIND;
+export const isUserResource = (object: AccountResource): object is UserResource =>
+  object.kind === MYSQLUSER_KIND;
+export const isDatabaseResource = (object: AccountResource): object is DatabaseResource =>
+  object.kind === MYSQLDATABASE_KIND;
 
 /**
  * The webhooks' validation rules, which the controller runs again. `others` holds the earlier resources with
  * the same name in MySQL.
  */
-export interface DeclaredRules {
-  user(user: MySQLUser, cluster: MySQLCluster, others: readonly MySQLUser[]): readonly Problem[];
+export interface AccountResourceValidators {
+  user(user: MySQLUser, cluster: MySQLCluster, others: readonly MySQLUser[]): readonly ValidationProblem[];
   database(
     database: MySQLDatabase,
     cluster: MySQLCluster,
     others: readonly MySQLDatabase[],
-  ): readonly Problem[];
+  ): readonly ValidationProblem[];
 }
 
 /** Returns the owner, such as "retail/api", that is recorded in MySQL with the account or database. */
-export const ownerOf = ({ metadata }: Pick<KubeObject, "metadata">): string =>
+export const formatAccountOwner = ({ metadata }: Pick<KubeObject, "metadata">): string =>
   `${metadata.namespace ?? ""}/${metadata.name}`;
 
-export const keyOf = (object: Pick<KubeObject, "kind" | "metadata">): string =>
-  `${object.kind} ${ownerOf(object)}`;
+export const getAccountResourceKey = (object: Pick<KubeObject, "kind" | "metadata">): string =>
+  `${object.kind} ${formatAccountOwner(object)}`;

@@ -4,7 +4,7 @@
  * salt of a new hash and a verification cache.
  */
 import { createHash } from "node:crypto";
-import { isHashOf, passwordHash } from "../../api/mysql/passwordHash";
+import { matchesPasswordHash, hashMysqlPassword } from "../../api/mysql/passwordHash";
 
 export interface PasswordRecord {
   /** The hash of the current password, and optionally of a second one that also works. */
@@ -21,67 +21,68 @@ export interface PasswordRecord {
  * Caches verified pairs as a digest of hash and password. Hashing takes 10 ms, and hundreds may arrive
  * together.
  */
-const known = new Map<string, string>();
-const KNOWN_MAX = 20_000;
+const verifiedHashes = new Map<string, string>();
+const MAX_VERIFIED_HASHES = 20_000;
 
-const digestOf = (hash: string, password: string): string =>
+const digestPair = (hash: string, password: string): string =>
   createHash("sha256").update(`${hash}\n${password}`).digest("base64");
 
-function remember(hash: string, password: string): string {
-  if (known.size >= KNOWN_MAX) known.clear();
-  known.set(hash, digestOf(hash, password));
+function cacheVerified(hash: string, password: string): string {
+  if (verifiedHashes.size >= MAX_VERIFIED_HASHES) verifiedHashes.clear();
+  verifiedHashes.set(hash, digestPair(hash, password));
   return hash;
 }
 
-const newHash = (password: string): string => remember(passwordHash(password), password);
+const createPasswordHash = (password: string): string => cacheVerified(hashMysqlPassword(password), password);
 
-function belongs(hash: string, password: string): boolean {
-  if (known.get(hash) === digestOf(hash, password)) return true;
-  if (hash === "" || !isHashOf(hash, password)) return false;
-  remember(hash, password);
+function matchesPassword(hash: string, password: string): boolean {
+  if (verifiedHashes.get(hash) === digestPair(hash, password)) return true;
+  if (hash === "" || !matchesPasswordHash(hash, password)) return false;
+  cacheVerified(hash, password);
   return true;
 }
 
-export const isKnownTo = (record: PasswordRecord | undefined, password: string): boolean =>
-  record?.hashes.some((hash) => belongs(hash, password)) === true;
+export const isPasswordInRecord = (record: PasswordRecord | undefined, password: string): boolean =>
+  record?.hashes.some((hash) => matchesPassword(hash, password)) === true;
 
 /** Maps each of the record's hashes to the matching candidate password, if there is one. */
-export const passwordsOf = (
+export const mapHashesToPasswords = (
   { hashes }: PasswordRecord,
   passwords: readonly (string | undefined)[],
 ): Readonly<Record<string, string>> =>
   Object.fromEntries(
     hashes.flatMap((hash) => {
-      const password = passwords.find((one) => one && known.get(hash) === digestOf(hash, one));
+      const password = passwords.find((one) => one && verifiedHashes.get(hash) === digestPair(hash, one));
       return password === undefined ? [] : [[hash, password] as const];
     }),
   );
 
 /** Returns the record for this password, which is `before` itself if nothing has changed. */
-export function recordOf(
+export function updatePasswordRecord(
   password: string,
   before: PasswordRecord | undefined,
   { now, overlapMs }: { readonly now: Date; readonly overlapMs: number },
 ): PasswordRecord {
   const [current = "", second] = before?.hashes ?? [];
-  if (before && belongs(current, password)) {
-    const isOver = before.until !== undefined && now >= new Date(before.until);
-    return isOver ? { hashes: [current], changedAt: before.changedAt } : before;
+  if (before && matchesPassword(current, password)) {
+    const overlapEnded = before.until !== undefined && now >= new Date(before.until);
+    return overlapEnded ? { hashes: [current], changedAt: before.changedAt } : before;
   }
   const changedAt = now.toISOString();
   // Reuse the hash if MySQL already has this password as the second one.
-  const hash = second !== undefined && belongs(second, password) ? second : newHash(password);
+  const hash =
+    second !== undefined && matchesPassword(second, password) ? second : createPasswordHash(password);
   // Files and echo add a line break that a shell's $(…) removes, so both forms must work. That leaves no slot
   // for the previous password.
   const bare = password.trim();
-  if (bare !== "" && bare !== password) return { hashes: [hash, newHash(bare)], changedAt };
+  if (bare !== "" && bare !== password) return { hashes: [hash, createPasswordHash(bare)], changedAt };
   if (before === undefined || overlapMs === 0) return { hashes: [hash], changedAt };
   const until = new Date(now.getTime() + overlapMs).toISOString();
   return { hashes: [hash, current], changedAt, until };
 }
 
 /** The password-related contents of an account's Secret. */
-export interface FoundPassword {
+export interface ObservedPasswordState {
   /** The desired password, from the user's own Secret or the `password` key. */
   readonly wanted: string;
   /** The password in the connection URLs. It is still the old one after a user edits the `password` key. */
@@ -94,45 +95,45 @@ export interface FoundPassword {
  * Stages an edited password as the next one. The Secret reverts to the current password until MySQL accepts
  * the new one, so that no application reads a password that does not work yet.
  */
-export function withEdit(
-  found: FoundPassword,
-  around: { readonly now: Date; readonly overlapMs: number },
-): Login {
+export function stagePasswordEdit(
+  found: ObservedPasswordState,
+  timing: { readonly now: Date; readonly overlapMs: number },
+): PasswordRotationState {
   const { wanted, addressed, next, record } = found;
   const [current = "", second = ""] = record?.hashes ?? [];
-  if (record === undefined || addressed === undefined || !mayWait(found))
+  if (record === undefined || addressed === undefined || !canStageEdit(found))
     return {
       password: wanted,
       ...(next !== undefined && { next }),
-      record: recordOf(wanted, record, around),
+      record: updatePasswordRecord(wanted, record, timing),
     };
-  const hash = belongs(second, wanted) ? second : newHash(wanted);
+  const hash = matchesPassword(second, wanted) ? second : createPasswordHash(wanted);
   const staged = { hashes: [current, hash], changedAt: record.changedAt, next: true } as const;
   return { password: addressed, next: wanted, record: staged };
 }
 
 /** True if the password was edited and the previous one is known. */
-function mayWait({ wanted, addressed = "", record }: FoundPassword): boolean {
+function canStageEdit({ wanted, addressed = "", record }: ObservedPasswordState): boolean {
   const [current = "", second = ""] = record?.hashes ?? [];
-  if (belongs(current, wanted) || !belongs(current, addressed)) return false;
-  const isInMysql = record?.next !== true && belongs(second, wanted);
+  if (matchesPassword(current, wanted) || !matchesPassword(current, addressed)) return false;
+  const isInMysql = record?.next !== true && matchesPassword(second, wanted);
   // A password with a trailing line break needs both slots in MySQL, so it cannot be staged.
   return !isInMysql && wanted.trim() === wanted;
 }
 
 /** Returns the one or two passwords that work now or are about to. */
-export const passwordsIn = (password: string, next?: string): readonly string[] => [
+export const listActivePasswords = (password: string, next?: string): readonly string[] => [
   ...new Set([password, next ?? password.trim()]),
 ];
 
-export interface Login {
+export interface PasswordRotationState {
   readonly password: string;
   /** The password that is about to replace the current one. */
   readonly next?: string;
   readonly record: PasswordRecord;
 }
 
-export interface Rotation {
+export interface PasswordRotationOptions {
   readonly now: Date;
   /** How long the previous password keeps working. Infinity means until the next change. */
   readonly overlapMs: number;
@@ -147,7 +148,10 @@ export interface Rotation {
  * Takes the next step of a rotation, if any. MySQL learns the new password before the Secret publishes it, so
  * clients can log in whenever they read the Secret.
  */
-export function rotate(login: Login, { now, overlapMs, isDue, isKnown, makePassword }: Rotation): Login {
+export function advancePasswordRotation(
+  login: PasswordRotationState,
+  { now, overlapMs, isDue, isKnown, makePassword }: PasswordRotationOptions,
+): PasswordRotationState {
   const { password, next, record } = login;
   const [current = "", second = ""] = record.hashes;
   if (record.next && next !== undefined) {
@@ -157,13 +161,13 @@ export function rotate(login: Login, { now, overlapMs, isDue, isKnown, makePassw
     return { password: next, record: { ...changed, ...(until !== false && { until }) } };
   }
   if (!isDue) return { password, record };
-  const made = makePassword();
-  const hashes = [current, newHash(made)];
-  return { password, next: made, record: { hashes, changedAt: record.changedAt, next: true } };
+  const generated = makePassword();
+  const hashes = [current, createPasswordHash(generated)];
+  return { password, next: generated, record: { hashes, changedAt: record.changedAt, next: true } };
 }
 
 /** Returns undefined if the text is not a valid record. */
-export function parseRecord(text: string): PasswordRecord | undefined {
+export function parsePasswordRecord(text: string): PasswordRecord | undefined {
   try {
     const record = JSON.parse(text) as PasswordRecord | null;
     const isGood = Array.isArray(record?.hashes) && !Number.isNaN(Date.parse(record.changedAt));

@@ -1,29 +1,39 @@
 /** Resources that arrive in quick succession are reconciled together, and none is missed. */
 import { expect, test } from "vitest";
-import { FakeAgents, FakeKube, sample, settings } from "../../testkit/controller/fakes";
-import { LEADER } from "../../testkit/controller/playedAccounts";
+import {
+  FakeAgents,
+  FakeKube,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
+import { SAMPLE_PRIMARY_AGENT } from "../../testkit/controller/playedAccounts";
 import { sleep, waitUntil } from "../../testkit/waits";
-import { DeclaredObjects } from "./loop";
+import { AccountController } from "./loop";
 
-const LOOK_MS = 20;
+const RECONCILE_MS = 20;
 const COUNT = 40;
 
 test("batches changes by pausing for five times the duration of a reconcile", async () => {
   const [kube, agents] = [new FakeKube(), new FakeAgents()];
-  let looks = 0;
-  const declared = new DeclaredObjects({
+  let reconciles = 0;
+  const declared = new AccountController({
     kube,
     agents,
-    settings,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     rules: { user: () => [], database: () => [] },
     now: () => new Date(),
     readCluster: async () => {
-      looks += 1;
-      await sleep(LOOK_MS);
-      return sample();
+      reconciles += 1;
+      await sleep(RECONCILE_MS);
+      return buildSampleCluster();
     },
   });
-  declared.places.note("retail/shop", { leader: LEADER, authority: "CA", host: "shop", port: 3306 });
+  declared.places.update("retail/shop", {
+    leader: SAMPLE_PRIMARY_AGENT,
+    authority: "CA",
+    host: "shop",
+    port: 3306,
+  });
   for (let at = 0; at < COUNT; at += 1) {
     const metadata = { name: `d${at}`, namespace: "retail", uid: `u${at}`, generation: 1, finalizers: [] };
     const object = {
@@ -34,7 +44,7 @@ test("batches changes by pausing for five times the duration of a reconcile", as
     };
     kube.put(object);
     declared.note(object);
-    await sleep(LOOK_MS / 2);
+    await sleep(RECONCILE_MS / 2);
   }
   await waitUntil(
     "all databases to reach the agent",
@@ -42,6 +52,6 @@ test("batches changes by pausing for five times the duration of a reconcile", as
     30_000,
   );
   // Without the pause there would be one reconcile for every second resource.
-  expect(looks).toBeLessThanOrEqual(COUNT / 4);
+  expect(reconciles).toBeLessThanOrEqual(COUNT / 4);
   await declared.stop();
 });

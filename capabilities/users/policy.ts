@@ -5,26 +5,27 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
 const DAY_MS = 86_400_000;
 /** How long the previous password keeps working by default. */
-const OVERLAP = "24h";
+const DEFAULT_OVERLAP = "24h";
 
 type Passwords = MySQLClusterSpec["passwords"];
 
-export const overlapMsOf = (passwords: Passwords): number => parseDurationMs(passwords?.overlap ?? OVERLAP);
+export const getPasswordOverlapMs = (passwords: Passwords): number =>
+  parseDurationMs(passwords?.overlap ?? DEFAULT_OVERLAP);
 
-const daysOf = (text: string | undefined): number | undefined =>
+const parseDays = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : parseDurationMs(text) / DAY_MS;
 
 /** Returns undefined if no policy field is set. */
-export function policyOf(passwords: Passwords): PasswordPolicy | undefined {
+export function buildPasswordPolicy(passwords: Passwords): PasswordPolicy | undefined {
   const { minLength, history, reuse, lifetime, failedLogins, lockTime } = passwords?.policy ?? {};
   const all = {
     minLength,
     history,
-    reuseDays: daysOf(reuse),
-    lifetimeDays: daysOf(lifetime),
+    reuseDays: parseDays(reuse),
+    lifetimeDays: parseDays(lifetime),
     failedLogins,
-    lockDays: daysOf(lockTime),
+    lockDays: parseDays(lockTime),
   };
-  const asked = Object.entries(all).filter(([, value]) => value !== undefined);
-  return asked.length === 0 ? undefined : (Object.fromEntries(asked) as PasswordPolicy);
+  const configured = Object.entries(all).filter(([, value]) => value !== undefined);
+  return configured.length === 0 ? undefined : (Object.fromEntries(configured) as PasswordPolicy);
 }

@@ -3,27 +3,32 @@
  * remote access, root. The proxy pods read them from the mounted `<cluster>-proxy` Secret. A replaced
  * password stays there for as long as MySQL accepts it.
  */
-import { ACCOUNTS, type ProxyAccount } from "../../api/wire/proxy";
-import { clusterLabels, LABEL } from "../../api/kinds/labels";
+import { PROXY_ACCOUNTS_FILE, type ProxyAccount } from "../../api/wire/proxy";
+import { buildClusterLabels, LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { accountName } from "../../api/kinds/mysqluser";
-import { names } from "../../api/kinds/names";
-import { valueOf } from "../cluster/secrets";
-import type { Log } from "../../kube/log";
-import { ownerOf, type Secret } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { isWanted } from "./document";
-import type { User } from "./kind";
-import { isKnownTo, parseRecord, passwordsIn, type PasswordRecord } from "./passwords";
-import { HASHES, NEXT, type Prepared } from "./secrets";
+import { getAccountName } from "../../api/kinds/mysqluser";
+import { resourceNames } from "../../api/kinds/names";
+import { decodeSecretValue } from "../cluster/secrets";
+import type { ControllerLogger } from "../../kube/log";
+import { buildClusterOwnerReference, type Secret } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
+import { shouldExistInMysql } from "./document";
+import type { UserResource } from "./kind";
+import {
+  isPasswordInRecord,
+  parsePasswordRecord,
+  listActivePasswords,
+  type PasswordRecord,
+} from "./passwords";
+import { PASSWORD_HASHES_KEY, NEXT_PASSWORD_KEY, type UserSecretsResult } from "./secrets";
 
 /** Kubernetes updates a mounted Secret within 90 s, so after this delay every proxy knows a new password. */
-export const SHOWN_MS = 150_000;
+export const PROXY_PASSWORD_PROPAGATION_MS = 150_000;
 /** How long a manually replaced password is kept. All members apply the new one within this time. */
-const FORMER_MS = 300_000;
+const PREVIOUS_PASSWORD_RETENTION_MS = 300_000;
 
 /** An account's login, as read from its Secrets. */
-export interface Login {
+export interface ProxyLogin {
   readonly name: string;
   /** The current password, and the next one during a rotation. */
   readonly passwords: readonly string[];
@@ -32,17 +37,17 @@ export interface Login {
   readonly record?: PasswordRecord;
 }
 
-interface Kept extends ProxyAccount {
+interface StoredProxyAccount extends ProxyAccount {
   /** When the password last changed, in Unix milliseconds. */
   readonly changedMs: number;
 }
 
 /** Builds the proxies' account list, carrying over previous passwords that still work. */
-export function accountsFor(
-  logins: readonly Login[],
-  before: readonly Kept[],
+export function buildProxyAccounts(
+  logins: readonly ProxyLogin[],
+  before: readonly StoredProxyAccount[],
   nowMs: number,
-): readonly Kept[] {
+): readonly StoredProxyAccount[] {
   const known = new Map(before.map((one) => [one.name, one]));
   return [...logins]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -50,103 +55,109 @@ export function accountsFor(
       const kept = known.get(name);
       const isSame = kept?.passwords[0] === current;
       const changedMs = isSame ? kept.changedMs : nowMs;
-      const isTaken = (password: string): boolean =>
-        record === undefined ? nowMs - changedMs < FORMER_MS : isKnownTo(record, password);
-      const former = kept?.passwords.find((one) => one !== current && isTaken(one));
+      const isStillAccepted = (password: string): boolean =>
+        record === undefined
+          ? nowMs - changedMs < PREVIOUS_PASSWORD_RETENTION_MS
+          : isPasswordInRecord(record, password);
+      const former = kept?.passwords.find((one) => one !== current && isStillAccepted(one));
       const second = next ?? former;
       const passwords = second === undefined ? [current] : [current, second];
       return { name, passwords, ...(needsTls && { needsTls }), changedMs };
     });
 }
 
-export interface Account {
-  readonly user: User;
-  readonly login: Prepared | undefined;
+export interface UserWithSecrets {
+  readonly user: UserResource;
+  readonly login: UserSecretsResult | undefined;
 }
 
 /** Returns undefined if the account is locked, is being dropped or has no password yet. */
-export function loginOf({ user, login }: Account): Login | undefined {
+export function buildProxyLogin({ user, login }: UserWithSecrets): ProxyLogin | undefined {
   const { clear, record } = login && "record" in login ? login : {};
-  if (!clear || !isWanted(user) || user.spec.locked === true) return undefined;
+  if (!clear || !shouldExistInMysql(user) || user.spec.locked === true) return undefined;
   const needsTls = (user.spec.require ?? "none") !== "none";
-  return { name: accountName(user), passwords: clear, needsTls, ...(record && { record }) };
+  return { name: getAccountName(user), passwords: clear, needsTls, ...(record && { record }) };
 }
 
-function loginIn(secret: Secret | undefined, needsTls = false): Login | undefined {
-  const [name, password] = [valueOf(secret, "username"), valueOf(secret, "password")];
+function readProxyLogin(secret: Secret | undefined, needsTls = false): ProxyLogin | undefined {
+  const [name, password] = [decodeSecretValue(secret, "username"), decodeSecretValue(secret, "password")];
   if (name === "" || password === "") return undefined;
-  const record = parseRecord(valueOf(secret, HASHES));
-  const passwords = passwordsIn(password, valueOf(secret, NEXT) || undefined);
+  const record = parsePasswordRecord(decodeSecretValue(secret, PASSWORD_HASHES_KEY));
+  const passwords = listActivePasswords(password, decodeSecretValue(secret, NEXT_PASSWORD_KEY) || undefined);
   return { name, passwords, needsTls, ...(record && { record }) };
 }
 
-export const checksPasswords = ({ spec }: Pick<MySQLCluster, "spec">): boolean =>
+export const proxyNeedsPasswords = ({ spec }: Pick<MySQLCluster, "spec">): boolean =>
   spec.proxy?.type === "proxysql";
 
-export interface ProxyPorts {
-  readonly kube: Pick<Kube, "get" | "apply">;
-  readonly log?: Log;
+export interface ProxyAccountPublisherDependencies {
+  readonly kube: Pick<KubeClient, "get" | "apply">;
+  readonly log?: ControllerLogger;
   now(): Date;
 }
 
-export class ProxyAccounts {
+export class ProxyAccountPublisher {
   /** When each password was first seen in the Secret, in Unix milliseconds, by cluster and hash. */
-  private readonly shown = new Map<string, ReadonlyMap<string, number>>();
+  private readonly publishedAt = new Map<string, ReadonlyMap<string, number>>();
 
-  constructor(private readonly ports: ProxyPorts) {}
+  constructor(private readonly ports: ProxyAccountPublisherDependencies) {}
 
   /** True if all of the cluster's proxies know the password with this hash, or none needs to. */
-  isShown(cluster: string, hash: string): boolean {
-    const shown = this.shown.get(cluster);
-    return shown === undefined || this.ports.now().getTime() - (shown.get(hash) ?? Infinity) >= SHOWN_MS;
+  hasPropagated(cluster: string, hash: string): boolean {
+    const shown = this.publishedAt.get(cluster);
+    return (
+      shown === undefined ||
+      this.ports.now().getTime() - (shown.get(hash) ?? Infinity) >= PROXY_PASSWORD_PROPAGATION_MS
+    );
   }
 
   /** Brings the `<cluster>-proxy` Secret up to date. */
-  async keep(cluster: MySQLCluster, declared: readonly Login[]): Promise<void> {
+  async publish(cluster: MySQLCluster, declared: readonly ProxyLogin[]): Promise<void> {
     const { name, namespace = "" } = cluster.metadata;
     const key = `${namespace}/${name}`;
-    if (!checksPasswords(cluster)) return void this.shown.delete(key);
+    if (!proxyNeedsPasswords(cluster)) return void this.publishedAt.delete(key);
     const read = (secret: string): Promise<Secret | undefined> =>
       this.ports.kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secret });
     const [stored, app, root] = await Promise.all([
-      read(names.proxy(name)),
-      read(names.appSecret(name)),
-      cluster.spec.rootAccess === "remote" ? read(names.rootSecret(name)) : undefined,
+      read(resourceNames.proxy(name)),
+      read(resourceNames.appSecret(name)),
+      cluster.spec.rootAccess === "remote" ? read(resourceNames.rootSecret(name)) : undefined,
     ]);
     if (stored && stored.metadata.labels?.[LABEL.cluster] !== name)
       return this.ports.log?.warn(
         { cluster: key },
-        `cannot update the ProxySQL accounts because Secret ${names.proxy(name)} does not belong to the cluster; delete that Secret`,
+        `cannot update the ProxySQL accounts because Secret ${resourceNames.proxy(name)} does not belong to the cluster; delete that Secret`,
       );
-    const own = [loginIn(app), loginIn(root, true)].flatMap((login) => login ?? []);
+    const own = [readProxyLogin(app), readProxyLogin(root, true)].flatMap((login) => login ?? []);
     const logins = [...own, ...declared.filter((one) => own.every((other) => other.name !== one.name))];
     const nowMs = this.ports.now().getTime();
-    const accounts = accountsFor(logins, keptIn(stored), nowMs);
+    const accounts = buildProxyAccounts(logins, readStoredAccounts(stored), nowMs);
     const text = JSON.stringify(accounts);
-    if (text !== valueOf(stored, ACCOUNTS)) await this.ports.kube.apply(secretOf(cluster, text));
-    const before = this.shown.get(key);
+    if (text !== decodeSecretValue(stored, PROXY_ACCOUNTS_FILE))
+      await this.ports.kube.apply(buildAccountsSecret(cluster, text));
+    const before = this.publishedAt.get(key);
     const hashes = logins.flatMap(({ record }) => record?.hashes ?? []);
-    this.shown.set(key, new Map(hashes.map((hash) => [hash, before?.get(hash) ?? nowMs])));
+    this.publishedAt.set(key, new Map(hashes.map((hash) => [hash, before?.get(hash) ?? nowMs])));
   }
 }
 
-function keptIn(stored: Secret | undefined): readonly Kept[] {
-  const text = valueOf(stored, ACCOUNTS);
-  return text === "" ? [] : (JSON.parse(text) as readonly Kept[]);
+function readStoredAccounts(stored: Secret | undefined): readonly StoredProxyAccount[] {
+  const text = decodeSecretValue(stored, PROXY_ACCOUNTS_FILE);
+  return text === "" ? [] : (JSON.parse(text) as readonly StoredProxyAccount[]);
 }
 
-function secretOf(cluster: MySQLCluster, text: string): Secret {
+function buildAccountsSecret(cluster: MySQLCluster, text: string): Secret {
   const { name, namespace = "" } = cluster.metadata;
   return {
     apiVersion: "v1",
     kind: "Secret",
     metadata: {
-      name: names.proxy(name),
+      name: resourceNames.proxy(name),
       namespace,
-      labels: clusterLabels(name, "proxy"),
-      ownerReferences: [ownerOf(cluster)],
+      labels: buildClusterLabels(name, "proxy"),
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     type: "Opaque",
-    data: { [ACCOUNTS]: Buffer.from(text).toString("base64") },
+    data: { [PROXY_ACCOUNTS_FILE]: Buffer.from(text).toString("base64") },
   };
 }

@@ -4,36 +4,36 @@
  * the handling of a failover, and a slow cluster reconcile cannot delay them.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import { isCertified } from "../../api/plan/effectiveOptions";
-import type { PasswordPolicy, WantedLogin } from "../../api/wire/users";
-import { names } from "../../api/kinds/names";
-import { portOf } from "../../api/plan/services";
-import { RIGHTS } from "./kind";
-import { policyOf } from "./policy";
-import { checksPasswords } from "./proxyAccounts";
-import { rotateLogins } from "./secretLogins";
-import { SeenSecrets } from "./seenSecrets";
-import { withdrawnIn, type Withdrawn } from "./withdrawn";
-import { addressOf, type AgentAddress, type Credentials } from "../../agentClient/agents";
+import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
+import type { PasswordPolicy, DesiredLogin } from "../../api/wire/users";
+import { resourceNames } from "../../api/kinds/names";
+import { getServiceMysqlPort } from "../../api/plan/services";
+import { ACCOUNT_PERMISSIONS } from "./kind";
+import { buildPasswordPolicy } from "./policy";
+import { proxyNeedsPasswords } from "./proxyAccounts";
+import { rotateBuiltInPasswords } from "./secretLogins";
+import { RecreatedSecretTracker } from "./seenSecrets";
+import { readPendingAccountDrops, type PendingAccountDrop } from "./withdrawn";
+import { getAgentAddress, type AgentAddress, type AgentTlsCredentials } from "../../agentClient/agents";
 import { readApplicationHost } from "../cluster/applicationHost";
-import { clientAuthorities } from "../cluster/authorities";
-import { leadershipOf } from "../cluster/members/leadership";
+import { getClientCaBundle } from "../cluster/authorities";
+import { getLeadershipKey } from "../cluster/members/leadership";
 import type { Reconciler } from "../run/reconciler";
-import type { Context } from "../run/context";
+import type { ReconcileContext } from "../run/context";
 
-export interface Leader {
+export interface LeaderAgentAccess {
   /** The instance name. */
   readonly name: string;
   /** Changes with each election, which triggers an account reconcile. */
   readonly leadership: string;
   readonly address: AgentAddress;
-  readonly credentials: Credentials;
+  readonly credentials: AgentTlsCredentials;
   readonly clusterId: string;
 }
 
-export interface ClusterAccess {
+export interface ClusterAccountContext {
   /** Unset while no member accepts writes. */
-  readonly leader?: Leader;
+  readonly leader?: LeaderAgentAccess;
   /** The agents of all members that run mysqld. */
   readonly members?: readonly AgentAddress[];
   /** The PEM CA bundle with which clients verify mysqld. */
@@ -44,9 +44,9 @@ export interface ClusterAccess {
   /** The policy for user-chosen passwords. */
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
-  readonly logins?: readonly WantedLogin[];
+  readonly logins?: readonly DesiredLogin[];
   /** Accounts to drop because their MySQLUser was deleted while the cluster did not exist. */
-  readonly withdrawn?: readonly Withdrawn[];
+  readonly withdrawn?: readonly PendingAccountDrop[];
   /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
   readonly proxied?: string;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
@@ -54,101 +54,104 @@ export interface ClusterAccess {
 }
 
 /** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
-export const asksItself = ({
+export const hasClusterAccountSettings = ({
   policy,
   logins,
   withdrawn,
   proxied,
   behindRouter,
-}: Partial<ClusterAccess> = {}): boolean =>
+}: Partial<ClusterAccountContext> = {}): boolean =>
   (policy ?? logins ?? withdrawn ?? proxied ?? behindRouter) !== undefined;
 
 /** Holds each cluster's account context by "namespace/name". */
-export class Places {
-  private readonly known = new Map<string, ClusterAccess>();
+export class ClusterAccountRegistry {
+  private readonly contexts = new Map<string, ClusterAccountContext>();
 
   /** @param onChange called when a cluster is first seen, or its leader or settings change */
-  constructor(private readonly moved: (cluster: string) => void = () => undefined) {}
+  constructor(private readonly onChange: (cluster: string) => void = () => undefined) {}
 
-  note(cluster: string, place: ClusterAccess): void {
-    const before = this.known.get(cluster);
-    this.known.set(cluster, place);
-    if (stateOf(before) !== stateOf(place)) this.moved(cluster);
+  update(cluster: string, access: ClusterAccountContext): void {
+    const before = this.contexts.get(cluster);
+    this.contexts.set(cluster, access);
+    if (fingerprintContext(before) !== fingerprintContext(access)) this.onChange(cluster);
   }
 
-  readonly secrets = new SeenSecrets();
+  readonly secrets = new RecreatedSecretTracker();
   /** The hashes of the built-in accounts that the primary last confirmed, by cluster. */
   readonly inMysql = new Map<string, ReadonlySet<string>>();
   /** True if every proxy that checks passwords knows the password with this hash. */
   isShown: (cluster: string, hash: string) => boolean = () => true;
 
   /** Records which passwords of the built-in accounts the primary has applied. */
-  noteLogins(cluster: string, { users }: AccountsReport): void {
-    const known = (this.known.get(cluster)?.logins ?? []).filter(({ owner }) =>
+  recordAppliedLogins(cluster: string, { users }: AccountsReport): void {
+    const known = (this.contexts.get(cluster)?.logins ?? []).filter(({ owner }) =>
       users.some((state) => state.owner === owner && state.hasPasswords === true),
     );
     this.inMysql.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
   }
 
-  get(cluster: string): ClusterAccess | undefined {
-    return this.known.get(cluster);
+  get(cluster: string): ClusterAccountContext | undefined {
+    return this.contexts.get(cluster);
   }
 }
 
 /** Serialises the fields whose change requires an immediate reconcile. */
-function stateOf(place: ClusterAccess | undefined): string {
+function fingerprintContext(access: ClusterAccountContext | undefined): string {
   const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
-    place ?? {};
+    access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
   return JSON.stringify([...agents, authority, host, port, policy, logins, withdrawn, proxied, behindRouter]);
 }
 
-export const createAccountAccessReconciler = (places: Places): Reconciler => ({
+export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
   name: "declared",
-  rights: RIGHTS,
+  rights: ACCOUNT_PERMISSIONS,
   reconcile: async (context) => {
     const key = `${context.namespace}/${context.name}`;
     const isInMysql = (hash: string): boolean =>
-      places.inMysql.get(key)?.has(hash) === true && places.isShown(key, hash);
-    const logins = await rotateLogins(context, isInMysql, places.secrets);
+      registry.inMysql.get(key)?.has(hash) === true && registry.isShown(key, hash);
+    const logins = await rotateBuiltInPasswords(context, isInMysql, registry.secrets);
     // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
-    const policy = policyOf(context.cluster.spec.passwords) ?? (places.get(key)?.policy && {});
-    const withdrawn = withdrawnIn(context.secrets.get(names.systemSecret(context.name)));
-    places.note(key, {
-      ...placeOf(context, context.observed.applicationHost ?? (await readApplicationHost(context))),
+    const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
+    const withdrawn = readPendingAccountDrops(context.secrets.get(resourceNames.systemSecret(context.name)));
+    registry.update(key, {
+      ...buildAccountContext(
+        context,
+        context.observed.applicationHost ?? (await readApplicationHost(context)),
+      ),
       ...(withdrawn.length > 0 && { withdrawn }),
       ...(policy && { policy }),
       ...(logins.length > 0 && { logins }),
-      ...(checksPasswords(context.cluster) && { proxied: versionsOf(context) }),
+      ...(proxyNeedsPasswords(context.cluster) && { proxied: joinLoginSecretVersions(context) }),
       ...(context.cluster.spec.proxy?.type === "router" &&
-        isCertified(context.cluster.spec) && { behindRouter: true }),
+        usesExternalCertificate(context.cluster.spec) && { behindRouter: true }),
     });
     return {};
   },
 });
 
-const versionsOf = ({ secrets, name }: Context): string =>
-  [names.appSecret(name), names.rootSecret(name)]
+const joinLoginSecretVersions = ({ secrets, name }: ReconcileContext): string =>
+  [resourceNames.appSecret(name), resourceNames.rootSecret(name)]
     .map((one) => secrets.get(one)?.metadata.resourceVersion ?? "")
     .join(" ");
 
-function placeOf(context: Context, host: string): ClusterAccess {
+function buildAccountContext(context: ReconcileContext, host: string): ClusterAccountContext {
   const { observed, clusterId, secrets, name } = context;
   const { writer } = context.members;
   const { credentials, instances = [] } = observed;
-  const authority = clientAuthorities(secrets, name) || (credentials?.authority ?? "");
+  const authority = getClientCaBundle(secrets, name) || (credentials?.authority ?? "");
   const instance = instances.find(({ member }) => member !== undefined && member === writer);
-  const address = instance && addressOf(context, instance);
-  const port = portOf(context.cluster.spec.services.primary);
+  const address = instance && getAgentAddress(context, instance);
+  const port = getServiceMysqlPort(context.cluster.spec.services.primary);
   if (!credentials || !writer || !address) return { authority, host, port };
   const members = instances.flatMap((one) =>
-    one.member === undefined || one.kind === "witness" ? [] : (addressOf(context, one) ?? []),
+    one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
   );
   return {
     authority,
     host,
     port,
     members,
-    leader: { name: writer.name, leadership: leadershipOf(writer), address, credentials, clusterId },
+    leader: { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId },
   };
 }

@@ -1,7 +1,13 @@
 /** A failed API request must block only the affected resource, whose status quotes Kubernetes' message. */
 import { describe, expect, test } from "vitest";
-import { PlayedAccounts } from "../../testkit/controller/playedAccounts";
-import { describeRef, refOf, type KubeObject, type Ref, type Secret } from "../../kube/objects";
+import { AccountsTestHarness } from "../../testkit/controller/playedAccounts";
+import {
+  describeObjectRef,
+  toObjectRef,
+  type KubeObject,
+  type KubeObjectRef,
+  type Secret,
+} from "../../kube/objects";
 import { KubeError } from "../../kube/port";
 
 const ERRORS = {
@@ -14,7 +20,7 @@ const ERRORS = {
 } as const;
 type ErrorName = keyof typeof ERRORS;
 
-class RefusingAccounts extends PlayedAccounts {
+class RefusingAccounts extends AccountsTestHarness {
   /** The requests concerning the resource under test, in order of first occurrence. */
   readonly asked = new Set<string>();
 
@@ -24,18 +30,24 @@ class RefusingAccounts extends PlayedAccounts {
     const { kube } = this;
     const { get, create, patch, delete: remove } = kube;
     Object.assign(kube, {
-      get: async (ref: Ref) => (this.pass("get", ref), get.call(kube, ref)),
-      create: async (object: KubeObject) => (this.pass("create", refOf(object)), create.call(kube, object)),
-      patch: async (ref: Ref, change: object) => (
-        this.pass("status" in change ? "status" : "patch", ref),
+      get: async (ref: KubeObjectRef) => (this.intercept("get", ref), get.call(kube, ref)),
+      create: async (object: KubeObject) => (
+        this.intercept("create", toObjectRef(object)),
+        create.call(kube, object)
+      ),
+      patch: async (ref: KubeObjectRef, change: object) => (
+        this.intercept("status" in change ? "status" : "patch", ref),
         patch.call(kube, ref, change)
       ),
-      delete: async (ref: Ref, uid?: string) => (this.pass("delete", ref), remove.call(kube, ref, uid)),
+      delete: async (ref: KubeObjectRef, uid?: string) => (
+        this.intercept("delete", ref),
+        remove.call(kube, ref, uid)
+      ),
     });
   }
 
-  private pass(verb: string, ref: Ref): void {
-    const request = `${verb} ${describeRef(ref)}`;
+  private intercept(verb: string, ref: KubeObjectRef): void {
+    const request = `${verb} ${describeObjectRef(ref)}`;
     if (ref.name.startsWith("bad") && ref.kind !== "Event") this.asked.add(request);
     if (this.refused?.request !== request) return;
     const [status, reason] = ERRORS[this.refused.error];
@@ -51,7 +63,7 @@ class RefusingAccounts extends PlayedAccounts {
   async later(seconds: number): Promise<void> {
     for (let at = 0; at < seconds; at += 10) {
       this.now = new Date(this.now.getTime() + 10_000);
-      await this.look(1);
+      await this.reconcile(1);
     }
   }
 }
@@ -59,25 +71,25 @@ class RefusingAccounts extends PlayedAccounts {
 const BAD = "MySQLUser retail/bad";
 
 /** The changes made to the resource under test. */
-const DEEDS: Readonly<Record<string, (w: RefusingAccounts) => void>> = {
-  "a new user": (w) => w.user("bad", {}, { finalizers: [] }),
-  "a new database": (w) => w.database("bad", {}, { finalizers: [] }),
+const SCENARIOS: Readonly<Record<string, (w: RefusingAccounts) => void>> = {
+  "a new user": (w) => w.applyUser("bad", {}, { finalizers: [] }),
+  "a new database": (w) => w.applyDatabase("bad", {}, { finalizers: [] }),
   "a user whose connection URLs change": (w) =>
-    w.controller.places.note("retail/shop", { ...w.controller.places.get("retail/shop")!, port: 3307 }),
+    w.controller.places.update("retail/shop", { ...w.controller.places.get("retail/shop")!, port: 3307 }),
   "a deleted user": (w) => w.remove(BAD),
   "a deleted user whose account is retained": (w) => w.remove(BAD, { deletionPolicy: "retain" }),
 };
 
-async function play(w: RefusingAccounts, deed: string): Promise<void> {
+async function runScenario(w: RefusingAccounts, scenario: string): Promise<void> {
   const { refused } = w;
   w.refused = undefined;
-  w.user("leaves");
-  if (!deed.startsWith("a new")) w.user("bad");
-  await w.look(3);
+  w.applyUser("leaves");
+  if (!scenario.startsWith("a new")) w.applyUser("bad");
+  await w.reconcile(3);
   w.refused = refused;
   w.asked.clear();
-  DEEDS[deed]?.(w);
-  w.user("comes");
+  SCENARIOS[scenario]?.(w);
+  w.applyUser("comes");
   w.remove("MySQLUser retail/leaves");
   await w.later(30);
 }
@@ -85,17 +97,17 @@ async function play(w: RefusingAccounts, deed: string): Promise<void> {
 const object = (w: RefusingAccounts) => w.find(BAD) ?? w.find("MySQLDatabase retail/bad");
 const isDone = (w: RefusingAccounts) => object(w) === undefined || object(w).status?.phase === "Ready";
 
-describe.each(Object.keys(DEEDS))("%s", (deed) => {
+describe.each(Object.keys(SCENARIOS))("%s", (scenario) => {
   test.each(Object.keys(ERRORS) as ErrorName[])(
     "an API error (%s) on any request blocks no other resource",
     async (error) => {
-      const calm = new RefusingAccounts();
-      await play(calm, deed);
-      expect([isDone(calm), calm.asked.size > 0]).toEqual([true, true]);
-      for (const request of calm.asked) {
+      const baseline = new RefusingAccounts();
+      await runScenario(baseline, scenario);
+      expect([isDone(baseline), baseline.asked.size > 0]).toEqual([true, true]);
+      for (const request of baseline.asked) {
         const w = new RefusingAccounts({ request, error });
-        await play(w, deed);
-        expect([request, w.said("MySQLUser retail/comes")]).toEqual([
+        await runScenario(w, scenario);
+        expect([request, w.describeStatus("MySQLUser retail/comes")]).toEqual([
           request,
           expect.stringMatching(/^Ready/),
         ]);
@@ -116,34 +128,34 @@ describe.each(Object.keys(DEEDS))("%s", (deed) => {
 
 test("dropping an account does not wait for the Secrets of other users", async () => {
   const w = new RefusingAccounts();
-  w.user("leaves", { adopt: true });
-  await w.look(3);
-  w.user("bad", { name: "leaves" });
+  w.applyUser("leaves", { adopt: true });
+  await w.reconcile(3);
+  w.applyUser("bad", { name: "leaves" });
   w.remove("MySQLUser retail/leaves");
-  const told: unknown[] = [];
+  const documents: unknown[] = [];
   const { putAccounts } = w.agents;
   w.agents.putAccounts = async (address, credentials, wanted) => {
-    told.push(wanted.users.map(({ owner, present, adopt }) => [owner, { present, adopt }]));
-    expect(w.kube.find("Secret retail/bad-mysql") === undefined).toBe(told.length === 1);
+    documents.push(wanted.users.map(({ owner, present, adopt }) => [owner, { present, adopt }]));
+    expect(w.kube.find("Secret retail/bad-mysql") === undefined).toBe(documents.length === 1);
     return putAccounts.call(w.agents, address, credentials, wanted);
   };
-  await w.look(1);
+  await w.reconcile(1);
   // The drop must not adopt an account whose owner the first document omits.
   const leaves = ["retail/leaves", { present: false, adopt: false }];
-  expect(told).toEqual([[leaves], [["retail/bad", { present: true, adopt: false }], leaves]]);
+  expect(documents).toEqual([[leaves], [["retail/bad", { present: true, adopt: false }], leaves]]);
 });
 
 test("supports a MySQLUser name that is longer than a label value", async () => {
   const w = new RefusingAccounts();
   const name = "a".repeat(198);
-  w.user(name, { name: "long" });
-  await w.look();
+  w.applyUser(name, { name: "long" });
+  await w.reconcile();
   const [label = ""] = w.kube.all("Secret").map(({ metadata }) => metadata.labels?.["porpoise.dev/user"]);
   expect(label).toMatch(/^a{30}_[0-9a-f]{32}$/);
-  expect(w.said(`MySQLUser retail/${name}`)).toContain("Ready");
+  expect(w.describeStatus(`MySQLUser retail/${name}`)).toContain("Ready");
   const secret = `Secret retail/${name}-mysql`;
   const stored = w.kube.find<Secret>(secret)!;
   w.kube.put({ ...stored, data: { ...stored.data, password: btoa("edited") } } as Secret);
-  await w.look(3);
-  expect(w.secret(`${name}-mysql`)["uri"]).toContain(":edited@");
+  await w.reconcile(3);
+  expect(w.readSecret(`${name}-mysql`)["uri"]).toContain(":edited@");
 });

@@ -1,19 +1,20 @@
 /** Tests password rotation and the cluster's password policy, one reconcile at a time. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { isHashOf } from "../../api/mysql/passwordHash";
-import { sample } from "../../testkit/controller/fakes";
-import { LEADER, PlayedAccounts } from "../../testkit/controller/playedAccounts";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
+import { SAMPLE_PRIMARY_AGENT, AccountsTestHarness } from "../../testkit/controller/playedAccounts";
 import type { Secret } from "../../kube/objects";
 
-let w: PlayedAccounts;
+let w: AccountsTestHarness;
 
 beforeEach(() => {
-  w = new PlayedAccounts();
+  w = new AccountsTestHarness();
 });
 
 describe("password rotation", () => {
-  const isLetIn = (password: string): boolean => w.hashes().some((hash) => isHashOf(hash, password));
+  const isAccepted = (password: string): boolean =>
+    w.getSentHashes().some((hash) => matchesPasswordHash(hash, password));
 
   test.each<{ what: string; due: () => void }>([
     { what: "by age", due: () => void (w.now = new Date("2026-11-22T12:00:00Z")) },
@@ -27,32 +28,32 @@ describe("password rotation", () => {
       },
     },
   ])("$what: MySQL accepts the next password before it is published", async ({ due }) => {
-    w.user("api", { rotate: "24h" });
-    await w.look();
-    const former = w.secret("api-mysql")["password"] ?? "";
+    w.applyUser("api", { rotate: "24h" });
+    await w.reconcile();
+    const former = w.readSecret("api-mysql")["password"] ?? "";
     due();
     const seen = new Set<string>();
     for (let at = 0; at < 6; at += 1) {
-      await w.look(1);
-      const { password = "" } = w.secret("api-mysql");
+      await w.reconcile(1);
+      const { password = "" } = w.readSecret("api-mysql");
       seen.add(password);
-      expect([isLetIn(former), isLetIn(password)]).toEqual([true, true]);
+      expect([isAccepted(former), isAccepted(password)]).toEqual([true, true]);
     }
     expect([...seen]).toEqual([former, expect.any(String)]);
-    expect(w.secret("api-mysql")["next-password"]).toBeUndefined();
+    expect(w.readSecret("api-mysql")["next-password"]).toBeUndefined();
     expect(w.kube.all("Event").map((event) => (event as unknown as { reason: string }).reason)).toEqual([
       "PasswordsRotated",
     ]);
     w.now = new Date(w.now.getTime() + 23 * 3_600_000);
-    await w.look();
-    expect(isLetIn(former)).toBe(true);
+    await w.reconcile();
+    expect(isAccepted(former)).toBe(true);
   });
 
   test("with manual discard, the previous password works until the next change", async () => {
-    w.user("api");
-    await w.look();
+    w.applyUser("api");
+    await w.reconcile();
     const [first = "", ask] = [
-      w.secret("api-mysql")["password"],
+      w.readSecret("api-mysql")["password"],
       (at: string, discard: object): void => {
         const stored = w.find("MySQLUser retail/api");
         const annotations = { "porpoise.dev/rotate": at, ...discard };
@@ -61,30 +62,30 @@ describe("password rotation", () => {
       },
     ];
     ask("2026-11-21T12:30:00Z", { "porpoise.dev/discard": "manual" });
-    await w.look(6);
-    const { password: second = "" } = w.secret("api-mysql");
+    await w.reconcile(6);
+    const { password: second = "" } = w.readSecret("api-mysql");
     expect(second).not.toBe(first);
     w.now = new Date("2027-11-21T12:30:00Z");
-    await w.look(6);
-    expect([isLetIn(first), isLetIn(second)]).toEqual([true, true]);
+    await w.reconcile(6);
+    expect([isAccepted(first), isAccepted(second)]).toEqual([true, true]);
     ask("2027-11-21T13:00:00Z", {});
-    await w.look(6);
-    expect(w.secret("api-mysql")["password"]).not.toBe(second);
-    expect([isLetIn(first), isLetIn(second)]).toEqual([false, true]);
+    await w.reconcile(6);
+    expect(w.readSecret("api-mysql")["password"]).not.toBe(second);
+    expect([isAccepted(first), isAccepted(second)]).toEqual([false, true]);
   });
 
   test("an edit during a rotation takes precedence over the generated password", async () => {
-    w.user("api", { rotate: "24h" });
-    await w.look();
+    w.applyUser("api", { rotate: "24h" });
+    await w.reconcile();
     w.now = new Date("2026-11-22T12:00:00Z");
-    await w.look(1);
+    await w.reconcile(1);
     const edited = w.kube.find<Secret>("Secret retail/api-mysql")!;
-    expect(w.secret("api-mysql")["next-password"]).toBeDefined();
+    expect(w.readSecret("api-mysql")["next-password"]).toBeDefined();
     w.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } } as Secret);
-    await w.look(4);
-    expect(w.secret("api-mysql")).toMatchObject({ password: "edited" });
-    expect(w.secret("api-mysql")["next-password"]).toBeUndefined();
-    expect(isLetIn("edited")).toBe(true);
+    await w.reconcile(4);
+    expect(w.readSecret("api-mysql")).toMatchObject({ password: "edited" });
+    expect(w.readSecret("api-mysql")["next-password"]).toBeUndefined();
+    expect(isAccepted("edited")).toBe(true);
   });
 });
 
@@ -97,54 +98,54 @@ test("applies a password edit that is concurrent with the controller's write", a
     w.controller.note(w.kube.find("Secret retail/api-mysql")!);
     return stored;
   };
-  w.user("api");
-  await w.look(4);
-  expect(w.secret("api-mysql")).toMatchObject({ password: "edited" });
-  expect(w.hashes().some((hash) => isHashOf(hash, "edited"))).toBe(true);
+  w.applyUser("api");
+  await w.reconcile(4);
+  expect(w.readSecret("api-mysql")).toMatchObject({ password: "edited" });
+  expect(w.getSentHashes().some((hash) => matchesPasswordHash(hash, "edited"))).toBe(true);
 });
 
 describe("the cluster's password policy", () => {
   const cluster = (passwords: MySQLClusterSpec["passwords"]): void =>
-    w.kube.put(sample({ passwords }, { annotations: { "porpoise.dev/initialised": "true" } }));
+    w.kube.put(buildSampleCluster({ passwords }, { annotations: { "porpoise.dev/initialised": "true" } }));
 
   test("rotates generated passwords before their lifetime ends", async () => {
     cluster({ rotate: "90d", length: 30, policy: { lifetime: "30d" } });
-    w.user("api");
-    await w.look();
-    const former = w.secret("api-mysql")["password"];
+    w.applyUser("api");
+    await w.reconcile();
+    const former = w.readSecret("api-mysql")["password"];
     expect(former).toHaveLength(30);
     w.now = new Date("2026-12-21T11:59:00Z");
-    await w.look(4);
-    expect(w.secret("api-mysql")["password"]).toBe(former);
+    await w.reconcile(4);
+    expect(w.readSecret("api-mysql")["password"]).toBe(former);
     w.now = new Date("2026-12-21T12:00:01Z");
-    await w.look(4);
-    expect(w.secret("api-mysql")["password"]).not.toBe(former);
+    await w.reconcile(4);
+    expect(w.readSecret("api-mysql")["password"]).not.toBe(former);
   });
 
   test("rejects a new password that is too short but keeps an existing one", async () => {
-    w.user("api");
-    await w.look();
+    w.applyUser("api");
+    await w.reconcile();
     const edit = (password: string): void => {
       const stored = w.kube.find<Secret>("Secret retail/api-mysql")!;
       w.kube.put({ ...stored, data: { ...stored.data, password: btoa(password) } } as Secret);
     };
     edit("eleven char");
-    await w.look(4);
-    expect(w.secret("api-mysql")["uri"]).toContain("eleven%20char");
+    await w.reconcile(4);
+    expect(w.readSecret("api-mysql")["uri"]).toContain("eleven%20char");
     cluster({ policy: { minLength: 12 } });
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toContain("Ready");
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toContain("Ready");
     edit("another one");
-    await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe(
+    await w.reconcile();
+    expect(w.describeStatus("MySQLUser retail/api")).toBe(
       "Pending: The password in Secret api-mysql is too short. Set one with at least 12 characters, as the cluster's spec.passwords.policy.minLength requires.",
     );
   });
 
   test("is sent to the primary even when no account is declared", async () => {
-    const place = { leader: LEADER, authority: "CA", host: "shop", port: 3306 };
-    w.controller.places.note("retail/shop", { ...place, policy: { failedLogins: 3 } });
-    await w.look();
+    const place = { leader: SAMPLE_PRIMARY_AGENT, authority: "CA", host: "shop", port: 3306 };
+    w.controller.places.update("retail/shop", { ...place, policy: { failedLogins: 3 } });
+    await w.reconcile();
     expect(w.agents.wantedAccounts).toMatchObject({ users: [], policy: { failedLogins: 3 } });
   });
 });

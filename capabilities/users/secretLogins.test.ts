@@ -3,15 +3,15 @@
  * test/process/long/declaredPolicy.test.ts.
  */
 import { beforeEach, expect, test } from "vitest";
-import type { WantedLogin } from "../../api/wire/users";
-import { clusterLabels } from "../../api/kinds/labels";
+import type { DesiredLogin } from "../../api/wire/users";
+import { buildClusterLabels } from "../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { isHashOf } from "../../api/mysql/passwordHash";
-import { FakeKube, sample } from "../../testkit/controller/fakes";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
+import { FakeKube, buildSampleCluster } from "../../testkit/controller/fakes";
 import type { Secret } from "../../kube/objects";
-import type { Context } from "../run/context";
-import { rotateLogins } from "./secretLogins";
-import { SeenSecrets } from "./seenSecrets";
+import type { ReconcileContext } from "../run/context";
+import { rotateBuiltInPasswords } from "./secretLogins";
+import { RecreatedSecretTracker } from "./seenSecrets";
 
 const HOUR_MS = 3_600_000;
 const APP = "Secret retail/shop-app";
@@ -19,29 +19,35 @@ const APP = "Secret retail/shop-app";
 let kube: FakeKube;
 let hours: number;
 let inMysql: readonly string[];
-let seen: SeenSecrets;
+let seen: RecreatedSecretTracker;
 
 beforeEach(() => {
   kube = new FakeKube();
-  [hours, inMysql, seen] = [0, [], new SeenSecrets()];
-  const metadata = { name: "shop-app", namespace: "retail", labels: clusterLabels("shop", "secret") };
+  [hours, inMysql, seen] = [0, [], new RecreatedSecretTracker()];
+  const metadata = { name: "shop-app", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
   const data = { username: btoa("app"), password: btoa("first") };
   kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as Secret);
 });
 
-async function run(passwords: MySQLClusterSpec["passwords"]): Promise<readonly WantedLogin[]> {
+async function run(passwords: MySQLClusterSpec["passwords"]): Promise<readonly DesiredLogin[]> {
   const secrets = new Map(kube.all("Secret").map((one) => [one.metadata.name, one as Secret]));
   const now = new Date(Date.parse("2026-11-21T12:00:00Z") + hours * HOUR_MS);
-  const context = { name: "shop", cluster: sample({ passwords }), now, secrets, kube } as unknown as Context;
-  return rotateLogins(context, (hash) => inMysql.includes(hash), seen);
+  const context = {
+    name: "shop",
+    cluster: buildSampleCluster({ passwords }),
+    now,
+    secrets,
+    kube,
+  } as unknown as ReconcileContext;
+  return rotateBuiltInPasswords(context, (hash) => inMysql.includes(hash), seen);
 }
 
 const value = (key: string): string | undefined => {
   const encoded = kube.find<Secret>(APP)?.data?.[key];
   return encoded === undefined ? undefined : atob(encoded);
 };
-const letsIn = ([login]: readonly WantedLogin[], password: string): boolean =>
-  login?.hashes.some((hash) => isHashOf(hash, password)) === true;
+const accepts = ([login]: readonly DesiredLogin[], password: string): boolean =>
+  login?.hashes.some((hash) => matchesPasswordHash(hash, password)) === true;
 
 test("leaves the app Secret unchanged when rotation is not configured", async () => {
   const before = kube.find(APP);
@@ -51,24 +57,24 @@ test("leaves the app Secret unchanged when rotation is not configured", async ()
 
 test("MySQL learns the next app password first and keeps the previous one for the overlap", async () => {
   const passwords = { rotate: "30d", overlap: "24h", length: 40, symbols: "" };
-  expect(letsIn(await run(passwords), "first")).toBe(true);
+  expect(accepts(await run(passwords), "first")).toBe(true);
   hours = 30 * 24;
   let logins = await run(passwords);
   const next = value("next-password") ?? "";
   expect([value("password"), next]).toEqual(["first", expect.stringMatching(/^[A-Za-z0-9]{40}$/)]);
-  expect([letsIn(logins, "first"), letsIn(logins, next)]).toEqual([true, true]);
+  expect([accepts(logins, "first"), accepts(logins, next)]).toEqual([true, true]);
   expect(await run(passwords)).toEqual(logins); // Nothing changes until MySQL confirms the hash.
   inMysql = logins[0]?.hashes ?? [];
   logins = await run(passwords);
   expect([value("password"), value("next-password")]).toEqual([next, undefined]);
-  expect([letsIn(logins, "first"), letsIn(logins, next)]).toEqual([true, true]);
+  expect([accepts(logins, "first"), accepts(logins, next)]).toEqual([true, true]);
   expect(kube.all("Event")).toHaveLength(1);
   // The overlap still applies after rotation is disabled.
-  expect(letsIn(await run({}), "first")).toBe(true);
+  expect(accepts(await run({}), "first")).toBe(true);
   hours += 25;
   for (let at = 0; at < 2; at += 1) {
     logins = await run({});
-    expect([letsIn(logins, "first"), letsIn(logins, next)]).toEqual([false, true]);
+    expect([accepts(logins, "first"), accepts(logins, next)]).toEqual([false, true]);
   }
 });
 
@@ -78,7 +84,7 @@ test("accepts the previous password for the overlap after the app Secret is recr
   const data = { username: btoa("app"), password: btoa("another") };
   kube.put({ ...secret, metadata: { ...metadata, uid: "another" }, data } as Secret);
   const logins = await run({});
-  expect([letsIn(logins, "another"), letsIn(logins, "first")]).toEqual([true, true]);
+  expect([accepts(logins, "another"), accepts(logins, "first")]).toEqual([true, true]);
   expect(kube.all("Event")).toMatchObject([
     {
       message: expect.stringMatching(
@@ -88,7 +94,7 @@ test("accepts the previous password for the overlap after the app Secret is recr
   ]);
   hours = 25;
   const later = await run({});
-  expect([letsIn(later, "another"), letsIn(later, "first")]).toEqual([true, false]);
+  expect([accepts(later, "another"), accepts(later, "first")]).toEqual([true, false]);
   expect(kube.all("Event")).toHaveLength(1);
   // Without rotation, the record is removed once the overlap has ended.
   hours = 26;

@@ -3,34 +3,43 @@
  * so permission to create MySQLUsers reveals nothing about other Secrets. The caller caches the result until
  * a watch reports a change.
  */
-import { passwordAgeMs } from "../../api/kinds/passwordAge";
+import { computeMaxPasswordAgeMs } from "../../api/kinds/passwordAge";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { accountName, type MySQLUser } from "../../api/kinds/mysqluser";
-import type { Reason } from "../../api/kinds/conditions";
+import { getAccountName, type MySQLUser } from "../../api/kinds/mysqluser";
+import type { ConditionReason } from "../../api/kinds/conditions";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { valueOf } from "../cluster/secrets";
-import { passwordMaker } from "../cluster/password";
+import { decodeSecretValue } from "../cluster/secrets";
+import { createPasswordGenerator } from "../cluster/password";
 import type { Secret } from "../../kube/objects";
-import { recordEvents } from "../../kube/events";
-import { prepareCertificate, type Around as Certificates } from "./clientCertificate";
-import { connectionValues, databaseOf, passwordIn } from "./connection";
-import type { User } from "./kind";
-import { isOurs, read, write, type SecretsKube, type Target } from "./ownSecrets";
-import type { Trouble } from "./trouble";
+import { recordKubeEvents } from "../../kube/events";
 import {
-  isKnownTo,
-  parseRecord,
-  passwordsIn,
-  passwordsOf,
-  rotate,
-  withEdit,
-  type FoundPassword,
+  reconcileClientCertificate,
+  type ClientCertificateContext as Certificates,
+} from "./clientCertificate";
+import { buildConnectionSecretValues, findDefaultDatabase, parseUriPassword } from "./connection";
+import type { UserResource } from "./kind";
+import {
+  isSecretManagedForUser,
+  readUserSecret,
+  writeUserSecret,
+  type SecretsClient,
+  type UserSecretTarget,
+} from "./ownSecrets";
+import type { AccountApiFailure } from "./trouble";
+import {
+  isPasswordInRecord,
+  parsePasswordRecord,
+  listActivePasswords,
+  mapHashesToPasswords,
+  advancePasswordRotation,
+  stagePasswordEdit,
+  type ObservedPasswordState,
   type PasswordRecord,
 } from "./passwords";
-import { userLabel } from "./userLabel";
+import { getUserLabelValue } from "./userLabel";
 
-export interface Surroundings {
-  readonly kube: SecretsKube;
+export interface UserSecretsContext {
+  readonly kube: SecretsClient;
   readonly now: Date;
   /**
    * True if the connection Secret has never been seen. It is then created without a read, which halves the
@@ -52,7 +61,7 @@ export interface Surroundings {
   readonly hasCertificate: boolean;
 }
 
-export interface Login {
+export interface PreparedUserLogin {
   readonly secret: string;
   readonly record: PasswordRecord;
   /** The known passwords by hash. Empty if the account requires TLS. */
@@ -64,113 +73,139 @@ export interface Login {
   /** The client certificate's subject in MySQL's format. */
   readonly subject?: string;
   /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
-  readonly trouble?: Trouble;
+  readonly trouble?: AccountApiFailure;
 }
 
-export type Prepared =
-  | Login
-  | { readonly reason: Reason; readonly message: string; readonly trouble?: Trouble };
+export type UserSecretsResult =
+  | PreparedUserLogin
+  | { readonly reason: ConditionReason; readonly message: string; readonly trouble?: AccountApiFailure };
 
-export const connectionSecret = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
+export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
   `${metadata.name}-mysql`;
 
-export const HASHES = "password-hashes";
-export const NEXT = "next-password";
+export const PASSWORD_HASHES_KEY = "password-hashes";
+export const NEXT_PASSWORD_KEY = "next-password";
 
 /** Creates or updates the connection Secret and the client certificate. */
-export async function prepare(around: Surroundings, user: User): Promise<Prepared> {
-  const { kube } = around;
-  const name = connectionSecret(user);
-  const own = user.spec.password;
-  if (own?.secretName === name)
-    return missing(
+export async function reconcileUserSecrets(
+  context: UserSecretsContext,
+  user: UserResource,
+): Promise<UserSecretsResult> {
+  const { kube } = context;
+  const name = getConnectionSecretName(user);
+  const passwordRef = user.spec.password;
+  if (passwordRef?.secretName === name)
+    return buildSecretProblem(
       `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
     );
-  const stored = around.isNew ? undefined : await read(kube, user, name);
-  if (stored && !isOurs(stored, user))
-    return missing(
+  const stored = context.isNew ? undefined : await readUserSecret(kube, user, name);
+  if (stored && !isSecretManagedForUser(stored, user))
+    return buildSecretProblem(
       `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
     );
-  const given = own && (await readOwn(kube, user, own));
-  if (typeof given === "object") return given;
-  const minLength = findUnmetMinLength(around, { password: given ?? valueOf(stored, "password"), stored });
+  const suppliedPassword = passwordRef && (await readSuppliedPassword(kube, user, passwordRef));
+  if (typeof suppliedPassword === "object") return suppliedPassword;
+  const minLength = findUnmetMinLength(context, {
+    password: suppliedPassword ?? decodeSecretValue(stored, "password"),
+    stored,
+  });
   if (minLength !== undefined)
-    return missing(
-      `The password in Secret ${own?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
+    return buildSecretProblem(
+      `The password in Secret ${passwordRef?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
     );
-  return withCertificate(around, user, () => bringUpToDate(around, { user, name, stored }, given));
+  return withCertificate(context, user, () =>
+    updateConnectionSecret(context, { user, name, stored }, suppliedPassword),
+  );
 }
 
 async function withCertificate(
-  around: Surroundings,
-  user: User,
-  prepareLogin: () => Promise<Login>,
-): Promise<Prepared> {
-  const certificate = await prepareCertificate({ ...around, isThere: around.hasCertificate }, user);
-  if (typeof certificate === "string") return missing(certificate);
+  context: UserSecretsContext,
+  user: UserResource,
+  prepareLogin: () => Promise<PreparedUserLogin>,
+): Promise<UserSecretsResult> {
+  const certificate = await reconcileClientCertificate({ ...context, isThere: context.hasCertificate }, user);
+  if (typeof certificate === "string") return buildSecretProblem(certificate);
   const login = await prepareLogin();
   if (!certificate) return login;
   const { subject, renewMs } = certificate;
   return { ...login, subject, dueMs: Math.min(login.dueMs ?? Infinity, renewMs) };
 }
 
-async function bringUpToDate(around: Surroundings, target: Target, given?: string): Promise<Login> {
-  const { kube, now, cluster, authority, host, port, passwords } = around;
+async function updateConnectionSecret(
+  context: UserSecretsContext,
+  target: UserSecretTarget,
+  suppliedPassword?: string,
+): Promise<PreparedUserLogin> {
+  const { kube, now, cluster, authority, host, port, passwords } = context;
   const { user, name, stored } = target;
-  const makePassword = passwordMaker(passwords);
-  const had = valueOf(stored, "password");
-  const found = withEdit(foundIn(around, stored, given ?? (had || makePassword())), around);
-  const overlapMs = overlapOf(around, user, found.record);
-  const dueMs = given === undefined ? dueOf(user, found.record, passwords) : undefined;
-  const { password, next, record } = rotate(found, {
+  const makePassword = createPasswordGenerator(passwords);
+  const storedPassword = decodeSecretValue(stored, "password");
+  const found = stagePasswordEdit(
+    readPasswordState(context, stored, suppliedPassword ?? (storedPassword || makePassword())),
+    context,
+  );
+  const overlapMs = getEffectiveOverlapMs(context, user, found.record);
+  const dueMs = suppliedPassword === undefined ? getRotationDueMs(user, found.record, passwords) : undefined;
+  const { password, next, record } = advancePasswordRotation(found, {
     now,
     overlapMs,
     makePassword,
     isDue: dueMs !== undefined && now.getTime() >= dueMs,
-    isKnown: around.inMysql.has(found.record.hashes[1] ?? ""),
+    isKnown: context.inMysql.has(found.record.hashes[1] ?? ""),
   });
-  const login = { username: accountName(user), password, database: databaseOf(user.spec) };
-  const needsTls = comesWithTls(user);
-  const values = connectionValues({ ...login, cluster, authority, host, port, needsTls });
-  const kept = { [HASHES]: JSON.stringify(record), ...(next !== undefined && { [NEXT]: next }) };
-  await write(kube, target, { ...values, ...kept });
-  if (isNews(target, given) && !record.next && password !== had)
-    await tellChange(around, target, { record, overlapMs });
-  const known = needsTls ? {} : passwordsOf(record, [password, next, password.trim()]);
-  const clear = passwordsIn(password, next);
+  const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
+  const needsTls = requiresTls(user);
+  const values = buildConnectionSecretValues({ ...login, cluster, authority, host, port, needsTls });
+  const kept = {
+    [PASSWORD_HASHES_KEY]: JSON.stringify(record),
+    ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
+  };
+  await writeUserSecret(kube, target, { ...values, ...kept });
+  if (hadPasswordBefore(target, suppliedPassword) && !record.next && password !== storedPassword)
+    await emitPasswordChangeEvent(context, target, { record, overlapMs });
+  const known = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
+  const clear = listActivePasswords(password, next);
   return { secret: name, record, passwords: known, clear, ...(dueMs !== undefined && { dueMs }) };
 }
 
-const foundIn = (around: Surroundings, stored: Secret | undefined, wanted: string): FoundPassword => ({
+const readPasswordState = (
+  context: UserSecretsContext,
+  stored: Secret | undefined,
+  wanted: string,
+): ObservedPasswordState => ({
   wanted,
-  addressed: passwordIn(valueOf(stored, "uri")),
-  next: valueOf(stored, NEXT) || undefined,
-  record: stored ? parseRecord(valueOf(stored, HASHES)) : formerRecord(around),
+  addressed: parseUriPassword(decodeSecretValue(stored, "uri")),
+  next: decodeSecretValue(stored, NEXT_PASSWORD_KEY) || undefined,
+  record: stored
+    ? parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY))
+    : recoverPreviousRecord(context),
 });
 
 /**
  * Deleting a Secret must not lock out clients that have read it. A staged next password is discarded, because
  * no client uses it yet.
  */
-function formerRecord({ former }: Surroundings): PasswordRecord | undefined {
+function recoverPreviousRecord({ former }: UserSecretsContext): PasswordRecord | undefined {
   if (!former?.next) return former;
   return { hashes: former.hashes.slice(0, 1), changedAt: former.changedAt };
 }
 
 /** False for the account's first password. */
-const isNews = ({ user, name, stored }: Target, given: string | undefined): boolean =>
-  stored !== undefined || (given === undefined && user.status?.secret === name);
+const hadPasswordBefore = (
+  { user, name, stored }: UserSecretTarget,
+  suppliedPassword: string | undefined,
+): boolean => stored !== undefined || (suppliedPassword === undefined && user.status?.secret === name);
 
-const comesWithTls = ({ spec }: User): boolean => (spec.require ?? "none") !== "none";
+const requiresTls = ({ spec }: UserResource): boolean => (spec.require ?? "none") !== "none";
 
-async function tellChange(
-  { kube, now }: Surroundings,
-  { user, name, stored }: Target,
+async function emitPasswordChangeEvent(
+  { kube, now }: UserSecretsContext,
+  { user, name, stored }: UserSecretTarget,
   { record, overlapMs }: { readonly record: PasswordRecord; readonly overlapMs: number },
 ): Promise<void> {
   const until = overlapMs === Infinity ? "the next change" : record.until;
   const message = describePasswordChange(name, { until, wasDeleted: !stored });
-  await recordEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
+  await recordKubeEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
 }
 
 /** `until` is when the previous password stops working, or undefined if there is no overlap. */
@@ -188,12 +223,16 @@ export function describePasswordChange(
 
 /** Checks only new passwords, so that adding a policy locks nobody out. */
 function findUnmetMinLength(
-  { passwords }: Surroundings,
+  { passwords }: UserSecretsContext,
   { password, stored }: { readonly password: string; readonly stored: Secret | undefined },
 ): number | undefined {
   const minLength = passwords?.policy?.minLength ?? 0;
   const count = [...password].length;
-  if (count === 0 || count >= minLength || isKnownTo(parseRecord(valueOf(stored, HASHES)), password))
+  if (
+    count === 0 ||
+    count >= minLength ||
+    isPasswordInRecord(parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY)), password)
+  )
     return undefined;
   return minLength;
 }
@@ -201,47 +240,48 @@ function findUnmetMinLength(
 /**
  * Pods may have the previous password mounted for this long, and another rotation would remove it from MySQL.
  */
-const MOUNTED_MS = 120_000;
+const SECRET_PROPAGATION_MS = 120_000;
 
 /** Returns how long the previous password works. A rotation request can extend that until the next change. */
-function overlapOf(
-  { overlapMs }: Surroundings,
-  { metadata: { annotations = {} } }: User,
+function getEffectiveOverlapMs(
+  { overlapMs }: UserSecretsContext,
+  { metadata: { annotations = {} } }: UserResource,
   { changedAt }: PasswordRecord,
 ): number {
-  const isAsked = Date.parse(annotations[ANNOTATION.rotate] ?? "") > Date.parse(changedAt);
-  return isAsked && annotations[ANNOTATION.discard] === "manual" ? Infinity : overlapMs;
+  const isRequested = Date.parse(annotations[ANNOTATION.rotate] ?? "") > Date.parse(changedAt);
+  return isRequested && annotations[ANNOTATION.discard] === "manual" ? Infinity : overlapMs;
 }
 
 /** Returns when the password is due for rotation, in Unix milliseconds, or undefined if it never is. */
-function dueOf(
-  { spec, metadata }: User,
+function getRotationDueMs(
+  { spec, metadata }: UserResource,
   { changedAt, until }: PasswordRecord,
-  passwords: Surroundings["passwords"],
+  passwords: UserSecretsContext["passwords"],
 ): number | undefined {
   const changedMs = Date.parse(changedAt);
-  const askedMs = Date.parse(metadata.annotations?.[ANNOTATION.rotate] ?? "");
-  if (askedMs > changedMs) return until === undefined ? askedMs : Math.max(askedMs, changedMs + MOUNTED_MS);
-  const everyMs = passwordAgeMs(spec.rotate, passwords);
+  const requestedMs = Date.parse(metadata.annotations?.[ANNOTATION.rotate] ?? "");
+  if (requestedMs > changedMs)
+    return until === undefined ? requestedMs : Math.max(requestedMs, changedMs + SECRET_PROPAGATION_MS);
+  const everyMs = computeMaxPasswordAgeMs(spec.rotate, passwords);
   return everyMs === undefined ? undefined : changedMs + everyMs;
 }
 
-const missing = (message: string): Prepared => ({ reason: "SecretMissing", message });
+const buildSecretProblem = (message: string): UserSecretsResult => ({ reason: "SecretMissing", message });
 
 /** Returns the password or a problem. The message does not reveal whether an unlabelled Secret exists. */
-async function readOwn(
-  kube: SecretsKube,
-  user: User,
+async function readSuppliedPassword(
+  kube: SecretsClient,
+  user: UserResource,
   { secretName, key = "password" }: NonNullable<MySQLUser["spec"]["password"]>,
-): Promise<string | Prepared> {
-  const secret = await read(kube, user, secretName);
-  const label = userLabel(user);
+): Promise<string | UserSecretsResult> {
+  const secret = await readUserSecret(kube, user, secretName);
+  const label = getUserLabelValue(user);
   if (secret?.metadata.labels?.[LABEL.user] !== label)
-    return missing(
+    return buildSecretProblem(
       `Waiting for Secret ${secretName} with the label ${LABEL.user}=${label}. Create the Secret, or add the label to allow this MySQLUser to read it.`,
     );
   return (
-    valueOf(secret, key) ||
-    missing(`Key "${key}" of Secret ${secretName} is missing or empty. Store the password there.`)
+    decodeSecretValue(secret, key) ||
+    buildSecretProblem(`Key "${key}" of Secret ${secretName} is missing or empty. Store the password there.`)
   );
 }

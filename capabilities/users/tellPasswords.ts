@@ -3,53 +3,56 @@
  * mysqld's authentication cache (docs/adr/0011). Agents keep passwords only in memory, so a restarted agent
  * receives all of them again.
  */
-import type { PasswordsAnswer } from "../../api/wire/passwords";
-import { errorText } from "../../api/kinds/errorText";
-import { OldAgent, type AgentAddress, type Agents } from "../../agentClient/agents";
-import type { Log } from "../../kube/log";
-import type { ClusterAccess } from "./reconciler";
-import type { Prepared } from "./secrets";
+import type { PasswordsResponse } from "../../api/wire/passwords";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { AgentTooOldError, type AgentAddress, type AgentClient } from "../../agentClient/agents";
+import type { ControllerLogger } from "../../kube/log";
+import type { ClusterAccountContext } from "./reconciler";
+import type { UserSecretsResult } from "./secrets";
 
-export type PasswordAgents = Pick<Agents, "putPasswords">;
+export type AgentPasswordClient = Pick<AgentClient, "putPasswords">;
 
-interface Told {
+interface SentPasswords {
   readonly since: string;
   readonly hashes: Set<string>;
   readonly usedMs: number;
 }
 
 /** An agent that has not been contacted for this long is assumed to be gone. */
-const UNUSED_MS = 600_000;
+const AGENT_EXPIRY_MS = 600_000;
 
 /** Each password adds about 150 bytes. */
-const TOGETHER = 1_000;
+const MAX_PASSWORDS_PER_REQUEST = 1_000;
 
-export class ToldAgents {
+export class PasswordDistributor {
   /** Keyed by the agent's host name. */
-  private readonly told = new Map<string, Told>();
+  private readonly sent = new Map<string, SentPasswords>();
 
   constructor(
-    private readonly agents: PasswordAgents,
-    private readonly log?: Log,
+    private readonly agents: AgentPasswordClient,
+    private readonly log?: ControllerLogger,
   ) {}
 
   /** A failure of one agent blocks nothing else. The next reconcile retries it. */
-  async tell({ leader, members = [] }: ClusterAccess, logins: Iterable<Prepared>): Promise<void> {
+  async distribute(
+    { leader, members = [] }: ClusterAccountContext,
+    logins: Iterable<UserSecretsResult>,
+  ): Promise<void> {
     if (!leader) return;
     const all = [...logins].flatMap((login) => ("passwords" in login ? Object.entries(login.passwords) : []));
     if (all.length === 0) return;
     const { clusterId, credentials } = leader;
-    const tellOne = async (address: AgentAddress): Promise<void> => {
-      const ask = (some: typeof all): Promise<PasswordsAnswer> =>
-        this.agents.putPasswords(address, credentials, { clusterId, passwords: Object.fromEntries(some) });
-      await this.tellAgent(address.host, all, ask);
+    const sendToMember = async (address: AgentAddress): Promise<void> => {
+      const send = (batch: typeof all): Promise<PasswordsResponse> =>
+        this.agents.putPasswords(address, credentials, { clusterId, passwords: Object.fromEntries(batch) });
+      await this.sendMissing(address.host, all, send);
     };
     await Promise.all(
       members.map((address) =>
-        tellOne(address).catch((error: unknown) => {
-          if (error instanceof OldAgent) return;
+        sendToMember(address).catch((error: unknown) => {
+          if (error instanceof AgentTooOldError) return;
           this.log?.warn(
-            { agent: address.host, error: errorText(error) },
+            { agent: address.host, error: getErrorMessage(error) },
             "failed to send account passwords to the agent",
           );
         }),
@@ -57,33 +60,33 @@ export class ToldAgents {
     );
   }
 
-  private async tellAgent(
+  private async sendMissing(
     agent: string,
     all: readonly (readonly [string, string])[],
-    ask: (some: [string, string][]) => Promise<PasswordsAnswer>,
+    send: (batch: [string, string][]) => Promise<PasswordsResponse>,
   ): Promise<void> {
-    const news = (): [string, string][] => {
-      const hashes = this.told.get(agent)?.hashes;
+    const listUnsent = (): [string, string][] => {
+      const hashes = this.sent.get(agent)?.hashes;
       return all.filter(([hash]) => hashes?.has(hash) !== true).map(([hash, password]) => [hash, password]);
     };
-    let some = news().slice(0, TOGETHER);
+    let batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
     do {
-      const { since } = await ask(some);
-      const before = this.told.get(agent);
+      const { since } = await send(batch);
+      const before = this.sent.get(agent);
       const hashes = before?.since === since ? before.hashes : new Set<string>();
-      some.forEach(([hash]) => hashes.add(hash));
-      this.told.delete(agent);
-      this.told.set(agent, { since, hashes, usedMs: performance.now() });
-      some = news().slice(0, TOGETHER);
-    } while (some.length > 0);
-    this.forget(performance.now() - UNUSED_MS);
+      batch.forEach(([hash]) => hashes.add(hash));
+      this.sent.delete(agent);
+      this.sent.set(agent, { since, hashes, usedMs: performance.now() });
+      batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
+    } while (batch.length > 0);
+    this.evictUnused(performance.now() - AGENT_EXPIRY_MS);
   }
 
   /** Relies on the map being ordered from least to most recently used. */
-  private forget(beforeMs: number): void {
-    for (const [agent, { usedMs }] of this.told) {
+  private evictUnused(beforeMs: number): void {
+    for (const [agent, { usedMs }] of this.sent) {
       if (usedMs >= beforeMs) return;
-      this.told.delete(agent);
+      this.sent.delete(agent);
     }
   }
 }

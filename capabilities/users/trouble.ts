@@ -2,27 +2,28 @@
  * Describes a failed Kubernetes API request for one MySQLUser or MySQLDatabase. It blocks only that resource,
  * whose condition quotes Kubernetes' message.
  */
-import type { Reason } from "../../api/kinds/conditions";
-import { errorText } from "../../api/kinds/errorText";
-import { refusalOf } from "../../kube/errors";
+import type { ConditionReason } from "../../api/kinds/conditions";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import { findPersistentApiRejection } from "../../kube/errors";
 import { computeBackoffMs } from "../../lib/backoff";
 
-export interface Trouble {
-  readonly reason: Reason;
+export interface AccountApiFailure {
+  readonly reason: ConditionReason;
   readonly message: string;
   /** Set if the failure may be transient, in which case an up-to-date resource stays Ready. */
   readonly isPassing?: true;
 }
 
 /** `failures` counts consecutive failures, including this one. */
-export function troubleOf(error: unknown, failures = 1): Trouble {
-  const refusal = refusalOf([error]);
+export function classifyAccountApiFailure(error: unknown, failures = 1): AccountApiFailure {
+  const refusal = findPersistentApiRejection([error]);
   if (refusal) return refusal;
-  const message = `A Kubernetes API request failed and will be retried: ${errorText(error)}`;
+  const message = `A Kubernetes API request failed and will be retried: ${getErrorMessage(error)}`;
   return { reason: "Unreachable", message, ...(failures === 1 && { isPassing: true }) };
 }
 
 const RETRY_BACKOFF = { initialMs: 5_000, maxMs: 60_000 };
 
 /** Each resource backs off, because one cause can make thousands of them fail. */
-export const pauseMs = (failures: number): number => computeBackoffMs(RETRY_BACKOFF, failures - 1);
+export const computeAccountRetryMs = (failures: number): number =>
+  computeBackoffMs(RETRY_BACKOFF, failures - 1);

@@ -2,26 +2,29 @@
  * Processes the resources of one reconcile with limited concurrency. A failure is written to the affected
  * resource's status, and the others continue.
  */
-import { errorText } from "../../api/kinds/errorText";
-import type { Log } from "../../kube/log";
-import type { RunResult } from "../run/queue";
-import { keyOf, type Declared } from "./kind";
-import { troubleOf, type Trouble } from "./trouble";
+import { getErrorMessage } from "../../api/kinds/errorText";
+import type { ControllerLogger } from "../../kube/log";
+import type { ReconcileResult } from "../run/queue";
+import { getAccountResourceKey, type AccountResource } from "./kind";
+import { classifyAccountApiFailure, type AccountApiFailure } from "./trouble";
 
-const TOGETHER = 8;
-export const TROUBLED_MS = 10_000;
+const MAX_CONCURRENCY = 8;
+export const ACCOUNT_FAILURE_REQUEUE_MS = 10_000;
 
-export class Turns {
+export class AccountBatchRunner {
   private readonly failed = new Map<string, string>();
 
   /** `reportFailure` writes a failure to the resource's status. */
   constructor(
-    private readonly complain: (object: Declared, trouble: Trouble) => Promise<void>,
-    private readonly log?: Log,
+    private readonly reportFailure: (object: AccountResource, trouble: AccountApiFailure) => Promise<void>,
+    private readonly log?: ControllerLogger,
   ) {}
 
   /** Returns the results of the successful calls, in input order. */
-  async each<T extends Declared, R>(all: readonly T[], work: (one: T) => Promise<R>): Promise<readonly R[]> {
+  async runEach<T extends AccountResource, R>(
+    all: readonly T[],
+    work: (one: T) => Promise<R>,
+  ): Promise<readonly R[]> {
     const results: R[][] = all.map(() => []);
     const queue = all.entries();
     const worker = async (): Promise<void> => {
@@ -31,12 +34,12 @@ export class Turns {
           (error: unknown) => this.fail(one, error),
         );
     };
-    await Promise.all(Array.from({ length: TOGETHER }, worker));
+    await Promise.all(Array.from({ length: MAX_CONCURRENCY }, worker));
     return results.flat();
   }
 
   /** Logs one line for all failures and returns the requeue delay, if there were any. */
-  end(): RunResult | undefined {
+  finish(): ReconcileResult | undefined {
     const [first] = this.failed;
     if (!first) return undefined;
     const [object, error] = first;
@@ -44,11 +47,11 @@ export class Turns {
       { object, error, objects: this.failed.size },
       "failed to reconcile some accounts or databases, will retry",
     );
-    return { requeueAfterMs: TROUBLED_MS };
+    return { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS };
   }
 
-  private async fail(object: Declared, error: unknown): Promise<void> {
-    this.failed.set(keyOf(object), errorText(error));
-    await this.complain(object, troubleOf(error)).catch(() => undefined); // finish() logs the failure.
+  private async fail(object: AccountResource, error: unknown): Promise<void> {
+    this.failed.set(getAccountResourceKey(object), getErrorMessage(error));
+    await this.reportFailure(object, classifyAccountApiFailure(error)).catch(() => undefined); // finish() logs the failure.
   }
 }

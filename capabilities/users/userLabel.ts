@@ -2,16 +2,16 @@
 import { createHash } from "node:crypto";
 import type { KubeObject } from "../../kube/objects";
 
-const LONGEST = 63;
+const MAX_LABEL_LENGTH = 63;
 
 /**
  * Shortens a long name to a prefix and a digest. Object names cannot contain the underscore between them, so
  * the result never equals another MySQLUser's name.
  */
-export function userLabel({ metadata: { name } }: Pick<KubeObject, "metadata">): string {
-  if (name.length <= LONGEST) return name;
+export function getUserLabelValue({ metadata: { name } }: Pick<KubeObject, "metadata">): string {
+  if (name.length <= MAX_LABEL_LENGTH) return name;
   const digest = createHash("sha256").update(name).digest("hex").slice(0, 32);
-  return `${name.slice(0, LONGEST - digest.length - 1)}_${digest}`;
+  return `${name.slice(0, MAX_LABEL_LENGTH - digest.length - 1)}_${digest}`;
 }
 
-export const isShortened = (label: string): boolean => label.includes("_");
+export const isShortenedUserLabel = (label: string): boolean => label.includes("_");

@@ -1,28 +1,28 @@
 /** Tests MySQLUsers that are deleted while their cluster does not exist but its volumes are retained. */
 import { beforeEach, expect, test } from "vitest";
-import { clusterLabels } from "../../api/kinds/labels";
-import { LEADER, PlayedAccounts } from "../../testkit/controller/playedAccounts";
-import { sample } from "../../testkit/controller/fakes";
+import { buildClusterLabels } from "../../api/kinds/labels";
+import { SAMPLE_PRIMARY_AGENT, AccountsTestHarness } from "../../testkit/controller/playedAccounts";
+import { buildSampleCluster } from "../../testkit/controller/fakes";
 import type { KubeObject, Secret } from "../../kube/objects";
 import { KubeError } from "../../kube/port";
-import { withdrawnIn } from "./withdrawn";
+import { readPendingAccountDrops } from "./withdrawn";
 
 const SYSTEM = "Secret retail/shop-system";
 const CLUSTER = "MySQLCluster retail/shop";
 
-let w: PlayedAccounts;
+let w: AccountsTestHarness;
 const secret = (): Secret => w.kube.find<Secret>(SYSTEM)!;
 
 beforeEach(async () => {
-  w = new PlayedAccounts();
-  const metadata = { name: "shop-system", namespace: "retail", labels: clusterLabels("shop", "secret") };
+  w = new AccountsTestHarness();
+  const metadata = { name: "shop-system", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
   w.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } } as Secret);
 });
 
 /** Creates an account, then deletes its cluster and retains the volumes. */
 async function leaveBehind(spec = {}): Promise<void> {
-  w.user("late", spec);
-  await w.look();
+  w.applyUser("late", spec);
+  await w.reconcile();
   const user = w.find("MySQLUser retail/late");
   w.kube.put({ ...user, status: { ...user.status, hosts: ["%"] } } as KubeObject);
   w.kube.objects.delete(CLUSTER);
@@ -31,15 +31,15 @@ async function leaveBehind(spec = {}): Promise<void> {
 async function remove(): Promise<void> {
   const user = w.find("MySQLUser retail/late");
   w.kube.put({ ...user, metadata: { ...user.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-  await w.look();
+  await w.reconcile();
   if (!w.find("MySQLUser retail/late")) w.controller.gone(user);
 }
 
-async function comeBack(): Promise<void> {
-  w.kube.put(sample({}, { annotations: { "porpoise.dev/initialised": "true" } }));
-  const place = { leader: LEADER, authority: "CA", host: "shop", port: 3306 };
-  w.controller.places.note("retail/shop", { ...place, withdrawn: withdrawnIn(secret()) });
-  await w.look();
+async function recreateCluster(): Promise<void> {
+  w.kube.put(buildSampleCluster({}, { annotations: { "porpoise.dev/initialised": "true" } }));
+  const place = { leader: SAMPLE_PRIMARY_AGENT, authority: "CA", host: "shop", port: 3306 };
+  w.controller.places.update("retail/shop", { ...place, withdrawn: readPendingAccountDrops(secret()) });
+  await w.reconcile();
 }
 
 const events = (): unknown[] => w.kube.all("Event").map((event) => (event as { message?: string }).message);
@@ -48,8 +48,8 @@ test("deletes the MySQLUser immediately and drops its account when the cluster i
   await leaveBehind();
   await remove();
   expect(w.find("MySQLUser retail/late")).toBeUndefined();
-  expect(withdrawnIn(secret())).toEqual([{ owner: "retail/late", name: "late" }]);
-  await comeBack();
+  expect(readPendingAccountDrops(secret())).toEqual([{ owner: "retail/late", name: "late" }]);
+  await recreateCluster();
   expect(w.agents.wantedAccounts?.users).toMatchObject([
     { owner: "retail/late", name: "late", present: false, adopt: false },
   ]);
@@ -62,17 +62,17 @@ test("deletes the MySQLUser immediately and drops its account when the cluster i
 test("cancels a pending drop when the MySQLUser is recreated", async () => {
   await leaveBehind();
   await remove();
-  w.user("late");
-  await comeBack();
+  w.applyUser("late");
+  await recreateCluster();
   expect(w.agents.wantedAccounts?.users).toMatchObject([{ owner: "retail/late", present: true }]);
-  expect(withdrawnIn(secret())).toEqual([]);
+  expect(readPendingAccountDrops(secret())).toEqual([]);
   expect(events()).toEqual([]);
 });
 
 test("records no pending drop with deletionPolicy: retain", async () => {
   await leaveBehind({ deletionPolicy: "retain" });
   await remove();
-  expect(withdrawnIn(secret())).toEqual([]);
+  expect(readPendingAccountDrops(secret())).toEqual([]);
 });
 
 test("keeps the MySQLUser and reports the error if the drop cannot be recorded", async () => {
@@ -83,17 +83,17 @@ test("keeps the MySQLUser and reports the error if the drop cannot be recorded",
     return patch.call(w.kube, ref, change) as never;
   };
   await remove();
-  expect(w.said("MySQLUser retail/late")).toMatch(/^Deleting: .*denied by a rule/);
+  expect(w.describeStatus("MySQLUser retail/late")).toMatch(/^Deleting: .*denied by a rule/);
   w.kube.patch = patch;
-  await w.look();
-  expect([w.find("MySQLUser retail/late"), withdrawnIn(secret()).length]).toEqual([undefined, 1]);
+  await w.reconcile();
+  expect([w.find("MySQLUser retail/late"), readPendingAccountDrops(secret()).length]).toEqual([undefined, 1]);
 });
 
 test("does not write to a user-managed system Secret, and warns that the account remains", async () => {
   w.kube.put({ ...secret(), metadata: { name: "shop-system", namespace: "retail" } });
   await leaveBehind();
   await remove();
-  expect(withdrawnIn(secret())).toEqual([]);
+  expect(readPendingAccountDrops(secret())).toEqual([]);
   expect(events()).toEqual([
     expect.stringMatching(
       /^Account late remains on the retained volumes of cluster shop\. .* is not managed by Porpoise/,

@@ -4,29 +4,29 @@
  * those volumes. A missing MySQLUser alone never causes a drop.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { WantedUser } from "../../api/wire/users";
+import type { DesiredUser } from "../../api/wire/users";
 import { LABEL } from "../../api/kinds/labels";
-import { accountName } from "../../api/kinds/mysqluser";
-import { names } from "../../api/kinds/names";
-import { clusterNamespaceOf } from "../../api/kinds/object";
-import { valueOf } from "../cluster/secrets";
-import { refOf, type Ref, type Secret } from "../../kube/objects";
-import type { Kube } from "../../kube/port";
-import { MOST, stays } from "./judge";
-import { isUser, ownerOf, type Declared, type User } from "./kind";
+import { getAccountName } from "../../api/kinds/mysqluser";
+import { resourceNames } from "../../api/kinds/names";
+import { getClusterNamespace } from "../../api/kinds/object";
+import { decodeSecretValue } from "../cluster/secrets";
+import { toObjectRef, type KubeObjectRef, type Secret } from "../../kube/objects";
+import type { KubeClient } from "../../kube/port";
+import { MAX_ACCOUNT_RESOURCES, isRetainedOnDeletion } from "./judge";
+import { isUserResource, formatAccountOwner, type AccountResource, type UserResource } from "./kind";
 
-export interface Withdrawn {
+export interface PendingAccountDrop {
   readonly owner: string;
   /** The account name in MySQL. */
   readonly name: string;
 }
 
-type Notes = Pick<Kube, "get" | "patch">;
+type SecretPatcher = Pick<KubeClient, "get" | "patch">;
 
-const KEY = "withdrawn-accounts";
+const PENDING_DROPS_KEY = "withdrawn-accounts";
 
-export function withdrawnIn(secret: Secret | undefined): readonly Withdrawn[] {
-  const text = valueOf(secret, KEY);
+export function readPendingAccountDrops(secret: Secret | undefined): readonly PendingAccountDrop[] {
+  const text = decodeSecretValue(secret, PENDING_DROPS_KEY);
   return text.split("\n").flatMap((line) => {
     const [owner = "", name = ""] = line.split(" ");
     return owner === "" || name === "" ? [] : [{ owner, name }];
@@ -34,14 +34,14 @@ export function withdrawnIn(secret: Secret | undefined): readonly Withdrawn[] {
 }
 
 /** Retained volumes can hold the account only if a primary once reported its hosts. */
-export const isLeftBehind = (object: Declared): object is User =>
-  isUser(object) && !stays(object) && (object.status?.hosts ?? []).length > 0;
+export const needsDeferredAccountDrop = (object: AccountResource): object is UserResource =>
+  isUserResource(object) && !isRetainedOnDeletion(object) && (object.status?.hosts ?? []).length > 0;
 
-const systemSecret = (namespace: string, cluster: string): Ref => ({
+const systemSecretRef = (namespace: string, cluster: string): KubeObjectRef => ({
   apiVersion: "v1",
   kind: "Secret",
   namespace,
-  name: names.systemSecret(cluster),
+  name: resourceNames.systemSecret(cluster),
 });
 
 /**
@@ -49,17 +49,22 @@ const systemSecret = (namespace: string, cluster: string): Ref => ({
  * user-managed.
  * @throws KubeError
  */
-export async function noteWithdrawn(kube: Notes, users: readonly User[]): Promise<readonly User[]> {
+export async function recordPendingAccountDrops(
+  kube: SecretPatcher,
+  users: readonly UserResource[],
+): Promise<readonly UserResource[]> {
   const [first] = users;
   if (!first) return [];
   const { cluster } = first.spec;
-  const secret = await kube.get<Secret>(systemSecret(clusterNamespaceOf(first), cluster));
+  const secret = await kube.get<Secret>(systemSecretRef(getClusterNamespace(first), cluster));
   // Without the Secret, no volumes were retained.
   if (!secret) return [];
   if (secret.metadata.labels?.[LABEL.cluster] !== cluster) return users;
-  const noted = users.map((user) => ({ owner: ownerOf(user), name: accountName(user) }));
-  const before = withdrawnIn(secret).filter((one) => !noted.some((other) => isSame(one, other)));
-  await write(kube, secret, [...before, ...noted].slice(-MOST));
+  const entries = users.map((user) => ({ owner: formatAccountOwner(user), name: getAccountName(user) }));
+  const before = readPendingAccountDrops(secret).filter(
+    (one) => !entries.some((other) => isSame(one, other)),
+  );
+  await writePendingDrops(kube, secret, [...before, ...entries].slice(-MAX_ACCOUNT_RESOURCES));
   return [];
 }
 
@@ -67,44 +72,52 @@ export async function noteWithdrawn(kube: Notes, users: readonly User[]): Promis
  * Returns the entries that were removed.
  * @throws KubeError
  */
-export async function forgetWithdrawn(
-  kube: Notes,
+export async function clearPendingAccountDrops(
+  kube: SecretPatcher,
   [namespace, cluster]: readonly [string, string],
-  gone: readonly Withdrawn[],
-): Promise<readonly Withdrawn[]> {
-  const secret = gone.length === 0 ? undefined : await kube.get<Secret>(systemSecret(namespace, cluster));
+  gone: readonly PendingAccountDrop[],
+): Promise<readonly PendingAccountDrop[]> {
+  const secret = gone.length === 0 ? undefined : await kube.get<Secret>(systemSecretRef(namespace, cluster));
   if (!secret) return [];
-  const noted = withdrawnIn(secret);
-  const isGone = (one: Withdrawn): boolean => gone.some((other) => isSame(one, other));
-  const forgotten = noted.filter(isGone);
+  const entries = readPendingAccountDrops(secret);
+  const isGone = (one: PendingAccountDrop): boolean => gone.some((other) => isSame(one, other));
+  const forgotten = entries.filter(isGone);
   if (forgotten.length > 0)
-    await write(
+    await writePendingDrops(
       kube,
       secret,
-      noted.filter((one) => !isGone(one)),
+      entries.filter((one) => !isGone(one)),
     );
   return forgotten;
 }
 
-const isSame = (a: Withdrawn, b: Withdrawn): boolean => a.owner === b.owner && a.name === b.name;
+const isSame = (a: PendingAccountDrop, b: PendingAccountDrop): boolean =>
+  a.owner === b.owner && a.name === b.name;
 
-async function write(kube: Notes, secret: Secret, noted: readonly Withdrawn[]): Promise<void> {
-  const text = noted.map(({ owner, name }) => `${owner} ${name}\n`).join("");
+async function writePendingDrops(
+  kube: SecretPatcher,
+  secret: Secret,
+  entries: readonly PendingAccountDrop[],
+): Promise<void> {
+  const text = entries.map(({ owner, name }) => `${owner} ${name}\n`).join("");
   const { resourceVersion } = secret.metadata;
   const value = text === "" ? null : Buffer.from(text).toString("base64");
-  await kube.patch(refOf(secret), { metadata: { resourceVersion }, data: { [KEY]: value } });
+  await kube.patch(toObjectRef(secret), {
+    metadata: { resourceVersion },
+    data: { [PENDING_DROPS_KEY]: value },
+  });
 }
 
 /** Skips accounts whose MySQLUser has been recreated. */
-export function withdrawnUsers(
-  withdrawn: readonly Withdrawn[],
-  objects: readonly Declared[],
-): readonly WantedUser[] {
-  const owners = new Set(objects.filter(isUser).map(ownerOf));
-  return withdrawn.filter(({ owner }) => !owners.has(owner)).map(toDrop);
+export function buildAccountDropRequests(
+  pendingDrops: readonly PendingAccountDrop[],
+  objects: readonly AccountResource[],
+): readonly DesiredUser[] {
+  const owners = new Set(objects.filter(isUserResource).map(formatAccountOwner));
+  return pendingDrops.filter(({ owner }) => !owners.has(owner)).map(buildDropRequest);
 }
 
-const toDrop = ({ owner, name }: Withdrawn): WantedUser => ({
+const buildDropRequest = ({ owner, name }: PendingAccountDrop): DesiredUser => ({
   owner,
   name,
   present: false,
@@ -119,16 +132,18 @@ const toDrop = ({ owner, name }: Withdrawn): WantedUser => ({
 });
 
 /** Finds the accounts that have been `dropped`, or `taken` over by a recreated MySQLUser. */
-export function settledAmong(
-  withdrawn: readonly Withdrawn[],
-  objects: readonly Declared[],
+export function findResolvedAccountDrops(
+  pendingDrops: readonly PendingAccountDrop[],
+  objects: readonly AccountResource[],
   { users }: AccountsReport,
-): { readonly dropped: readonly Withdrawn[]; readonly taken: readonly Withdrawn[] } {
-  const names = new Map(objects.filter(isUser).map((user) => [ownerOf(user), accountName(user)]));
+): { readonly dropped: readonly PendingAccountDrop[]; readonly taken: readonly PendingAccountDrop[] } {
+  const names = new Map(
+    objects.filter(isUserResource).map((user) => [formatAccountOwner(user), getAccountName(user)]),
+  );
   const states = new Map(users.map(({ owner, state }) => [owner, state]));
   return {
-    dropped: withdrawn.filter(({ owner }) => states.get(owner) === "absent" && !names.has(owner)),
-    taken: withdrawn.filter(
+    dropped: pendingDrops.filter(({ owner }) => states.get(owner) === "absent" && !names.has(owner)),
+    taken: pendingDrops.filter(
       ({ owner, name }) => states.get(owner) === "applied" && names.get(owner) === name,
     ),
   };

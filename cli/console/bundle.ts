@@ -2,13 +2,13 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
-import type { PageFiles } from "./model/wire";
+import type { ConsolePageFiles } from "./model/wire";
 
-const FOLDER = join(__dirname, "page");
+const PAGE_DIRECTORY = join(__dirname, "page");
 
-export async function bundledPage(): Promise<PageFiles> {
+export async function bundleConsolePage(): Promise<ConsolePageFiles> {
   const { outputFiles } = await build({
-    entryPoints: [join(FOLDER, "main.tsx"), join(FOLDER, "style.css")],
+    entryPoints: [join(PAGE_DIRECTORY, "main.tsx"), join(PAGE_DIRECTORY, "style.css")],
     outdir: "page",
     write: false,
     bundle: true,
@@ -22,13 +22,13 @@ export async function bundledPage(): Promise<PageFiles> {
   });
   const texts = new Map(outputFiles.map(({ path, text }) => [path.replace(/.*\./, ""), text]));
   return {
-    "index.html": { type: "text/html", text: await readFile(join(FOLDER, "index.html"), "utf8") },
+    "index.html": { type: "text/html", text: await readFile(join(PAGE_DIRECTORY, "index.html"), "utf8") },
     "main.js": { type: "text/javascript", text: texts.get("js") ?? "" },
     "style.css": { type: "text/css", text: texts.get("css") ?? "" },
   };
 }
 
 /** Returns the esbuild `define` option that embeds the page in the executable. */
-export const pageDefinition = async (): Promise<Readonly<Record<string, string>>> => ({
-  PORPOISE_CONSOLE_PAGE: JSON.stringify(JSON.stringify(await bundledPage())),
+export const buildConsolePageDefine = async (): Promise<Readonly<Record<string, string>>> => ({
+  PORPOISE_CONSOLE_PAGE: JSON.stringify(JSON.stringify(await bundleConsolePage())),
 });

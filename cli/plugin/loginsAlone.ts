@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 
 /** Stubs for the modules that the library's config.js imports only for methods that the CLI never calls. */
-const UNUSED = [
+const STUBS = [
   {
     filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/,
     contents: "export const createConfiguration = undefined, ServerConfiguration = undefined;",
@@ -15,13 +15,13 @@ const UNUSED = [
   { filter: /node_modules[/\\]node-fetch[/\\].*\.m?js$/, contents: "export const { Headers } = globalThis;" },
 ] as const;
 
-export const loginsAlone: Plugin = {
+export const trimKubeClientPlugin: Plugin = {
   name: "trim-kube-client",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^@kubernetes\/client-node$/ }, ({ path, resolveDir }) => {
       const library = createRequire(join(resolveDir, "any.js")).resolve(path);
       return { path: join(dirname(library), "config.js") };
     });
-    for (const { filter, contents } of UNUSED) onLoad({ filter }, () => ({ contents, loader: "js" }));
+    for (const { filter, contents } of STUBS) onLoad({ filter }, () => ({ contents, loader: "js" }));
   },
 };

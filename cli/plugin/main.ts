@@ -3,18 +3,20 @@
  * shell completion.
  */
 import { basename } from "node:path";
-import { ASK, FOR_KUBECTL } from "./completion/scripts";
-import { PLUGIN } from "./frame/program";
-import { run } from "./frame/run";
-import { worldOf } from "./frame/world";
-import { VERBS } from "./verbs";
+import { COMPLETE_COMMAND_NAME, KUBECTL_COMPLETION_EXECUTABLE } from "./completion/scripts";
+import { KUBECTL_PLUGIN_PROGRAM } from "./frame/program";
+import { runCommandLine } from "./frame/run";
+import { createCliHost } from "./frame/world";
+import { PLUGIN_COMMANDS } from "./verbs";
 
 // Users cannot act on deprecation warnings from third-party libraries.
 process.noDeprecation = true;
 
-const [, program = "", ...words] = process.argv;
-const line = basename(program).startsWith(FOR_KUBECTL) ? [ASK, "--", ...words] : words;
+const [, program = "", ...args] = process.argv;
+const line = basename(program).startsWith(KUBECTL_COMPLETION_EXECUTABLE)
+  ? [COMPLETE_COMMAND_NAME, "--", ...args]
+  : args;
 
-void run(line, worldOf(PLUGIN, VERBS)).then((code) => {
+void runCommandLine(line, createCliHost(KUBECTL_PLUGIN_PROGRAM, PLUGIN_COMMANDS)).then((code) => {
   process.exitCode = code;
 });

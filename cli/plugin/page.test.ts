@@ -2,12 +2,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { VERBS } from "./verbs";
+import { PLUGIN_COMMANDS } from "./verbs";
 
 const page = readFileSync(join(__dirname, "..", "..", "docs", "kubectl.md"), "utf8");
 
 test("docs/kubectl.md mentions every command", () => {
-  const named = VERBS.filter(({ hidden, name }) => !hidden && !page.includes(`\`${name}\``));
+  const named = PLUGIN_COMMANDS.filter(({ hidden, name }) => !hidden && !page.includes(`\`${name}\``));
   expect(named.map(({ name }) => name)).toEqual([]);
 });
 

@@ -1,56 +1,71 @@
 /** The plugin's commands, in the order in which the help lists them. */
-import type { Verb } from "./frame/verb";
-import { backup } from "./verbs/backup";
-import { cancel } from "./verbs/cancel";
-import { complete, completion } from "./verbs/completion";
-import { console } from "./verbs/console";
-import { create } from "./verbs/create";
-import { explain } from "./verbs/explain";
-import { failover } from "./verbs/failover";
-import { fence, unfence } from "./verbs/fence";
-import { help } from "./verbs/help";
-import { logs } from "./verbs/logs";
-import { link } from "./verbs/link";
-import { promote } from "./verbs/promote";
-import { rebuild } from "./verbs/rebuild";
-import { reconfigure } from "./verbs/reconfigure";
-import { recover } from "./verbs/recover";
-import { report } from "./verbs/report";
-import { restart } from "./verbs/restart";
-import { restore } from "./verbs/restore";
-import { sql } from "./verbs/sql";
-import { start } from "./verbs/start";
-import { status } from "./verbs/status";
-import { stop } from "./verbs/stop";
-import { switchover } from "./verbs/switchover";
-import { toolbox } from "./verbs/toolbox";
-import { top } from "./verbs/top";
-import { upgrade } from "./verbs/upgrade";
-import { users } from "./verbs/users";
-import { verify } from "./verbs/verify";
-import { version } from "./verbs/version";
+import type { CliCommand } from "./frame/verb";
+import { backupCommand } from "./verbs/backup";
+import { cancelCommand } from "./verbs/cancel";
+import { completionCandidatesCommand, completionCommand } from "./verbs/completion";
+import { consoleCommand } from "./verbs/console";
+import { createClusterCommand } from "./verbs/create";
+import { explainCommand } from "./verbs/explain";
+import { failoverCommand } from "./verbs/failover";
+import { fenceCommand, unfenceCommand } from "./verbs/fence";
+import { helpCommand } from "./verbs/help";
+import { logsCommand } from "./verbs/logs";
+import { linkCommand } from "./verbs/link";
+import { promoteCommand } from "./verbs/promote";
+import { rebuildCommand } from "./verbs/rebuild";
+import { reconfigureCommand } from "./verbs/reconfigure";
+import { recoverCommand } from "./verbs/recover";
+import { reportCommand } from "./verbs/report";
+import { restartCommand } from "./verbs/restart";
+import { restoreCommand } from "./verbs/restore";
+import { sqlCommand } from "./verbs/sql";
+import { startClusterCommand } from "./verbs/start";
+import { statusCommand } from "./verbs/status";
+import { stopClusterCommand } from "./verbs/stop";
+import { switchoverCommand } from "./verbs/switchover";
+import { toolboxCommand } from "./verbs/toolbox";
+import { topCommand } from "./verbs/top";
+import { upgradeMysqlCommand } from "./verbs/upgrade";
+import { usersCommand } from "./verbs/users";
+import { verifyCommand } from "./verbs/verify";
+import { versionCommand } from "./verbs/version";
 
-const LOOKING: readonly Verb[] = [status, sql, top, logs, report, explain, console];
-const ACTING: readonly Verb[] = [
+const INSPECTION_COMMANDS: readonly CliCommand[] = [
+  statusCommand,
+  sqlCommand,
+  topCommand,
+  logsCommand,
+  reportCommand,
+  explainCommand,
+  consoleCommand,
+];
+const MANAGEMENT_COMMANDS: readonly CliCommand[] = [
   ...[
-    create,
-    switchover,
-    restart,
-    reconfigure,
-    upgrade,
-    stop,
-    start,
-    rebuild,
-    fence,
-    unfence,
-    verify,
-    failover,
-    recover,
-    promote,
-    link,
-    cancel,
+    createClusterCommand,
+    switchoverCommand,
+    restartCommand,
+    reconfigureCommand,
+    upgradeMysqlCommand,
+    stopClusterCommand,
+    startClusterCommand,
+    rebuildCommand,
+    fenceCommand,
+    unfenceCommand,
+    verifyCommand,
+    failoverCommand,
+    recoverCommand,
+    promoteCommand,
+    linkCommand,
+    cancelCommand,
   ],
-  ...[backup, restore, users, toolbox],
+  ...[backupCommand, restoreCommand, usersCommand, toolboxCommand],
 ];
 
-export const VERBS: readonly Verb[] = [...LOOKING, ...ACTING, version, completion, help, complete];
+export const PLUGIN_COMMANDS: readonly CliCommand[] = [
+  ...INSPECTION_COMMANDS,
+  ...MANAGEMENT_COMMANDS,
+  versionCommand,
+  completionCommand,
+  helpCommand,
+  completionCandidatesCommand,
+];

@@ -5,19 +5,19 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
-import { piecesOf } from "../../api/wire/packages";
+import { listBundleChunks } from "../../api/wire/packages";
 import { version } from "../../package.json";
-import type { Manifest } from "../../scripts/install/manifest";
-import { manifestsOf, type Parts } from "../../scripts/manifests";
-import type { Product } from "./product";
+import type { KubernetesManifest } from "../../scripts/install/manifest";
+import { buildManifestsFromOutputs, type InstallBuildOutputs } from "../../scripts/manifests";
+import type { InstallableRelease } from "./product";
 
-export const PARTS_FILE = "parts.json";
+export const MANIFEST_PARTS_FILE = "parts.json";
 
-const isKind = ({ kind, metadata }: Manifest): boolean =>
+const isPorpoiseCrd = ({ kind, metadata }: KubernetesManifest): boolean =>
   kind === "CustomResourceDefinition" && metadata.name.endsWith(".porpoise.dev");
 
 /** Removes the content that the packaged manifest already has. */
-export const slimmed = (parts: Parts): Parts => ({
+export const stripLargeManifestParts = (parts: InstallBuildOutputs): InstallBuildOutputs => ({
   ...parts,
   // Pepr's Secret is a second copy of the module.
   generated: parts.generated.filter(({ kind }) => kind !== "Secret"),
@@ -26,7 +26,10 @@ export const slimmed = (parts: Parts): Parts => ({
 });
 
 /** Puts that content back, from the packaged manifest. */
-export function completed(parts: Parts, manifests: readonly Manifest[]): Parts {
+export function restoreLargeManifestParts(
+  parts: InstallBuildOutputs,
+  manifests: readonly KubernetesManifest[],
+): InstallBuildOutputs {
   const pieces = new Map(
     manifests
       .filter(({ kind }) => kind === "ConfigMap")
@@ -34,19 +37,19 @@ export function completed(parts: Parts, manifests: readonly Manifest[]): Parts {
   );
   const packages = parts.packages?.map((one) => ({
     ...one,
-    contents: piecesOf(one).map(({ configMap, file }) => pieces.get(configMap)?.[file] ?? ""),
+    contents: listBundleChunks(one).map(({ configMap, file }) => pieces.get(configMap)?.[file] ?? ""),
   }));
-  return { ...parts, crds: manifests.filter(isKind), packages };
+  return { ...parts, crds: manifests.filter(isPorpoiseCrd), packages };
 }
 
 /** @param folder the directory of the executable */
-export function packagedProduct(folder: string): Product {
+export function loadPackagedRelease(folder: string): InstallableRelease {
   const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), "utf8");
-  let parts: Parts | undefined;
-  const all = (): Parts =>
-    (parts ??= completed(
-      JSON.parse(read(PARTS_FILE)) as Parts,
-      loadAll(read("..", "porpoise.yaml")) as Manifest[],
+  let parts: InstallBuildOutputs | undefined;
+  const all = (): InstallBuildOutputs =>
+    (parts ??= restoreLargeManifestParts(
+      JSON.parse(read(MANIFEST_PARTS_FILE)) as InstallBuildOutputs,
+      loadAll(read("..", "porpoise.yaml")) as KubernetesManifest[],
     ));
-  return { version, manifestsFor: (options) => manifestsOf(all(), options) };
+  return { version, buildManifests: (options) => buildManifestsFromOutputs(all(), options) };
 }

@@ -1,8 +1,8 @@
 /** The release to install. A checkout builds it, and the npm package includes it. */
-import type { InstallOptions, Manifest } from "../../scripts/install/manifest";
+import type { InstallOptions, KubernetesManifest } from "../../scripts/install/manifest";
 
-export interface Product {
+export interface InstallableRelease {
   readonly version: string;
   /** Everything to install, in the order in which it is applied. */
-  readonly manifestsFor: (options: InstallOptions) => readonly Manifest[];
+  readonly buildManifests: (options: InstallOptions) => readonly KubernetesManifest[];
 }

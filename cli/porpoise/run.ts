@@ -1,12 +1,12 @@
-import { run } from "../plugin/frame/run";
-import { worldOf } from "../plugin/frame/world";
-import type { Product } from "./product";
-import { PORPOISE, verbsOf } from "./verbs";
+import { runCommandLine } from "../plugin/frame/run";
+import { createCliHost } from "../plugin/frame/world";
+import type { InstallableRelease } from "./product";
+import { INSTALLER_PROGRAM, buildInstallerCommands } from "./verbs";
 
 /** Runs one `porpoise` command line and returns its exit code. */
-export function runPorpoise(line: readonly string[], product: Product): Promise<number> {
-  const world = worldOf(PORPOISE, verbsOf(product));
-  return run(line, {
+export function runInstallerCli(line: readonly string[], product: InstallableRelease): Promise<number> {
+  const world = createCliHost(INSTALLER_PROGRAM, buildInstallerCommands(product));
+  return runCommandLine(line, {
     ...world,
     // Hide change plans, which admission returns even for the dry run that tests the webhooks.
     connect: (common, warned) =>

@@ -1,86 +1,94 @@
 /** Installation settings. Each can be given as a flag or as an environment variable. */
-import { PART_IMAGES } from "../../api/mysql/images";
-import { misused } from "../plugin/frame/failure";
-import type { Switch, ValuesOf } from "../plugin/frame/switches";
+import { COMPONENT_IMAGES } from "../../api/mysql/images";
+import { createUsageError } from "../plugin/frame/failure";
+import type { FlagDefinition, FlagValues } from "../plugin/frame/switches";
 import type { InstallOptions } from "../../scripts/install/manifest";
-import { readOptions } from "../../scripts/install/options";
+import { parseInstallOptions } from "../../scripts/install/options";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const text = (value: string, help: string, defaultText?: string) =>
-  ({ type: "string", value, help, defaultText }) as const satisfies Switch;
+const defineStringFlag = (value: string, help: string, defaultText?: string) =>
+  ({ type: "string", value, help, defaultText }) as const satisfies FlagDefinition;
 
 /** Each flag overrides the variable that `flagToEnvVariable` returns. */
-export const SETTINGS = {
-  image: text("IMAGE", "Porpoise image in your own registry. Without one, Porpoise runs on --node-image."),
-  "node-image": text(
+export const INSTALL_FLAGS = {
+  image: defineStringFlag(
+    "IMAGE",
+    "Porpoise image in your own registry. Without one, Porpoise runs on --node-image.",
+  ),
+  "node-image": defineStringFlag(
     "IMAGE",
     "Node.js image that runs Porpoise if --image is not set.",
-    PART_IMAGES.node.standard,
+    COMPONENT_IMAGES.node.standard,
   ),
-  "mysql-image": text(
+  "mysql-image": defineStringFlag(
     "IMAGE",
     "Repository of the MySQL images. The release series is used as the tag.",
-    PART_IMAGES.engine.standard,
+    COMPONENT_IMAGES.engine.standard,
   ),
-  "exporter-image": text(
+  "exporter-image": defineStringFlag(
     "IMAGE",
     "mysqld_exporter image, for clusters with spec.monitoring.",
-    PART_IMAGES.exporter.standard,
+    COMPONENT_IMAGES.exporter.standard,
   ),
-  "haproxy-image": text(
+  "haproxy-image": defineStringFlag(
     "IMAGE",
     "HAProxy image, for clusters with spec.proxy.",
-    PART_IMAGES.haproxy.standard,
+    COMPONENT_IMAGES.haproxy.standard,
   ),
-  "router-image": text(
+  "router-image": defineStringFlag(
     "IMAGE",
     "MySQL Router image, for clusters whose spec.proxy.type is router.",
-    PART_IMAGES.router.standard,
+    COMPONENT_IMAGES.router.standard,
   ),
-  "proxysql-image": text(
+  "proxysql-image": defineStringFlag(
     "IMAGE",
     "ProxySQL image, for clusters whose spec.proxy.type is proxysql.",
-    PART_IMAGES.proxysql.standard,
+    COMPONENT_IMAGES.proxysql.standard,
   ),
-  namespaces: text("NAMES", "Comma-separated namespaces to watch. Defaults to all namespaces."),
-  "cluster-domain": text("DOMAIN", "DNS domain of the Kubernetes cluster.", "cluster.local"),
-  "api-server-ports": text(
+  namespaces: defineStringFlag("NAMES", "Comma-separated namespaces to watch. Defaults to all namespaces."),
+  "cluster-domain": defineStringFlag("DOMAIN", "DNS domain of the Kubernetes cluster.", "cluster.local"),
+  "api-server-ports": defineStringFlag(
     "PORTS",
     "API server ports to allow in the network policies.",
     "443,6443 and any detected ports",
   ),
-  "api-server-addresses": text(
+  "api-server-addresses": defineStringFlag(
     "NETWORKS",
     "CIDR ranges from which the API server calls the webhooks, for example 10.0.0.0/28.",
   ),
-  "webhook-port": text("PORT", "Port of the admission webhooks.", "the installed port, otherwise 3000"),
+  "webhook-port": defineStringFlag(
+    "PORT",
+    "Port of the admission webhooks.",
+    "the installed port, otherwise 3000",
+  ),
   openshift: { type: "boolean", help: "Add the permissions that OpenShift requires." },
-} as const satisfies Readonly<Record<string, Switch>>;
+} as const satisfies Readonly<Record<string, FlagDefinition>>;
 
-export type Settings = ValuesOf<typeof SETTINGS>;
+export type InstallFlagValues = FlagValues<typeof INSTALL_FLAGS>;
 
 /** "mysql-image" → PORPOISE_MYSQL_IMAGE */
-export const variableOf = (name: string): string => `PORPOISE_${name.toUpperCase().replaceAll("-", "_")}`;
+export const flagToEnvVariable = (name: string): string =>
+  `PORPOISE_${name.toUpperCase().replaceAll("-", "_")}`;
 
-export function environmentOf(settings: Settings, environment: Environment): Environment {
-  const said = Object.entries(settings).filter(([, value]) => value !== undefined && value !== false);
+export function overrideEnvWithFlags(settings: InstallFlagValues, environment: Environment): Environment {
+  const specified = Object.entries(settings).filter(([, value]) => value !== undefined && value !== false);
   return {
     ...environment,
-    ...Object.fromEntries(said.map(([name, value]) => [variableOf(name), `${value}`])),
+    ...Object.fromEntries(specified.map(([name, value]) => [flagToEnvVariable(name), `${value}`])),
   };
 }
 
 /** @throws CliError that names both the flag and the variable */
-export function optionsOf(environment: Environment): InstallOptions {
+export function parseInstallSettings(environment: Environment): InstallOptions {
   try {
-    return readOptions(environment);
+    return parseInstallOptions(environment);
   } catch (error) {
-    throw misused(
-      (error as Error).message.replace(/^PORPOISE_[A-Z_]+/, (name) => `${switchOf(name)} (${name})`),
+    throw createUsageError(
+      (error as Error).message.replace(/^PORPOISE_[A-Z_]+/, (name) => `${envVariableToFlag(name)} (${name})`),
     );
   }
 }
 
-const switchOf = (variable: string): string =>
-  `--${Object.keys(SETTINGS).find((name) => variableOf(name) === variable) ?? ""}`;
+const envVariableToFlag = (variable: string): string =>
+  `--${Object.keys(INSTALL_FLAGS).find((name) => flagToEnvVariable(name) === variable) ?? ""}`;

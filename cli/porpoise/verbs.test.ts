@@ -1,18 +1,22 @@
 import { expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
-import { PART_IMAGES } from "../../api/mysql/images";
+import { COMPONENT_IMAGES } from "../../api/mysql/images";
 import type { KubeObject } from "../../kube/objects";
-import { readOptions } from "../../scripts/install/options";
-import { isWebhook, type InstallOptions, type Manifest } from "../../scripts/install/manifest";
-import { installManifests } from "../../scripts/manifests";
-import { PlayedApi, Person } from "../../testkit/plugin/person";
-import { generatedSample } from "../../test/samples/peprBuild";
-import { SETTINGS, variableOf } from "./settings";
-import { PORPOISE, verbsOf } from "./verbs";
+import { parseInstallOptions } from "../../scripts/install/options";
+import {
+  isWebhookConfiguration,
+  type InstallOptions,
+  type KubernetesManifest,
+} from "../../scripts/install/manifest";
+import { buildInstallManifests } from "../../scripts/manifests";
+import { FakeCliKubeApi, CliTestHarness } from "../../testkit/plugin/person";
+import { readSamplePeprBuild } from "../../test/samples/peprBuild";
+import { INSTALL_FLAGS, flagToEnvVariable } from "./settings";
+import { INSTALLER_PROGRAM, buildInstallerCommands } from "./verbs";
 
-const manifestsFor = (options: InstallOptions): Manifest[] =>
-  installManifests({
-    generated: generatedSample(),
+const manifestsFor = (options: InstallOptions): KubernetesManifest[] =>
+  buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: [],
     revision: "",
     options,
@@ -20,45 +24,45 @@ const manifestsFor = (options: InstallOptions): Manifest[] =>
   });
 
 /** A fake API server in which Deployments are available and webhooks have a CA bundle immediately. */
-class Kubernetes extends PlayedApi {
+class InstantRolloutApi extends FakeCliKubeApi {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     const status = { observedGeneration: 9, updatedReplicas: 2, availableReplicas: 2, replicas: 2 };
     if (object.kind === "Deployment") {
       const metadata = { ...object.metadata, generation: 1 };
       return super.apply({ ...object, metadata, status });
     }
-    if (!isWebhook(object)) return super.apply(object);
+    if (!isWebhookConfiguration(object)) return super.apply(object);
     const webhooks = [{ clientConfig: { caBundle: "CA" } }];
     return super.apply({ ...object, webhooks });
   }
 
-  override async tryOut<T extends KubeObject>(object: T): Promise<T> {
+  override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     const labels = { "porpoise.dev/cluster": object.metadata.name };
     return { ...object, metadata: { ...object.metadata, labels } };
   }
 }
 
-class Administrator extends Person {
-  override readonly api = new Kubernetes();
+class Administrator extends CliTestHarness {
+  override readonly api = new InstantRolloutApi();
   constructor(version = "0.2.0") {
-    super(PORPOISE, verbsOf({ version, manifestsFor }));
+    super(INSTALLER_PROGRAM, buildInstallerCommands({ version, buildManifests: manifestsFor }));
   }
 }
 
 test("install can be repeated, and uninstall removes everything except Pepr's CRD", async () => {
   const ann = new Administrator();
-  const first = await ann.types("install");
+  const first = await ann.runCommand("install");
   expect(first).toMatchObject({ code: 0, err: "" });
   expect(first.out).toMatch(/^context test: installing Porpoise .*\n/);
   expect(first.out.trimEnd().split("\n").at(-1)).toMatch(
     /^Porpoise is installed. Next, apply a MySQLCluster/,
   );
-  expect((await ann.types("install")).out).toContain("is already installed");
-  expect((await ann.types("doctor")).out).toBe(
+  expect((await ann.runCommand("install")).out).toContain("is already installed");
+  expect((await ann.runCommand("doctor")).out).toBe(
     "The admission webhooks are working: a test MySQLCluster passed a dry run\n",
   );
-  expect((await ann.types("uninstall", "--dry-run")).out).toContain("To remove: the operator");
-  expect((await ann.types("uninstall")).out).toContain("Porpoise was uninstalled");
+  expect((await ann.runCommand("uninstall", "--dry-run")).out).toContain("To remove: the operator");
+  expect((await ann.runCommand("uninstall")).out).toContain("Porpoise was uninstalled");
   const left = [...ann.api.objects.values()].filter(({ kind }) => kind !== "SelfSubjectAccessReview");
   expect(left.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
     "CustomResourceDefinition peprstores.pepr.dev",
@@ -67,24 +71,24 @@ test("install can be repeated, and uninstall removes everything except Pepr's CR
 
 test("uninstall at a terminal names the context, and removes nothing until it is confirmed", async () => {
   const ann = new Administrator();
-  await ann.types("install");
+  await ann.runCommand("install");
   ann.isAtTerminal = true;
   ann.answers = ["no", "uninstall"];
   const installed = ann.api.objects.size;
-  expect((await ann.types("uninstall", "--context=live")).code).toBe(1);
+  expect((await ann.runCommand("uninstall", "--context=live")).code).toBe(1);
   expect(ann.prompts).toEqual([expect.stringMatching(/context live\nType uninstall/)]);
   expect(ann.api.objects.size).toBe(installed);
-  expect((await ann.types("uninstall")).out).toContain("Porpoise was uninstalled");
+  expect((await ann.runCommand("uninstall")).out).toContain("Porpoise was uninstalled");
 });
 
 test("install --dry-run prints the manifests for the flags and environment without contacting the API server", async () => {
   const ann = new Administrator();
   ann.environment["PORPOISE_IMAGE"] = "r/porpoise:1";
-  const { out } = await ann.types("install", "--dry-run", "--namespaces=retail", "-o", "json");
-  const { items } = JSON.parse(out) as { items: Manifest[] };
+  const { out } = await ann.runCommand("install", "--dry-run", "--namespaces=retail", "-o", "json");
+  const { items } = JSON.parse(out) as { items: KubernetesManifest[] };
   const environment = { PORPOISE_IMAGE: "r/porpoise:1", PORPOISE_NAMESPACES: "retail" };
-  expect(items).toEqual(JSON.parse(JSON.stringify(manifestsFor(readOptions(environment)))));
-  expect((await ann.types("install", "--dry-run")).out).toContain("kind: Deployment");
+  expect(items).toEqual(JSON.parse(JSON.stringify(manifestsFor(parseInstallOptions(environment)))));
+  expect((await ann.runCommand("install", "--dry-run")).out).toContain("kind: Deployment");
   expect(ann.api.asked).toEqual([]);
 });
 
@@ -94,16 +98,16 @@ test.each([
   [["install", "-n", "retail"], "install does not accept -n or -A", 2],
   [["install", "--namespaces=nowhere"], "namespace nowhere does not exist", 1],
   [["instal"], "did you mean install?", 2],
-])("porpoise rejects %j", async (line, said, code) => {
-  const answer = await new Administrator().types(...line);
-  expect(answer.err).toContain(said);
+])("porpoise rejects %j", async (line, message, code) => {
+  const answer = await new Administrator().runCommand(...line);
+  expect(answer.err).toContain(message);
   expect(answer.code).toBe(code);
 });
 
 test("install reports missing permissions before it changes anything", async () => {
   const ann = new Administrator();
   ann.api.create = async (object) => ({ ...object, status: { allowed: false } });
-  const { err, code } = await ann.types("install");
+  const { err, code } = await ann.runCommand("install");
   expect(err).toContain(
     "does not have permission to create customresourcedefinitions, mutatingwebhookconfigurations, clusterrolebindings",
   );
@@ -111,7 +115,7 @@ test("install reports missing permissions before it changes anything", async () 
 });
 
 /** Simulates a cluster that is Ready immediately and whose client pods keep writing. */
-function play(ann: Administrator, memory = "4Gi"): void {
+function simulateQuickstart(ann: Administrator, memory = "4Gi"): void {
   const { api } = ann;
   const node = {
     status: {
@@ -133,7 +137,7 @@ function play(ann: Administrator, memory = "4Gi"): void {
   api.put({ apiVersion: "v1", kind: "Pod", metadata, ...pod });
   const rows: string[] = [];
   let term = 1;
-  const goesOn = (): void => {
+  const advance = (): void => {
     rows.push(...Array.from({ length: 20 }, (_, at) => `${ann.nowMs + at} 17 ${rows.length + at}`));
     api.logs.set("quickstart-writers/clients", rows);
     api.logs.set("quickstart-readers/clients", ["@shop-0", ...rows.map((row) => row.replace(/^\d+ /, ""))]);
@@ -143,13 +147,13 @@ function play(ann: Administrator, memory = "4Gi"): void {
     const readers = api.find<KubeObject>("Pod porpoise-quickstart/quickstart-readers");
     if (readers) api.put({ ...readers, status: { phase: "Succeeded" } } as KubeObject);
   };
-  ann.meanwhile = goesOn;
+  ann.meanwhile = advance;
 }
 
 test("quickstart installs Porpoise, creates a cluster, fails over twice and finds every row", async () => {
   const ann = new Administrator();
-  play(ann);
-  const { out, err, code } = await ann.types("quickstart");
+  simulateQuickstart(ann);
+  const { out, err, code } = await ann.runCommand("quickstart");
   expect(out).toContain(
     "context test: Kubernetes v1.33.1, 1 node, StorageClass fast. Using namespace pepr-system",
   );
@@ -169,9 +173,9 @@ test("quickstart installs Porpoise, creates a cluster, fails over twice and find
 
 test("quickstart changes nothing if a preflight check fails", async () => {
   const ann = new Administrator();
-  play(ann);
+  simulateQuickstart(ann);
   ann.api.objects.delete("StorageClass fast");
-  const { err, code } = await ann.types("quickstart");
+  const { err, code } = await ann.runCommand("quickstart");
   expect(err).toContain("no StorageClass");
   expect([code, ann.api.calls]).toEqual([1, []]);
 });
@@ -181,22 +185,22 @@ test.each([
   ["apps", false],
 ])("quickstart with the API group %s creates the OpenShift RoleBinding: %s", async (name, isCreated) => {
   const ann = new Administrator();
-  play(ann);
+  simulateQuickstart(ann);
   ann.api.pages.set("/apis", { groups: [{ name }] });
-  expect((await ann.types("quickstart")).code).toBe(0);
+  expect((await ann.runCommand("quickstart")).code).toBe(0);
   expect(ann.api.objects.has("RoleBinding porpoise-quickstart/pepr-porpoise-openshift")).toBe(isCreated);
 });
 
 test("quickstart refuses a node that is too small, unless --skip-capacity-check is given", async () => {
   const ann = new Administrator();
-  play(ann, "1Gi");
-  const { err, code } = await ann.types("quickstart");
+  simulateQuickstart(ann, "1Gi");
+  const { err, code } = await ann.runCommand("quickstart");
   expect(err).toContain("Node a has 2000m CPU and 1024Mi of memory free");
   expect([code, ann.api.calls]).toEqual([1, []]);
-  expect((await ann.types("quickstart", "--skip-capacity-check")).code).toBe(0);
+  expect((await ann.runCommand("quickstart", "--skip-capacity-check")).code).toBe(0);
 });
 
 test("every image of an installation has a flag", () => {
-  const variables = Object.keys(SETTINGS).map(variableOf);
-  for (const { variable } of Object.values(PART_IMAGES)) expect(variables).toContain(variable);
+  const variables = Object.keys(INSTALL_FLAGS).map(flagToEnvVariable);
+  for (const { variable } of Object.values(COMPONENT_IMAGES)) expect(variables).toContain(variable);
 });

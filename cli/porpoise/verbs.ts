@@ -1,45 +1,47 @@
 /** The commands of `porpoise`, in the order in which the help lists them. */
-import { misused } from "../plugin/frame/failure";
-import type { Program } from "../plugin/frame/program";
-import { COMMON } from "../plugin/frame/switches";
-import type { Verb } from "../plugin/frame/verb";
-import { help } from "../plugin/verbs/help";
-import type { Product } from "./product";
-import { doctor } from "./verbs/doctor";
-import { install, upgrade } from "./verbs/install";
-import { quickstart } from "./verbs/quickstart";
-import { uninstall } from "./verbs/uninstall";
-import { version } from "./verbs/version";
+import { createUsageError } from "../plugin/frame/failure";
+import type { CliProgram } from "../plugin/frame/program";
+import { GLOBAL_FLAGS } from "../plugin/frame/switches";
+import type { CliCommand } from "../plugin/frame/verb";
+import { helpCommand } from "../plugin/verbs/help";
+import type { InstallableRelease } from "./product";
+import { doctorCommand } from "./verbs/doctor";
+import { buildInstallCommand, buildOperatorUpgradeCommand } from "./verbs/install";
+import { buildQuickstartCommand } from "./verbs/quickstart";
+import { uninstallCommand } from "./verbs/uninstall";
+import { buildInstallerVersionCommand } from "./verbs/version";
 
 /** These flags do not apply, because a Kubernetes cluster has only one installation. */
-const NAMESPACES: readonly string[] = ["namespace", "all-namespaces"];
+const NAMESPACE_FLAGS: readonly string[] = ["namespace", "all-namespaces"];
 
-export const PORPOISE: Program = {
+export const INSTALLER_PROGRAM: CliProgram = {
   name: "porpoise",
   about: "Install and maintain Porpoise, a Kubernetes operator for highly available MySQL.",
   // This must match earlier releases, because server-side apply tracks field ownership by this name.
   fieldManager: "porpoise-deploy",
-  common: Object.fromEntries(Object.entries(COMMON).filter(([name]) => !NAMESPACES.includes(name))),
+  common: Object.fromEntries(
+    Object.entries(GLOBAL_FLAGS).filter(([name]) => !NAMESPACE_FLAGS.includes(name)),
+  ),
 };
 
-export const verbsOf = (product: Product): readonly Verb[] =>
+export const buildInstallerCommands = (product: InstallableRelease): readonly CliCommand[] =>
   [
-    quickstart(product),
-    install(product),
-    upgrade(product),
-    uninstall,
-    doctor,
-    version(product),
-    { ...help, examples: help.examples?.replace("kubectl ", "") },
-  ].map(withoutNamespace);
+    buildQuickstartCommand(product),
+    buildInstallCommand(product),
+    buildOperatorUpgradeCommand(product),
+    uninstallCommand,
+    doctorCommand,
+    buildInstallerVersionCommand(product),
+    { ...helpCommand, examples: helpCommand.examples?.replace("kubectl ", "") },
+  ].map(rejectNamespaceFlags);
 
-const withoutNamespace = (verb: Verb): Verb => ({
-  ...verb,
+const rejectNamespaceFlags = (command: CliCommand): CliCommand => ({
+  ...command,
   run: (call) => {
     if (call.common.namespace !== undefined || call.common["all-namespaces"])
-      throw misused(
-        `${verb.name} does not accept -n or -A, because Porpoise runs in its own namespace. To limit the namespaces that it watches, install it with --namespaces`,
+      throw createUsageError(
+        `${command.name} does not accept -n or -A, because Porpoise runs in its own namespace. To limit the namespaces that it watches, install it with --namespaces`,
       );
-    return verb.run(call);
+    return command.run(call);
   },
 });

@@ -3,64 +3,64 @@
  * because a restarted HAProxy has no servers.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { HaproxyGuide } from "../../api/wire/proxy";
-import type { Wanted } from "../known";
-import { commandsFor, serversIn, type Server } from "./servers";
-import { order } from "./socket";
+import type { HaproxySidecarConfig } from "../../api/wire/proxy";
+import type { DesiredBackends } from "../known";
+import { planHaproxyCommands, parseHaproxyServers, type HaproxyServer } from "./servers";
+import { sendHaproxyCommands } from "./socket";
 
-const LOOK_MS = 1_000;
+const RESYNC_INTERVAL_MS = 1_000;
 /** Applies while HAProxy is starting, and after it rejects a command. */
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
-export interface DoorPorts {
-  readonly config: Pick<HaproxyGuide, "run" | "mysqlPort" | "check">;
+export interface HaproxySyncDependencies {
+  readonly config: Pick<HaproxySidecarConfig, "run" | "mysqlPort" | "check">;
   readonly log: (message: string, about?: object) => void;
 }
 
-export class Door {
+export class HaproxyBackendSync {
   /** HAProxy's current servers, or undefined if they must be read again. */
-  private found: readonly Server[] | undefined;
-  private wanted: Wanted | undefined;
-  private working = false;
-  private answered = false;
+  private found: readonly HaproxyServer[] | undefined;
+  private wanted: DesiredBackends | undefined;
+  private isSyncing = false;
+  private isResponding = false;
 
-  constructor(private readonly ports: DoorPorts) {
-    setInterval(() => this.look(), LOOK_MS).unref();
-    this.look();
+  constructor(private readonly ports: HaproxySyncDependencies) {
+    setInterval(() => this.resync(), RESYNC_INTERVAL_MS).unref();
+    this.resync();
   }
 
   /** Discards the cached state, because HAProxy may have restarted. */
-  look(): void {
+  resync(): void {
     this.found = undefined;
-    this.work();
+    this.startSync();
   }
 
   /** Returns true if the last request to HAProxy succeeded. */
   isUp(): boolean {
-    return this.answered;
+    return this.isResponding;
   }
 
   /** Returns immediately and applies the change in the background. */
-  set(wanted: Wanted): void {
+  set(wanted: DesiredBackends): void {
     this.wanted = wanted;
-    this.work();
+    this.startSync();
   }
 
-  private work(): void {
-    if (this.working) return;
-    this.working = true;
-    void this.settle().finally(() => (this.working = false));
+  private startSync(): void {
+    if (this.isSyncing) return;
+    this.isSyncing = true;
+    void this.converge().finally(() => (this.isSyncing = false));
   }
 
-  private async settle(): Promise<void> {
+  private async converge(): Promise<void> {
     for (let isDone = false; !isDone;) {
       try {
         isDone = await this.step();
-        this.answered = true;
+        this.isResponding = true;
       } catch {
         this.found = undefined;
-        this.answered = false;
-        await sleep(AGAIN_MS);
+        this.isResponding = false;
+        await sleep(RETRY_DELAY_MS);
       }
     }
   }
@@ -68,16 +68,17 @@ export class Door {
   /** @returns true if HAProxy is in the desired state */
   private async step(): Promise<boolean> {
     const { config, log } = this.ports;
-    const found = this.found ?? serversIn(await order(config.run, ["show servers state"]));
+    const found =
+      this.found ?? parseHaproxyServers(await sendHaproxyCommands(config.run, ["show servers state"]));
     this.found = found;
     const { wanted } = this;
-    const commands = wanted === undefined ? [] : commandsFor({ found, wanted, config });
+    const commands = wanted === undefined ? [] : planHaproxyCommands({ found, wanted, config });
     if (commands.length === 0) return true;
-    const answer = await order(config.run, commands);
+    const answer = await sendHaproxyCommands(config.run, commands);
     this.found = undefined;
     log("updated HAProxy's servers", { commands, answer: answer.split("\n").filter((line) => line !== "") });
     // Without a delay, a rejected command would be retried in a tight loop.
-    if (/no such|can't|unable|must|require|invalid|unknown/i.test(answer)) await sleep(AGAIN_MS);
+    if (/no such|can't|unable|must|require|invalid|unknown/i.test(answer)) await sleep(RETRY_DELAY_MS);
     return false;
   }
 }

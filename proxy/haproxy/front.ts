@@ -1,20 +1,20 @@
 /**
  * Controls HAProxy through its admin socket, and serves cluster metadata to MySQL Router if it is configured.
  */
-import type { HaproxyGuide } from "../../api/wire/proxy";
-import type { Front, Log } from "../front";
-import { answerRouter } from "../router/server";
-import { Door } from "./door";
-import { letGo } from "./letGo";
-import { keepWaitingRoom } from "./waitingRoom";
+import type { HaproxySidecarConfig } from "../../api/wire/proxy";
+import type { ProxyDriver, ProxyLogger } from "../front";
+import { startRouterMetadataServer } from "../router/server";
+import { HaproxyBackendSync } from "./door";
+import { drainHaproxy } from "./letGo";
+import { startPlaceholderServer } from "./waitingRoom";
 
-export function haproxyFront(config: HaproxyGuide, log: Log): Front {
-  if (config.router) answerRouter(config.router);
-  const door = new Door({ config, log });
-  keepWaitingRoom(config.run, () => door.look());
+export function createHaproxyDriver(config: HaproxySidecarConfig, log: ProxyLogger): ProxyDriver {
+  if (config.router) startRouterMetadataServer(config.router);
+  const sync = new HaproxyBackendSync({ config, log });
+  startPlaceholderServer(config.run, () => sync.resync());
   return {
-    set: (wanted) => door.set(wanted),
-    isUp: () => door.isUp(),
-    letGo: () => letGo({ run: config.run, log }),
+    setBackends: (wanted) => sync.set(wanted),
+    isUp: () => sync.isUp(),
+    drain: () => drainHaproxy({ run: config.run, log }),
   };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { nextToGo, sessionsIn, type Session } from "./letGo";
+import { selectSessionsToClose, parseHaproxySessions, type HaproxySession } from "./letGo";
 
-const session = (id: string, calls = "1"): Session => ({ id, calls });
+const session = (id: string, calls = "1"): HaproxySession => ({ id, calls });
 
 test("parses only the client sessions from show sess", () => {
   const text = [
@@ -10,13 +10,13 @@ test("parses only the client sessions from show sess", () => {
     "0x55a3: proto=unix_stream src=unix:1 fe=entrance be=write srv=waiting ts=02 age=3s calls=2",
     "0x55a4: proto=unix_stream src=unix:1 fe=GLOBAL be=<NONE> srv=<none> ts=00 age=0s calls=1",
   ].join("\n");
-  expect(sessionsIn(text)).toEqual([session("0x55a1", "7"), session("0x55a2")]);
+  expect(parseHaproxySessions(text)).toEqual([session("0x55a1", "7"), session("0x55a2")]);
 });
 
 test("closes an equal share of sessions in each step, idle ones first", () => {
   const all = ["a", "b", "c", "d"].map((id) => session(id));
-  expect(nextToGo(all, [], 2)).toHaveLength(2);
-  expect(nextToGo(all, [], 1)).toHaveLength(4);
+  expect(selectSessionsToClose(all, [], 2)).toHaveLength(2);
+  expect(selectSessionsToClose(all, [], 1)).toHaveLength(4);
   const before = [session("a", "0"), session("b"), session("c", "0"), session("d")];
-  expect(nextToGo(all, before, 2).map(({ id }) => id)).toEqual(["b", "d"]);
+  expect(selectSessionsToClose(all, before, 2).map(({ id }) => id)).toEqual(["b", "d"]);
 });

@@ -1,18 +1,24 @@
 import { expect, test } from "vitest";
-import type { Place } from "../../api/wire/route";
-import { commandsFor, serversIn, type Server } from "./servers";
+import type { BackendAddress } from "../../api/wire/route";
+import { planHaproxyCommands, parseHaproxyServers, type HaproxyServer } from "./servers";
 
-const place = (instance: string, ip = `10.0.0.${instance.at(-1)}`): Place => ({ instance, ip });
+const buildAddress = (instance: string, ip = `10.0.0.${instance.at(-1)}`): BackendAddress => ({
+  instance,
+  ip,
+});
 const config = { mysqlPort: 3306, check: "check port 8080" };
-const told = (found: readonly Server[], write: readonly Place[], read: readonly Place[] = []) =>
-  commandsFor({ found, wanted: { write, read }, config });
-const server = (path: string, state: Server["state"], ip?: string): Server => {
+const planCommands = (
+  found: readonly HaproxyServer[],
+  write: readonly BackendAddress[],
+  read: readonly BackendAddress[] = [],
+) => planHaproxyCommands({ found, wanted: { write, read }, config });
+const server = (path: string, state: HaproxyServer["state"], ip?: string): HaproxyServer => {
   const [group, name = ""] = path.split("/");
-  return { group: group as Server["group"], name, state, ip: place(name, ip).ip };
+  return { group: group as HaproxyServer["group"], name, state, ip: buildAddress(name, ip).ip };
 };
 
 test("adds all servers to a freshly started HAProxy", () => {
-  expect(told([], [place("s-0")], [place("s-1", "fd00::1")])).toEqual([
+  expect(planCommands([], [buildAddress("s-0")], [buildAddress("s-1", "fd00::1")])).toEqual([
     "add server write/s-0 ipv4@10.0.0.0:3306 maxconn 1000000",
     "set server write/s-0 state ready",
     "add server read/s-1 ipv6@fd00::1:3306 check port 8080",
@@ -22,12 +28,12 @@ test("adds all servers to a freshly started HAProxy", () => {
 });
 
 test("disables the write server without closing its sessions while there is no primary", () => {
-  expect(told([server("write/s-0", "ready")], [])).toEqual(["set server write/s-0 state maint"]);
+  expect(planCommands([server("write/s-0", "ready")], [])).toEqual(["set server write/s-0 state maint"]);
 });
 
 test("closes sessions to the former primary before enabling the new one", () => {
   const found = [server("write/s-0", "ready"), server("write/s-1", "maint")];
-  expect(told(found, [place("s-1")])).toEqual([
+  expect(planCommands(found, [buildAddress("s-1")])).toEqual([
     "set server write/s-0 state maint",
     "shutdown sessions server write/s-0",
     "set server write/s-1 state ready",
@@ -35,7 +41,7 @@ test("closes sessions to the former primary before enabling the new one", () => 
 });
 
 test("updates the address of a recreated pod", () => {
-  expect(told([server("write/s-0", "ready", "10.0.0.9")], [place("s-0")])).toEqual([
+  expect(planCommands([server("write/s-0", "ready", "10.0.0.9")], [buildAddress("s-0")])).toEqual([
     "shutdown sessions server write/s-0",
     "set server write/s-0 addr 10.0.0.0",
     "set server write/s-0 state ready",
@@ -43,11 +49,13 @@ test("updates the address of a recreated pod", () => {
 });
 
 test("drains a lagging replica without closing its sessions", () => {
-  expect(told([server("read/s-1", "ready")], [])).toEqual(["set server read/s-1 state drain"]);
+  expect(planCommands([server("read/s-1", "ready")], [])).toEqual(["set server read/s-1 state drain"]);
 });
 
 test("sends no commands when HAProxy is already in the desired state", () => {
-  expect(told([server("write/s-0", "ready"), server("read/s-1", "drain")], [place("s-0")])).toEqual([]);
+  expect(
+    planCommands([server("write/s-0", "ready"), server("read/s-1", "drain")], [buildAddress("s-0")]),
+  ).toEqual([]);
 });
 
 test("parses the output of show servers state", () => {
@@ -61,7 +69,7 @@ test("parses the output of show servers state", () => {
     "6 other 2 x 10.0.0.2 2 8 1",
     "",
   ].join("\n");
-  expect(serversIn(text)).toEqual([
+  expect(parseHaproxyServers(text)).toEqual([
     server("write/s-0", "ready", "10.0.0.1"),
     server("write/s-1", "maint", "10.0.0.2"),
     server("read/s-1", "drain", "10.0.0.2"),

@@ -5,33 +5,33 @@
  */
 import { rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
-import { WAITING_ROOM } from "../../api/wire/proxy";
+import { PLACEHOLDER_SERVER_SOCKETS } from "../../api/wire/proxy";
 
 /**
  * A MySQL client that takes the slot first sends nothing, so it is disconnected after this time and must
  * reconnect.
  */
-const CLIENT_MS = 500;
-const AGAIN_MS = 100;
+const STRAY_CLIENT_TIMEOUT_MS = 500;
+const RETRY_DELAY_MS = 100;
 
 /** Calls `onOccupied` each time the sidecar takes the slot, which happens after every HAProxy start. */
-export function keepWaitingRoom(folder: string, entered: () => void): void {
-  const inside = `${folder}/${WAITING_ROOM.inside}`;
+export function startPlaceholderServer(folder: string, onOccupied: () => void): void {
+  const inside = `${folder}/${PLACEHOLDER_SERVER_SOCKETS.inside}`;
   rmSync(inside, { force: true });
   const server = createServer((socket) => {
-    const timer = setTimeout(() => socket.destroy(), CLIENT_MS);
+    const timer = setTimeout(() => socket.destroy(), STRAY_CLIENT_TIMEOUT_MS);
     socket.once("data", () => clearTimeout(timer));
     socket.on("error", () => undefined);
   });
-  server.listen(inside, () => enter(`${folder}/${WAITING_ROOM.entrance}`, entered));
+  server.listen(inside, () => occupySlot(`${folder}/${PLACEHOLDER_SERVER_SOCKETS.entrance}`, onOccupied));
 }
 
 /** Connects through HAProxy, and reconnects whenever HAProxy restarts. */
-function enter(entrance: string, entered: () => void): void {
+function occupySlot(entrance: string, onOccupied: () => void): void {
   const socket = connect(entrance, () => {
     socket.write("ours\n");
-    entered();
+    onOccupied();
   });
   socket.on("error", () => undefined);
-  socket.on("close", () => void setTimeout(() => enter(entrance, entered), AGAIN_MS));
+  socket.on("close", () => void setTimeout(() => occupySlot(entrance, onOccupied), RETRY_DELAY_MS));
 }

@@ -2,14 +2,14 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
-import { ADMIN, ORDERS } from "../../api/wire/proxy";
+import { PROXYSQL_ADMIN_LOGIN, PROXY_ADMIN_SOCKET } from "../../api/wire/proxy";
 
 /** ProxySQL normally responds within a few milliseconds. */
-const LIMIT_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
-export type Row = Readonly<Record<string, unknown>>;
+export type ProxysqlRow = Readonly<Record<string, unknown>>;
 
-export class Admin {
+export class ProxysqlAdminConnection {
   private constructor(
     private readonly connection: Connection,
     /** Resolves when ProxySQL exits or the connection fails. */
@@ -17,29 +17,29 @@ export class Admin {
   ) {}
 
   /** @throws Error if ProxySQL does not respond. */
-  static async connect(run: string): Promise<Admin> {
+  static async connect(runDirectory: string): Promise<ProxysqlAdminConnection> {
     const connection = await createConnection({
-      socketPath: join(run, ORDERS),
-      user: ADMIN.user,
-      password: await readFile(join(run, ADMIN.passwordFile), "utf8"),
-      connectTimeout: LIMIT_MS,
+      socketPath: join(runDirectory, PROXY_ADMIN_SOCKET),
+      user: PROXYSQL_ADMIN_LOGIN.user,
+      password: await readFile(join(runDirectory, PROXYSQL_ADMIN_LOGIN.passwordFile), "utf8"),
+      connectTimeout: TIMEOUT_MS,
     });
     const gone = new Promise<void>((resolve) => {
       connection.on("error", () => resolve());
       connection.on("end", () => resolve());
     });
-    return new Admin(connection, gone);
+    return new ProxysqlAdminConnection(connection, gone);
   }
 
   /**
    * Sends one statement at a time. Given two in one packet, ProxySQL runs only the first and reports success.
    */
-  async tell(statements: readonly string[]): Promise<void> {
-    for (const sql of statements) await this.connection.query({ sql, timeout: LIMIT_MS });
+  async execute(statements: readonly string[]): Promise<void> {
+    for (const sql of statements) await this.connection.query({ sql, timeout: TIMEOUT_MS });
   }
 
-  async ask(sql: string): Promise<readonly Row[]> {
-    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: LIMIT_MS });
+  async query(sql: string): Promise<readonly ProxysqlRow[]> {
+    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: TIMEOUT_MS });
     return rows;
   }
 

@@ -2,22 +2,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ACCOUNTS, type ProxyAccount, type ProxysqlGuide } from "../../api/wire/proxy";
+import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../api/wire/proxy";
 import { FakeProxysql } from "../../testkit/proxy/fakeProxysql";
 import { waitUntil } from "../../testkit/waits";
-import { ProxysqlFront } from "./front";
+import { ProxysqlDriver } from "./front";
 
 let folder: string;
 let proxysql: FakeProxysql;
-let front: ProxysqlFront;
+let driver: ProxysqlDriver;
 const logged: string[] = [];
 
 const write = (accounts: readonly ProxyAccount[]): void =>
-  writeFileSync(join(folder, ACCOUNTS), JSON.stringify(accounts));
+  writeFileSync(join(folder, PROXY_ACCOUNTS_FILE), JSON.stringify(accounts));
 const users = (): unknown[] => proxysql.runtime.USERS.map(({ password }) => password);
 const writers = (): unknown[] =>
   proxysql.runtime.SERVERS.filter(({ hostgroup_id }) => hostgroup_id === 0).map(({ hostname }) => hostname);
-const config = (): ProxysqlGuide => ({
+const config = (): ProxysqlSidecarConfig => ({
   proxy: "proxysql",
   clusterId: "a",
   hosts: [],
@@ -36,10 +36,10 @@ beforeEach(() => {
   writeFileSync(join(folder, "tls.crt"), "first");
   proxysql = new FakeProxysql(folder);
   logged.length = 0;
-  front = new ProxysqlFront(config(), (message, about) => logged.push(JSON.stringify({ message, about })));
+  driver = new ProxysqlDriver(config(), (message, about) => logged.push(JSON.stringify({ message, about })));
 });
 afterEach(async () => {
-  front.stop();
+  driver.stop();
   await proxysql.end();
   rmSync(folder, { recursive: true });
 });
@@ -48,9 +48,9 @@ test("ProxySQL is ready once it has the accounts, even without a primary", async
   await waitUntil("the connection to ProxySQL", async () =>
     logged.some((line) => line.includes("connected")),
   );
-  expect(front.isUp()).toBe(false);
+  expect(driver.isUp()).toBe(false);
   write([{ name: "app", passwords: ["one"] }]);
-  await waitUntil("ProxySQL to become ready", async () => front.isUp());
+  await waitUntil("ProxySQL to become ready", async () => driver.isUp());
   expect(proxysql.runtime.SERVERS).toEqual([]);
 });
 
@@ -64,10 +64,10 @@ test("applies a rotated password before the previous one is removed, and never l
 
 test("reapplies the servers and accounts after ProxySQL restarts", async () => {
   write([{ name: "app", passwords: ["one"] }]);
-  void front.set({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
+  void driver.setBackends({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
   await proxysql.end();
-  await waitUntil("ProxySQL to become unready", async () => !front.isUp());
+  await waitUntil("ProxySQL to become unready", async () => !driver.isUp());
   proxysql = new FakeProxysql(folder);
   await waitUntil("the primary again", async () => writers().includes("10.0.0.1"));
   await waitUntil("the accounts again", async () => users().includes("one"));
@@ -75,10 +75,10 @@ test("reapplies the servers and accounts after ProxySQL restarts", async () => {
 
 test("requires TLS of every account when the cluster does", async () => {
   await waitUntil("the first connection", async () => logged.some((line) => line.includes("certificate")));
-  front.stop();
-  front = new ProxysqlFront({ ...config(), requiresTls: true }, () => undefined);
+  driver.stop();
+  driver = new ProxysqlDriver({ ...config(), requiresTls: true }, () => undefined);
   write([{ name: "app", passwords: ["one"] }]);
-  await waitUntil("the account", async () => front.isUp());
+  await waitUntil("the account", async () => driver.isUp());
   expect(proxysql.runtime.USERS).toMatchObject([{ username: "app", use_ssl: 1 }]);
 });
 
@@ -97,9 +97,9 @@ test("reloads TLS when the certificate changes", async () => {
 
 test("draining stops new connections and waits for existing clients", async () => {
   write([]);
-  await waitUntil("ProxySQL to become ready", async () => front.isUp());
+  await waitUntil("ProxySQL to become ready", async () => driver.isUp());
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='3'");
-  const ended = front.letGo();
+  const ended = driver.drain();
   await waitUntil("ProxySQL to pause", async () => proxysql.orders.includes("PROXYSQL PAUSE"));
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='0'");
   await ended;

@@ -3,13 +3,13 @@
  * effect when they are loaded to runtime. Pure.
  */
 import type { ProxyAccount } from "../../api/wire/proxy";
-import type { Wanted } from "../known";
+import type { DesiredBackends } from "../known";
 
-export const HOSTGROUPS = { write: 0, read: 1 } as const;
+export const PROXYSQL_HOSTGROUPS = { write: 0, read: 1 } as const;
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-export interface Around {
+export interface ProxysqlServerOptions {
   /** The term of the leader that reported the backends. */
   readonly term: number;
   readonly port: number;
@@ -22,10 +22,13 @@ export interface Around {
  * primary, running transactions finish and new ones wait. Once the new primary accepts writes, the former one
  * is removed.
  */
-export function serverStatements({ write, read }: Wanted, { term, port, maxConnections }: Around): string[] {
+export function buildProxysqlServerStatements(
+  { write, read }: DesiredBackends,
+  { term, port, maxConnections }: ProxysqlServerOptions,
+): string[] {
   const rows = [
-    ...write.map(({ ip }) => ({ group: HOSTGROUPS.write, ip })),
-    ...read.map(({ ip }) => ({ group: HOSTGROUPS.read, ip })),
+    ...write.map(({ ip }) => ({ group: PROXYSQL_HOSTGROUPS.write, ip })),
+    ...read.map(({ ip }) => ({ group: PROXYSQL_HOSTGROUPS.read, ip })),
   ];
   const isNewest = `NOT EXISTS (SELECT 1 FROM mysql_servers WHERE CAST(comment AS INTEGER)>${term})`;
   const added = rows.map(
@@ -37,9 +40,9 @@ export function serverStatements({ write, read }: Wanted, { term, port, maxConne
   const isClosed = write.length === 0;
   const kept = [
     ...rows.map(({ group, ip }) => `(hostgroup_id=${group} AND hostname=${quoted(ip)})`),
-    ...(isClosed ? [`hostgroup_id=${HOSTGROUPS.write}`] : []),
+    ...(isClosed ? [`hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`] : []),
   ];
-  const closing = `UPDATE mysql_servers SET status='OFFLINE_SOFT' WHERE ${older} AND hostgroup_id=${HOSTGROUPS.write}`;
+  const closing = `UPDATE mysql_servers SET status='OFFLINE_SOFT' WHERE ${older} AND hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`;
   return [
     ...added,
     ...(isClosed ? [closing] : []),
@@ -52,14 +55,17 @@ export function serverStatements({ write, read }: Wanted, { term, port, maxConne
  * The accounts are also saved to disk, so that a restarted ProxySQL accepts clients before the sidecar
  * reconnects.
  */
-export function accountStatements(accounts: readonly ProxyAccount[], requiresTls = false): string[] {
+export function buildProxysqlAccountStatements(
+  accounts: readonly ProxyAccount[],
+  requiresTls = false,
+): string[] {
   const added = accounts.map(({ name, passwords: [password = "", other], needsTls }) => {
-    const second = other === undefined ? "" : JSON.stringify({ additional_password: hexOf(other) });
+    const second = other === undefined ? "" : JSON.stringify({ additional_password: toHex(other) });
     const values = [
       quoted(name),
       quoted(password),
       needsTls || requiresTls ? 1 : 0,
-      HOSTGROUPS.write,
+      PROXYSQL_HOSTGROUPS.write,
       quoted(second),
     ];
     return `INSERT INTO mysql_users (username, password, use_ssl, default_hostgroup, attributes) VALUES (${values.join(", ")})`;
@@ -67,4 +73,4 @@ export function accountStatements(accounts: readonly ProxyAccount[], requiresTls
   return ["DELETE FROM mysql_users", ...added, "LOAD MYSQL USERS TO RUNTIME", "SAVE MYSQL USERS TO DISK"];
 }
 
-const hexOf = (text: string): string => Buffer.from(text).toString("hex");
+const toHex = (text: string): string => Buffer.from(text).toString("hex");

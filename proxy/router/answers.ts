@@ -3,10 +3,10 @@
  * the same pod, which forwards to the current members. Router therefore makes no topology decisions and needs
  * no account in the cluster. Pure.
  */
-import type { RouterConfig } from "../../api/wire/proxy";
+import type { RouterMetadataConfig } from "../../api/wire/proxy";
 
 /** Rows of text values. Router ignores column names. */
-export type Rows = readonly (readonly string[])[];
+export type RouterMetadataRows = readonly (readonly string[])[];
 
 const CLUSTER = "porpoise";
 
@@ -21,13 +21,13 @@ interface Member {
  * Router polls the first member, which must be this metadata server. It is listed as a primary, because those
  * come first, and is hidden from clients.
  */
-const membersOf = ({ asked, write, read }: RouterConfig): readonly Member[] => [
+const listMembers = ({ asked, write, read }: RouterMetadataConfig): readonly Member[] => [
   { id: "asked", address: asked, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
   { id: "write", address: write, role: "PRIMARY", attributes: "{}" },
   { id: "read", address: read, role: "SECONDARY", attributes: "{}" },
 ];
 
-type Answer = (members: readonly Member[]) => Rows;
+type Answer = (members: readonly Member[]) => RouterMetadataRows;
 
 /** The first matching pattern applies. Columns are in the order in which Router selects them. */
 const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
@@ -47,22 +47,32 @@ const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
   [
     /^select member_id\b/,
     (members) =>
-      members.map(({ id, address, role }) => [id, ...hostAndPort(address), "ONLINE", role, VERSION, "1"]),
+      members.map(({ id, address, role }) => [
+        id,
+        ...splitAddress(address),
+        "ONLINE",
+        role,
+        EMULATED_SERVER_VERSION,
+        "1",
+      ]),
   ],
 ];
 
 /** Router rejects servers of a later series than its own. */
-export const VERSION = "8.4.0";
+export const EMULATED_SERVER_VERSION = "8.4.0";
 
-function hostAndPort(address: string): readonly [host: string, port: string] {
+function splitAddress(address: string): readonly [host: string, port: string] {
   const colon = address.lastIndexOf(":");
   return [address.slice(0, colon), address.slice(colon + 1)];
 }
 
 /** Returns undefined for anything but a SELECT, and no rows for an unrecognised SELECT. */
-export function answerTo(statement: string, config: RouterConfig): Rows | undefined {
+export function answerRouterMetadataQuery(
+  statement: string,
+  config: RouterMetadataConfig,
+): RouterMetadataRows | undefined {
   const text = statement.trim().toLowerCase();
   if (!text.startsWith("select")) return undefined;
   const found = ANSWERS.find(([asked]) => asked.test(text));
-  return found?.[1](membersOf(config)) ?? [];
+  return found?.[1](listMembers(config)) ?? [];
 }

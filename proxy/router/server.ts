@@ -1,14 +1,14 @@
 /** Serves the answers in metadata.ts to MySQL Router on a loopback port. */
-import type { RouterConfig } from "../../api/wire/proxy";
-import { serveMysql, type MysqlServer } from "../mysqlServer";
-import { answerTo, VERSION } from "./answers";
+import type { RouterMetadataConfig } from "../../api/wire/proxy";
+import { startMysqlProtocolServer, type MysqlProtocolServer } from "../mysqlServer";
+import { answerRouterMetadataQuery, EMULATED_SERVER_VERSION } from "./answers";
 
-export function answerRouter(config: RouterConfig): MysqlServer {
+export function startRouterMetadataServer(config: RouterMetadataConfig): MysqlProtocolServer {
   const [host = "", port] = config.asked.split(":");
-  return serveMysql([Number(port), host], {
-    version: VERSION,
+  return startMysqlProtocolServer([Number(port), host], {
+    version: EMULATED_SERVER_VERSION,
     reply(statement) {
-      const rows = answerTo(statement, config);
+      const rows = answerRouterMetadataQuery(statement, config);
       // Router checks the number of columns but ignores their names.
       return rows && { names: (rows[0] ?? [""]).map((_, at) => `c${at}`), rows };
     },

@@ -6,24 +6,26 @@ import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { CONDITIONS_OF } from "../../api/kinds/conditions";
-import { schemaOf, type Crd, type Schema } from "./schema";
+import { CONDITIONS_BY_KIND } from "../../api/kinds/conditions";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "./schema";
 
 const FOLDER = path.join(__dirname, "../../crds");
-const crds = readdirSync(FOLDER).map((file) => load(readFileSync(path.join(FOLDER, file), "utf8")) as Whole);
+const crds = readdirSync(FOLDER).map(
+  (file) => load(readFileSync(path.join(FOLDER, file), "utf8")) as FullCrd,
+);
 
-interface Whole extends Crd {
-  readonly spec: Crd["spec"] & {
+interface FullCrd extends CrdManifest {
+  readonly spec: CrdManifest["spec"] & {
     readonly names: { readonly categories?: readonly string[] };
     readonly versions: readonly { readonly subresources?: { readonly status?: object } }[];
   };
 }
 
 /** Yields every nested schema with its path. */
-function* below(schema: Schema, at: string): Generator<readonly [string, Schema]> {
+function* walkSchemas(schema: CrdSchema, at: string): Generator<readonly [string, CrdSchema]> {
   for (const [name, one] of Object.entries(schema.properties ?? {})) {
     yield [`${at}.${name}`, one];
-    yield* below(one, `${at}.${name}`);
+    yield* walkSchemas(one, `${at}.${name}`);
   }
   for (const [mark, one] of [
     ["[]", schema.items],
@@ -31,7 +33,7 @@ function* below(schema: Schema, at: string): Generator<readonly [string, Schema]
   ] as const) {
     if (typeof one !== "object") continue;
     yield [at + mark, one];
-    yield* below(one, at + mark);
+    yield* walkSchemas(one, at + mark);
   }
 }
 
@@ -42,18 +44,18 @@ function* emptyKeys(value: unknown, at: string): Generator<string> {
   for (const [key, one] of Object.entries(value)) yield* emptyKeys(one, `${at}.${key}`);
 }
 
-const at = (schema: Schema, ...names: readonly string[]): Schema =>
+const getNestedSchema = (schema: CrdSchema, ...names: readonly string[]): CrdSchema =>
   names.reduce((one, name) => one.properties?.[name] ?? {}, schema);
 
 /** Builds the CEL rule for an immutable field. An optional field must not be added or removed either. */
-function keeps(name: string, { required = [], properties = {} }: Schema): string {
+function buildImmutabilityRule(name: string, { required = [], properties = {} }: CrdSchema): string {
   const [now, before] = [`self.${name}`, `oldSelf.${name}`];
   if (required.includes(name) || properties[name]?.default !== undefined) return `${now} == ${before}`;
   return `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
 }
 
 /** Lists a schema's immutable fields with their rules. */
-const fixedBy = (schema: Schema): (readonly [name: string, rule: string])[] =>
+const listImmutableFields = (schema: CrdSchema): (readonly [name: string, rule: string])[] =>
   (schema["x-kubernetes-validations"] ?? []).flatMap(({ rule, fieldPath = "", message = "" }) =>
     /^spec\.\S+: cannot be changed after creation/.test(message) && /^\.\w+$/.test(fieldPath)
       ? [[fieldPath.slice(1), rule] as const]
@@ -61,11 +63,11 @@ const fixedBy = (schema: Schema): (readonly [name: string, rule: string])[] =>
   );
 
 test("every kind that defines conditions has a CRD, and no other kind does", () => {
-  expect(crds.map(({ spec }) => spec.names.kind).sort()).toEqual(Object.keys(CONDITIONS_OF).sort());
+  expect(crds.map(({ spec }) => spec.names.kind).sort()).toEqual(Object.keys(CONDITIONS_BY_KIND).sort());
 });
 
 describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", ({ kind, crd }) => {
-  const fields = [...below(schemaOf(crd), "")].filter(([at]) => !at.startsWith(".metadata"));
+  const fields = [...walkSchemas(getCrdSchema(crd), "")].filter(([at]) => !at.startsWith(".metadata"));
 
   test("has the porpoise category, one short name and a status subresource", () => {
     expect(crd.spec.names.categories).toContain("porpoise");
@@ -101,10 +103,10 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
   });
 
   test("prevents immutable fields from being changed, added or removed", () => {
-    const parents = fields.filter(([, schema]) => fixedBy(schema).length > 0);
+    const parents = fields.filter(([, schema]) => listImmutableFields(schema).length > 0);
     const wrong = parents.flatMap(([path, schema]) =>
-      fixedBy(schema)
-        .filter(([name, rule]) => rule !== keeps(name, schema))
+      listImmutableFields(schema)
+        .filter(([name, rule]) => rule !== buildImmutabilityRule(name, schema))
         .map(([name]) => `${path}.${name}`),
     );
     expect(wrong).toEqual([]);
@@ -115,22 +117,22 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     );
     const instead = kind === "MySQLCluster" ? "cluster" : kind;
     // A replica cluster does not help with changing the bootstrap data.
-    const way = (field = "") =>
+    const getRemedy = (field = "") =>
       kind === "MySQLCluster" && !/dataSource|bootstrap/.test(field)
         ? "Create a replica cluster (replicaOf) and promote it"
         : `Create a new ${instead}`;
     expect(messages).toEqual(
-      messages.map(([field]) => [field, `${field}: cannot be changed after creation. ${way(field)}.`]),
+      messages.map(([field]) => [field, `${field}: cannot be changed after creation. ${getRemedy(field)}.`]),
     );
   });
 
   test("has exactly the mutable fields that its description lists", () => {
-    const spec = at(schemaOf(crd), "spec");
-    const said = /Only (.+) can be changed after creation/s.exec(spec.description ?? "")?.[1];
-    if (said === undefined) return;
-    const fixed = fixedBy(spec).map(([name]) => name);
+    const spec = getNestedSchema(getCrdSchema(crd), "spec");
+    const documented = /Only (.+) can be changed after creation/s.exec(spec.description ?? "")?.[1];
+    if (documented === undefined) return;
+    const fixed = listImmutableFields(spec).map(([name]) => name);
     const free = Object.keys(spec.properties ?? {}).filter((name) => !fixed.includes(name));
-    expect(free.sort()).toEqual(said.split(/, | and /).sort());
+    expect(free.sort()).toEqual(documented.split(/, | and /).sort());
   });
 
   test("has no key without a value", () => {
@@ -138,14 +140,14 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
   });
 
   test("lists its phases and documents only known condition types", () => {
-    const phases = at(schemaOf(crd), "status", "phase").enum ?? [];
+    const phases = getNestedSchema(getCrdSchema(crd), "status", "phase").enum ?? [];
     expect(phases.length).toBeGreaterThan(1);
-    const condition = at(schemaOf(crd), "status", "conditions").items ?? {};
+    const condition = getNestedSchema(getCrdSchema(crd), "status", "conditions").items ?? {};
     expect(Object.keys(condition.properties ?? {})).toEqual(
       expect.arrayContaining(["type", "status", "reason", "message", "lastTransitionTime"]),
     );
-    const known: readonly string[] = CONDITIONS_OF[kind as keyof typeof CONDITIONS_OF];
-    const named = (at(condition, "type").description ?? "").match(/(?<= )[A-Z]\w+/g) ?? [];
+    const known: readonly string[] = CONDITIONS_BY_KIND[kind as keyof typeof CONDITIONS_BY_KIND];
+    const named = (getNestedSchema(condition, "type").description ?? "").match(/(?<= )[A-Z]\w+/g) ?? [];
     expect(named.length).toBeGreaterThan(0);
     expect(named.filter((word) => !known.includes(word))).toEqual([]);
   });

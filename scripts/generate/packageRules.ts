@@ -2,26 +2,29 @@
  * Rewrites the RBAC rules in package.json from the declared permissions, one rule per line. Other text is
  * kept.
  */
-import type { Rbac } from "../install/accounts";
-import { rulesFrom, type Rule } from "../install/rules";
-import type { DeclaredRights } from "./rbac";
+import type { OperatorRbacRules } from "../install/accounts";
+import { buildRbacRules, type RbacRule } from "../install/rules";
+import type { DeclaredPermissions } from "./rbac";
 
-export function withRules(text: string, { controller, admission }: DeclaredRights): string {
-  const rules: Rbac = { rbac: rulesFrom(controller), rbacAdmission: rulesFrom(admission) };
+export function updatePackageJsonRbac(text: string, { controller, admission }: DeclaredPermissions): string {
+  const rules: OperatorRbacRules = {
+    rbac: buildRbacRules(controller),
+    rbacAdmission: buildRbacRules(admission),
+  };
   return Object.entries(rules).reduce((all, [name, list]) => {
     const block = new RegExp(`(\n    "${name}": \\[)[^]*?(\n    \\])`);
     return all.replace(
       block,
-      (_, head: string, end: string) => `${head}${linesOf(list as Rbac["rbac"])}${end}`,
+      (_, head: string, end: string) => `${head}${formatRules(list as OperatorRbacRules["rbac"])}${end}`,
     );
   }, text);
 }
 
-const linesOf = (rules: readonly Rule[]): string =>
-  rules.map((rule) => `\n      ${inOneLine(rule)}`).join(",");
+const formatRules = (rules: readonly RbacRule[]): string =>
+  rules.map((rule) => `\n      ${formatRule(rule)}`).join(",");
 
 /** Matches the formatter's style: `{ "verbs": ["get", "list"] }`. */
-const inOneLine = (rule: Rule): string =>
+const formatRule = (rule: RbacRule): string =>
   JSON.stringify(rule, undefined, 1)
     .replace(/\n\s*/g, " ")
     .replace(/\[ | \]/g, (bracket) => bracket.trim());

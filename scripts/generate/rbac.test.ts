@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import type { Right } from "../../api/kinds/rights";
-import { rulesFrom } from "../install/rules";
-import { withRules } from "./packageRules";
-import { rbacPage } from "./rbac";
+import type { RbacPermission } from "../../api/kinds/rights";
+import { buildRbacRules } from "../install/rules";
+import { updatePackageJsonRbac } from "./packageRules";
+import { renderRbacPage } from "./rbac";
 
 const pods = { apiVersion: "v1", kinds: ["Pod"], verbs: ["get"], why: "looks at them" } as const;
-const rights: readonly Right[] = [
+const rights: readonly RbacPermission[] = [
   pods,
   { ...pods, verbs: ["delete"], why: "restarts them" },
   { ...pods, kinds: ["Secret"], verbs: ["delete", "get"] },
@@ -19,11 +19,11 @@ const RULES = [
 ];
 
 test("merges permissions on one kind into one rule, and combines kinds with the same verbs", () => {
-  expect(rulesFrom(rights)).toEqual(RULES);
+  expect(buildRbacRules(rights)).toEqual(RULES);
 });
 
 test("the RBAC page lists each permission with its purpose, grouped by resource", () => {
-  const page = rbacPage({ controller: rights, admission: [] });
+  const page = renderRbacPage({ controller: rights, admission: [] });
   expect(page).toContain("| core | pods | get | looks at them |\n| core | pods | delete | restarts them |");
   expect(page).toContain("| core, in pepr-system | secrets named own | get | looks at them |");
 });
@@ -39,9 +39,9 @@ test("writes one RBAC rule per line into package.json and keeps its other text",
   },
   "scripts": { "rbac": [] }
 }`;
-  const after = withRules(before, { controller: rights, admission: [pods] });
+  const after = updatePackageJsonRbac(before, { controller: rights, admission: [pods] });
   expect(JSON.parse(after)).toEqual({
-    pepr: { rbac: RULES, rbacAdmission: rulesFrom([pods]) },
+    pepr: { rbac: RULES, rbacAdmission: buildRbacRules([pods]) },
     scripts: { rbac: [] },
   });
   expect(after).toContain(`

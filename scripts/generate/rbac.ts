@@ -3,22 +3,22 @@
  * cluster's pods.
  */
 import type { V1Role } from "@kubernetes/client-node";
-import type { Right } from "../../api/kinds/rights";
-import { access } from "../../capabilities/instances/access";
-import type { ClusterPlace } from "../../capabilities/run/context";
-import { scopesOf, STORES } from "../install/accounts";
-import { MODULE, NAMESPACE, WATCHER } from "../install/manifest";
-import { rulesFrom, type Rule } from "../install/rules";
+import type { RbacPermission } from "../../api/kinds/rights";
+import { buildPodRbacObjects } from "../../capabilities/instances/access";
+import type { ClusterLocation } from "../../capabilities/run/context";
+import { groupRbacRulesByScope, PEPR_STORE_PERMISSIONS } from "../install/accounts";
+import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE, CONTROLLER_DEPLOYMENT_NAME } from "../install/manifest";
+import { buildRbacRules, type RbacRule } from "../install/rules";
 
-export interface DeclaredRights {
-  readonly controller: readonly Right[];
-  readonly admission: readonly Right[];
+export interface DeclaredPermissions {
+  readonly controller: readonly RbacPermission[];
+  readonly admission: readonly RbacPermission[];
 }
 
 /**
  * The purpose of each rule in the pods' Role, keyed by its API group and resources as the page prints them.
  */
-const PODS: Readonly<Record<string, string>> = {
+const POD_RULE_PURPOSES: Readonly<Record<string, string>> = {
   "core pods named shop-0-0": "set their own role label",
   "discovery.k8s.io endpointslices named shop-primary, shop-replicas":
     "publish the addresses behind the Services. Delete is needed to restore their owner on OpenShift",
@@ -29,13 +29,13 @@ const PODS: Readonly<Record<string, string>> = {
 };
 
 /** Renders the page as unformatted Markdown. */
-export function rbacPage({ controller, admission }: DeclaredRights): string {
+export function renderRbacPage({ controller, admission }: DeclaredPermissions): string {
   return `# RBAC rules
 
 This page lists every Kubernetes permission that Porpoise has, and its purpose. For the security implications and for ways to
 restrict the controller, see [Security](security.md#restricting-the-controllers-serviceaccount).
 
-Porpoise has two ServiceAccounts, both in the namespace \`${NAMESPACE}\`. The admission pods handle requests from all users, so
+Porpoise has two ServiceAccounts, both in the namespace \`${OPERATOR_NAMESPACE}\`. The admission pods handle requests from all users, so
 their account has only limited read access. The controller's account has write access, but the controller receives no user requests.
 
 By default, each account's rules are in a ClusterRole. If Porpoise [watches specific namespaces](install.md#watching-specific-namespaces),
@@ -43,26 +43,26 @@ they are in a Role in each of those namespaces, and the ClusterRole covers only 
 
 Neither account can \`exec\` into pods, create pods directly, or modify nodes, namespaces, CRDs or other webhooks. Installing
 Porpoise requires more: cluster-admin, or permission to create CRDs, ClusterRoles with the rules below, webhook configurations and
-any object in \`${NAMESPACE}\`.
+any object in \`${OPERATOR_NAMESPACE}\`.
 
-## The controller: \`${WATCHER}\`
+## The controller: \`${CONTROLLER_DEPLOYMENT_NAME}\`
 
-${table(explained(controller), placeOf)}
+${renderTable(explainPermissions(controller), describeScope)}
 
-## Admission: \`${MODULE}\`
+## Admission: \`${PEPR_MODULE_NAME}\`
 
-${table(explained(admission), placeOf)}
+${renderTable(explainPermissions(admission), describeScope)}
 
 If one of these permissions is missing, admission skips the related warning or rejection, and the controller reports the problem
 later in the object's status. The exception is an operation on a cluster in another namespace, which is rejected if admission
 cannot read that cluster. Admission does not read Secrets.
 
-## Both, in \`${NAMESPACE}\`
+## Both, in \`${OPERATOR_NAMESPACE}\`
 
-${table(explained(STORES))}
+${renderTable(explainPermissions(PEPR_STORE_PERMISSIONS))}
 
 On OpenShift (\`PORPOISE_OPENSHIFT=true\`, or the chart value \`openshift: true\`), both accounts can also use the
-SecurityContextConstraints \`nonroot-v2\` in \`${NAMESPACE}\`, because their pods run as a fixed user. OpenShift also checks two
+SecurityContextConstraints \`nonroot-v2\` in \`${OPERATOR_NAMESPACE}\`, because their pods run as a fixed user. OpenShift also checks two
 additional permissions: \`endpointslices/restricted\` to write a pod's address into an EndpointSlice, and \`delete\` to change an
 object's owner, for example after objects are restored without their owner references.
 
@@ -70,7 +70,7 @@ object's owner, for example after objects are restored without their owner refer
 
 A cluster's pods have their own ServiceAccount and a Role in their namespace. For a single-instance cluster \`shop\`, the rules are:
 
-${table(rulesOfPods())}
+${renderTable(explainPodRules())}
 
 ## Where the rules come from
 
@@ -84,29 +84,31 @@ never used.
 `;
 }
 
-interface ExplainedRule extends Rule {
+interface ExplainedRule extends RbacRule {
   readonly why: string;
 }
 
 /** Returns one row per permission, sorted so that rows for the same resources are adjacent. */
-function explained(rights: readonly Right[]): readonly ExplainedRule[] {
-  const rules = rights.flatMap((right) => rulesFrom([right]).map((rule) => ({ ...rule, why: right.why })));
-  const keyOf = ({ apiGroups, resourceNames, resources }: Rule) =>
+function explainPermissions(rights: readonly RbacPermission[]): readonly ExplainedRule[] {
+  const rules = rights.flatMap((right) =>
+    buildRbacRules([right]).map((rule) => ({ ...rule, why: right.why })),
+  );
+  const keyOf = ({ apiGroups, resourceNames, resources }: RbacRule) =>
     JSON.stringify([apiGroups, resourceNames?.join() ?? "", resources]);
   return rules.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 /** Describes a rule's scope, unless it is the watched namespaces. */
-function placeOf(rule: Rule): string {
-  const { cluster, watched } = scopesOf([rule]);
+function describeScope(rule: RbacRule): string {
+  const { cluster, watched } = groupRbacRulesByScope([rule]);
   if (cluster.length > 0) return ", cluster-scoped";
-  return watched.length > 0 ? "" : `, in ${NAMESPACE}`;
+  return watched.length > 0 ? "" : `, in ${OPERATOR_NAMESPACE}`;
 }
 
-function table(rules: readonly ExplainedRule[], where: (rule: Rule) => string = () => ""): string {
+function renderTable(rules: readonly ExplainedRule[], where: (rule: RbacRule) => string = () => ""): string {
   const rows = rules.map((rule) => [
-    groupsOf(rule) + where(rule),
-    resourcesOf(rule),
+    formatGroups(rule) + where(rule),
+    formatResources(rule),
     rule.verbs.join(", "),
     rule.why,
   ]);
@@ -114,19 +116,22 @@ function table(rules: readonly ExplainedRule[], where: (rule: Rule) => string = 
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
-const groupsOf = ({ apiGroups }: Rule): string => apiGroups.map((group) => group || "core").join(", ");
+const formatGroups = ({ apiGroups }: RbacRule): string =>
+  apiGroups.map((group) => group || "core").join(", ");
 
-const resourcesOf = ({ resources, resourceNames }: Rule): string =>
+const formatResources = ({ resources, resourceNames }: RbacRule): string =>
   resources.join(", ") + (resourceNames === undefined ? "" : ` named ${resourceNames.join(", ")}`);
 
 /** @throws Error if a rule has no documented purpose. */
-function rulesOfPods(): readonly ExplainedRule[] {
+function explainPodRules(): readonly ExplainedRule[] {
   const metadata = { name: "shop", namespace: "default", uid: "" };
-  const place = { name: "shop", namespace: "default", cluster: { metadata } } as ClusterPlace;
-  const role = access(place, { instances: ["shop-0"] }).find(({ kind }) => kind === "Role") as V1Role;
-  return ((role.rules ?? []) as readonly Rule[]).map((rule) => {
-    const what = `${groupsOf(rule)} ${resourcesOf(rule)}`;
-    const why = PODS[what];
+  const place = { name: "shop", namespace: "default", cluster: { metadata } } as ClusterLocation;
+  const role = buildPodRbacObjects(place, { instances: ["shop-0"] }).find(
+    ({ kind }) => kind === "Role",
+  ) as V1Role;
+  return ((role.rules ?? []) as readonly RbacRule[]).map((rule) => {
+    const what = `${formatGroups(rule)} ${formatResources(rule)}`;
+    const why = POD_RULE_PURPOSES[what];
     if (why === undefined)
       throw new Error(`the rule "${what}" has no documented purpose; add one in scripts/generate/rbac.ts`);
     return { ...rule, why };

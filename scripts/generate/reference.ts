@@ -1,8 +1,8 @@
 /** Generates docs/api.md from the CRDs, with the type, default and description of every field. */
-import { schemaOf, type Crd, type Schema } from "./schema";
-import { isNumberOrString } from "./types";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "./schema";
+import { isNumberOrStringSchema } from "./types";
 
-export function referenceOf(crds: readonly Crd[]): string {
+export function renderApiReference(crds: readonly CrdManifest[]): string {
   return [
     "# API reference",
     "",
@@ -12,22 +12,22 @@ export function referenceOf(crds: readonly Crd[]): string {
     "",
     "| Kind | Short name | Description |",
     "|---|---|---|",
-    ...crds.map(kindRow),
-    ...crds.flatMap(kindSection),
+    ...crds.map(renderKindRow),
+    ...crds.flatMap(renderKindSection),
     "",
   ].join("\n");
 }
 
-function kindRow(crd: Crd): string {
+function renderKindRow(crd: CrdManifest): string {
   const { kind, shortNames = [] } = crd.spec.names;
-  const first = /^.*?[.:](?= |$)/s.exec(schemaOf(crd).description ?? "")?.[0] ?? "";
-  const text = escaped(first.trim().replace(/:$/, "."));
+  const first = /^.*?[.:](?= |$)/s.exec(getCrdSchema(crd).description ?? "")?.[0] ?? "";
+  const text = escapeMarkdown(first.trim().replace(/:$/, "."));
   return `| [${kind}](#${kind.toLowerCase()}) | ${code(shortNames.join(", "))} | ${text} |`;
 }
 
-function kindSection(crd: Crd): string[] {
+function renderKindSection(crd: CrdManifest): string[] {
   const { kind, shortNames = [] } = crd.spec.names;
-  const schema = schemaOf(crd);
+  const schema = getCrdSchema(crd);
   const version = crd.spec.versions[0];
   const columns = (version?.additionalPrinterColumns ?? []).map(({ name, priority }) =>
     priority ? `${name} (wide)` : name,
@@ -37,66 +37,66 @@ function kindSection(crd: Crd): string[] {
     "",
     `## ${kind}`,
     "",
-    `\`${crd.spec.group}/${version?.name ?? ""}\`, short name \`${shortNames.join("`, `")}\`. ${escaped(schema.description ?? "")}`,
+    `\`${crd.spec.group}/${version?.name ?? ""}\`, short name \`${shortNames.join("`, `")}\`. ${escapeMarkdown(schema.description ?? "")}`,
     "",
     `\`kubectl get\` shows ${columns.join(", ")}.`,
     "",
     "### spec",
     "",
-    ...table(spec, "spec"),
+    ...renderFieldTable(spec, "spec"),
     "",
     "### Rules",
     "",
     "The API server enforces these rules even when Porpoise is not running:",
     "",
-    ...[...new Set(rules(schema))].map((rule) => `- ${escaped(rule)}`),
+    ...[...new Set(listRuleMessages(schema))].map((rule) => `- ${escapeMarkdown(rule)}`),
     "",
     "### status",
     "",
-    ...table(status, "status"),
+    ...renderFieldTable(status, "status"),
   ];
 }
 
-function table(schema: Schema, path: string): string[] {
-  return ["| Field | Type | Default | Description |", "|---|---|---|---|", ...rows(schema, path)];
+function renderFieldTable(schema: CrdSchema, path: string): string[] {
+  return ["| Field | Type | Default | Description |", "|---|---|---|---|", ...renderFieldRows(schema, path)];
 }
 
-function rows(schema: Schema, path: string): string[] {
+function renderFieldRows(schema: CrdSchema, path: string): string[] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, property]) => {
     const here = `${path}.${name}`;
     const shown =
       property.default === undefined || property.properties !== undefined
         ? ""
         : code(JSON.stringify(property.default));
-    const meaning = escaped((property.description ?? "").trim());
+    const meaning = escapeMarkdown((property.description ?? "").trim());
     const row = `| ${code(here)} | ${typeName(property)} | ${shown} | ${meaning} |`;
     return [
       row,
-      ...rows(property, here),
-      ...(property.items === undefined ? [] : rows(property.items, `${here}[]`)),
+      ...renderFieldRows(property, here),
+      ...(property.items === undefined ? [] : renderFieldRows(property.items, `${here}[]`)),
     ];
   });
 }
 
-function typeName(schema: Schema): string {
+function typeName(schema: CrdSchema): string {
   if (schema.enum !== undefined) return schema.enum.map((value) => code(String(value))).join(", ");
-  if (isNumberOrString(schema)) return "number or string";
+  if (isNumberOrStringSchema(schema)) return "number or string";
   if (schema.type === "array") return `list of ${typeName(schema.items ?? {})}`;
   if (schema.additionalProperties !== undefined) return "map";
   return schema.type ?? "any";
 }
 
 /** Lists the messages of all validation rules in a schema. */
-function rules(schema: Schema): string[] {
+function listRuleMessages(schema: CrdSchema): string[] {
   const own = (schema["x-kubernetes-validations"] ?? []).map(
-    ({ message, messageExpression = "" }) => message ?? sentence(messageExpression),
+    ({ message, messageExpression = "" }) => message ?? summariseMessageExpression(messageExpression),
   );
   const below = [...Object.values(schema.properties ?? {}), schema.items, schema.additionalProperties];
-  return [...own, ...below.flatMap((one) => (one === undefined ? [] : rules(one)))];
+  return [...own, ...below.flatMap((one) => (one === undefined ? [] : listRuleMessages(one)))];
 }
 
 /** Joins the string literals of a CEL message expression, with … in place of each computed value. */
-function sentence(expression: string): string {
+function summariseMessageExpression(expression: string): string {
   const texts: string[] = [];
   let depth = 0;
   for (const [token, text] of expression.matchAll(/'([^']*)'|[()]/g)) {
@@ -106,5 +106,5 @@ function sentence(expression: string): string {
   return texts.join("…").replace(/%d%s|%[ds]/g, "…");
 }
 
-const escaped = (text: string): string => text.replaceAll("<", "\\<").replaceAll("*", "\\*");
+const escapeMarkdown = (text: string): string => text.replaceAll("<", "\\<").replaceAll("*", "\\*");
 const code = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;

@@ -6,7 +6,7 @@
 import data from "moment-timezone/data/packed/latest.json";
 import { tz } from "moment-timezone/moment-timezone-utils";
 
-export function timeZones(): string {
+export function renderTimeZonesJson(): string {
   const zones = data.zones.map((zone) => tz.unpack(zone));
   const { version, ...packed } = tz.filterLinkPack(
     { version: data.version, zones, links: data.links },

@@ -3,59 +3,59 @@
  * constant with the defaults. kubernetes-fluent-client's generator is unsuitable, because api/ must not
  * import its base class and it gives enum values names such as `The97` (docs/design/pepr.md, Types).
  */
-import { defaultsOf, schemaOf, type Crd, type Schema } from "./schema";
+import { computeSchemaDefaults, getCrdSchema, type CrdManifest, type CrdSchema } from "./schema";
 
 /**
  * A schema cannot express "string, number or boolean", or "fractional number or string". The CRDs omit the
  * type for both, and add a maxLength for the latter. Admission checks the values.
  */
 const SCALAR = "string | number | boolean";
-export const isNumberOrString = (schema: Schema): boolean =>
+export const isNumberOrStringSchema = (schema: CrdSchema): boolean =>
   schema["x-kubernetes-int-or-string"] === true ||
   (schema.type === undefined && schema.maxLength !== undefined);
 
 /** Renders the unformatted text of api/generated/<kind>.ts. */
-export function typesOf(crd: Crd, source: string): string {
+export function renderCrdTypes(crd: CrdManifest, source: string): string {
   const { kind } = crd.spec.names;
-  const { spec = {}, status = {} } = schemaOf(crd).properties ?? {};
+  const { spec = {}, status = {} } = getCrdSchema(crd).properties ?? {};
   const out: string[] = [`// Generated from ${source} by \`npm run generate\`. Do not edit.\n`];
   writeInterface(out, `${kind}Spec`, spec);
   writeInterface(out, `${kind}Status`, status);
   writeDefaulted(out, `${kind}Spec`, spec);
   out.push(`/** The defaults of the schema, as the API server fills them in. */`);
   // A spec with a required field has no default itself, but its fields still have defaults.
-  const defaults = defaultsOf({ ...spec, default: spec.default ?? {} });
+  const defaults = computeSchemaDefaults({ ...spec, default: spec.default ?? {} });
   out.push(`export const ${kind}Defaults = ${JSON.stringify(defaults, null, 2)} as const;\n`);
   return out.join("\n");
 }
 
-function writeInterface(out: string[], name: string, schema: Schema): void {
+function writeInterface(out: string[], name: string, schema: CrdSchema): void {
   const lines = Object.entries(schema.properties ?? {}).map(([field, property]) => {
     const optional = schema.required?.includes(field) === true ? "" : "?";
-    return `${comment(property)}  readonly ${key(field)}${optional}: ${typeOf(out, name + pascal(field), property)};`;
+    return `${renderComment(property)}  readonly ${renderKey(field)}${optional}: ${renderType(out, name + toPascalCase(field), property)};`;
   });
-  out.push(`${comment(schema, "")}export interface ${name} {\n${lines.join("\n")}\n}\n`);
+  out.push(`${renderComment(schema, "")}export interface ${name} {\n${lines.join("\n")}\n}\n`);
 }
 
 /** Writes the variant of an interface in which every field with a default is required. */
-function writeDefaulted(out: string[], name: string, schema: Schema): void {
+function writeDefaulted(out: string[], name: string, schema: CrdSchema): void {
   const defaulted = Object.entries(schema.properties ?? {}).filter(
     ([, property]) => property.default !== undefined,
   );
   const lines = defaulted.map(([field, property]) => {
     const nested = property.properties !== undefined && property.default !== undefined;
-    if (nested) writeDefaulted(out, name + pascal(field), property);
+    if (nested) writeDefaulted(out, name + toPascalCase(field), property);
     const type = nested
-      ? `Defaulted${name}${pascal(field)}`
+      ? `Defaulted${name}${toPascalCase(field)}`
       : `NonNullable<${name}[${JSON.stringify(field)}]>`;
-    return `  readonly ${key(field)}: ${type};`;
+    return `  readonly ${renderKey(field)}: ${type};`;
   });
   out.push(`/** ${name} with the schema's defaults filled in. */`);
   out.push(`export interface Defaulted${name} extends ${name} {\n${lines.join("\n")}\n}\n`);
 }
 
-function typeOf(out: string[], name: string, schema: Schema): string {
-  if (isNumberOrString(schema)) return "number | string";
+function renderType(out: string[], name: string, schema: CrdSchema): string {
+  if (isNumberOrStringSchema(schema)) return "number | string";
   if (schema.enum !== undefined) return schema.enum.map((value) => JSON.stringify(value)).join(" | ");
   switch (schema.type) {
     case "string":
@@ -65,30 +65,30 @@ function typeOf(out: string[], name: string, schema: Schema): string {
     case "number":
       return "number";
     case "array":
-      return `readonly (${typeOf(out, `${name}Item`, schema.items ?? {})})[]`;
+      return `readonly (${renderType(out, `${name}Item`, schema.items ?? {})})[]`;
     case "object":
-      return objectType(out, name, schema);
+      return renderObjectType(out, name, schema);
     default:
       return schema["x-kubernetes-preserve-unknown-fields"] === true ? SCALAR : "unknown";
   }
 }
 
-function objectType(out: string[], name: string, schema: Schema): string {
+function renderObjectType(out: string[], name: string, schema: CrdSchema): string {
   if (schema.properties !== undefined) {
     writeInterface(out, name, schema);
     return name;
   }
-  return `Readonly<Record<string, ${typeOf(out, `${name}Value`, schema.additionalProperties ?? {})}>>`;
+  return `Readonly<Record<string, ${renderType(out, `${name}Value`, schema.additionalProperties ?? {})}>>`;
 }
 
-const pascal = (field: string): string =>
+const toPascalCase = (field: string): string =>
   field
     .split("-")
     .map((word) => word.charAt(0).toUpperCase() + word.slice(1))
     .join("");
-const key = (field: string): string => (/^[A-Za-z_]\w*$/.test(field) ? field : JSON.stringify(field));
+const renderKey = (field: string): string => (/^[A-Za-z_]\w*$/.test(field) ? field : JSON.stringify(field));
 
-function comment(schema: Schema, indent = "  "): string {
+function renderComment(schema: CrdSchema, indent = "  "): string {
   if (schema.description === undefined) return "";
   const value =
     schema.default === undefined || schema.properties !== undefined

@@ -3,15 +3,20 @@
  * can reach admission, which has only limited read access, whereas the controller writes but accepts no
  * requests.
  */
-import type { Right } from "../../api/kinds/rights";
-import { MODULE, NAMESPACE, WATCHER, type Manifest } from "./manifest";
-import { rulesFrom, type Rule } from "./rules";
+import type { RbacPermission } from "../../api/kinds/rights";
+import {
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  CONTROLLER_DEPLOYMENT_NAME,
+  type KubernetesManifest,
+} from "./manifest";
+import { buildRbacRules, type RbacRule } from "./rules";
 
-export interface Rbac {
+export interface OperatorRbacRules {
   /** The controller's rules. */
-  readonly rbac: readonly Rule[];
+  readonly rbac: readonly RbacRule[];
   /** The admission pods' rules. */
-  readonly rbacAdmission: readonly Rule[];
+  readonly rbacAdmission: readonly RbacRule[];
 }
 
 /** Resources that a namespaced Role cannot grant access to. */
@@ -27,7 +32,7 @@ const CLUSTER_SCOPED = new Set([
 ]);
 
 /** Both accounts need these permissions (docs/design/pepr.md, HTTPS server). */
-export const STORES: readonly Right[] = [
+export const PEPR_STORE_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
@@ -37,24 +42,24 @@ export const STORES: readonly Right[] = [
   {
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
-    names: [`${MODULE}-store`, `${MODULE}-schedule`],
+    names: [`${PEPR_MODULE_NAME}-store`, `${PEPR_MODULE_NAME}-schedule`],
     verbs: ["get", "list", "watch", "patch"],
     why: "Pepr reads its store",
   },
 ];
 
-export interface Scopes {
+export interface RbacRulesByScope {
   /** Rules for cluster-scoped resources. */
-  readonly cluster: readonly Rule[];
+  readonly cluster: readonly RbacRule[];
   /** Rules for the namespaces that Porpoise watches. */
-  readonly watched: readonly Rule[];
+  readonly watched: readonly RbacRule[];
   /** Rules for the installation's own objects in pepr-system. */
-  readonly own: readonly Rule[];
+  readonly own: readonly RbacRule[];
 }
 
 /** A rule that names specific namespaced objects is taken to refer to the installation's own objects. */
-export function scopesOf(rules: readonly Rule[]): Scopes {
-  const part = (isCluster: boolean): Rule[] =>
+export function groupRbacRulesByScope(rules: readonly RbacRule[]): RbacRulesByScope {
+  const part = (isCluster: boolean): RbacRule[] =>
     rules.flatMap((rule) => {
       const resources = rule.resources.filter((resource) => CLUSTER_SCOPED.has(resource) === isCluster);
       return resources.length > 0 ? [{ ...rule, resources }] : [];
@@ -63,32 +68,46 @@ export function scopesOf(rules: readonly Rule[]): Scopes {
   return {
     cluster: part(true),
     watched: namespaced.filter(({ resourceNames }) => !resourceNames),
-    own: [...rulesFrom(STORES), ...namespaced.filter(({ resourceNames }) => resourceNames)],
+    own: [
+      ...buildRbacRules(PEPR_STORE_PERMISSIONS),
+      ...namespaced.filter(({ resourceNames }) => resourceNames),
+    ],
   };
 }
 
 /**
  * Builds the accounts, roles and bindings. If `namespaces` is not empty, namespaced rules become Roles there.
  */
-export function accounts(rbac: Rbac, namespaces: readonly string[]): Manifest[] {
+export function buildOperatorRbac(
+  rbac: OperatorRbacRules,
+  namespaces: readonly string[],
+): KubernetesManifest[] {
   return [
-    ...account(MODULE, scopesOf(rbac.rbacAdmission), namespaces),
-    ...account(WATCHER, scopesOf(rbac.rbac), namespaces),
+    ...buildAccountRbac(PEPR_MODULE_NAME, groupRbacRulesByScope(rbac.rbacAdmission), namespaces),
+    ...buildAccountRbac(CONTROLLER_DEPLOYMENT_NAME, groupRbacRulesByScope(rbac.rbac), namespaces),
   ];
 }
 
-function account(name: string, scopes: Scopes, namespaces: readonly string[]): Manifest[] {
+function buildAccountRbac(
+  name: string,
+  scopes: RbacRulesByScope,
+  namespaces: readonly string[],
+): KubernetesManifest[] {
   const everywhere = namespaces.length === 0 ? [...scopes.cluster, ...scopes.watched] : scopes.cluster;
   return [
-    { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace: NAMESPACE } },
-    ...(everywhere.length > 0 ? granted(name, everywhere) : []),
-    ...granted(name, scopes.own, NAMESPACE),
-    ...namespaces.flatMap((namespace) => granted(name, scopes.watched, namespace)),
+    { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace: OPERATOR_NAMESPACE } },
+    ...(everywhere.length > 0 ? buildRoleAndBinding(name, everywhere) : []),
+    ...buildRoleAndBinding(name, scopes.own, OPERATOR_NAMESPACE),
+    ...namespaces.flatMap((namespace) => buildRoleAndBinding(name, scopes.watched, namespace)),
   ];
 }
 
 /** Builds a Role and its binding, or a ClusterRole and its binding if there is no namespace. */
-function granted(name: string, rules: readonly Rule[], namespace?: string): Manifest[] {
+function buildRoleAndBinding(
+  name: string,
+  rules: readonly RbacRule[],
+  namespace?: string,
+): KubernetesManifest[] {
   const group = "rbac.authorization.k8s.io";
   const apiVersion = `${group}/v1`;
   const prefix = namespace === undefined ? "Cluster" : "";
@@ -100,7 +119,7 @@ function granted(name: string, rules: readonly Rule[], namespace?: string): Mani
       kind: `${prefix}RoleBinding`,
       metadata,
       roleRef: { apiGroup: group, kind: `${prefix}Role`, name },
-      subjects: [{ kind: "ServiceAccount", name, namespace: NAMESPACE }],
+      subjects: [{ kind: "ServiceAccount", name, namespace: OPERATOR_NAMESPACE }],
     },
   ];
 }

@@ -4,16 +4,16 @@
  */
 import { BlockList } from "node:net";
 import { describe, expect, test } from "vitest";
-import { clusterLabels } from "../../api/kinds/labels";
-import { NAMESPACE, PODS } from "./manifest";
-import { networkPolicies, type Peer, type Traffic } from "./network";
-import { readOptions } from "./options";
+import { buildClusterLabels } from "../../api/kinds/labels";
+import { OPERATOR_NAMESPACE, OPERATOR_POD_LABELS } from "./manifest";
+import { buildOperatorNetworkPolicies, type NetworkPolicyPeer, type NetworkPolicyRule } from "./network";
+import { parseInstallOptions } from "./options";
 
 const NAME = "kubernetes.io/metadata.name";
 
 interface Flow {
   readonly what: string;
-  readonly pod: keyof typeof PODS;
+  readonly pod: keyof typeof OPERATOR_POD_LABELS;
   readonly way: "ingress" | "egress";
   readonly port: number;
   readonly protocol?: "UDP";
@@ -25,8 +25,8 @@ interface Flow {
   readonly address?: string;
 }
 
-const mysql = clusterLabels("shop", "instance");
-const stranger = { app: "nginx" };
+const mysql = buildClusterLabels("shop", "instance");
+const unrelatedPod = { app: "nginx" };
 
 const ALLOWED: readonly Flow[] = [
   { what: "webhook calls from the API server", pod: "admission", way: "ingress", port: 3000 },
@@ -68,7 +68,7 @@ const REFUSED: readonly Flow[] = [
     namespace: "retail",
   },
   { ...call("requests from admission to agents", "retail"), pod: "admission" },
-  call("the agent port of an unrelated pod", "retail", stranger),
+  call("the agent port of an unrelated pod", "retail", unrelatedPod),
   { what: "the agent port outside the cluster", pod: "watcher", way: "egress", port: 9443 },
   { what: "HTTP to the internet", pod: "watcher", way: "egress", port: 80 },
   { what: "the nodes' metadata service", pod: "admission", way: "egress", port: 80 },
@@ -78,7 +78,7 @@ const REFUSED: readonly Flow[] = [
     pod: "watcher",
     way: "ingress",
     port: 9229,
-    other: stranger,
+    other: unrelatedPod,
     namespace: "retail",
   },
   {
@@ -94,12 +94,12 @@ const REFUSED: readonly Flow[] = [
 interface Spec {
   readonly podSelector: { readonly matchLabels: Readonly<Record<string, string>> };
   readonly policyTypes: readonly string[];
-  readonly ingress: readonly Traffic[];
-  readonly egress: readonly Traffic[];
+  readonly ingress: readonly NetworkPolicyRule[];
+  readonly egress: readonly NetworkPolicyRule[];
 }
 
 const specsFor = (environment: Record<string, string>) =>
-  networkPolicies(readOptions(environment)).map((manifest) => manifest["spec"] as Spec);
+  buildOperatorNetworkPolicies(parseInstallOptions(environment)).map((manifest) => manifest["spec"] as Spec);
 const everywhere = specsFor({});
 const limited = specsFor({ PORPOISE_NAMESPACES: "retail,shop" });
 
@@ -128,7 +128,7 @@ function matches(
  * A peer without a namespaceSelector matches pods in the policy's namespace. An ipBlock matches only flows
  * that have an address.
  */
-function isPeer({ podSelector, namespaceSelector, ipBlock }: Peer, flow: Flow): boolean {
+function isPeer({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, flow: Flow): boolean {
   const { other, namespace, address } = flow;
   if (ipBlock !== undefined) {
     const [network = "", bits = ""] = ipBlock.cidr.split("/");
@@ -137,14 +137,14 @@ function isPeer({ podSelector, namespaceSelector, ipBlock }: Peer, flow: Flow): 
     return address !== undefined && list.check(address);
   }
   if (other === undefined || namespace === undefined) return false;
-  const where = namespaceSelector ?? { matchLabels: { [NAME]: NAMESPACE } };
+  const where = namespaceSelector ?? { matchLabels: { [NAME]: OPERATOR_NAMESPACE } };
   return matches(where, { [NAME]: namespace }) && matches(podSelector ?? {}, other);
 }
 
 /** A flow is allowed if any of the pod's policies has a rule for it, or if the pod has no policy. */
 function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
   const { pod, way, port, protocol = "TCP" } = flow;
-  const its = specs.filter(({ podSelector }) => matches(podSelector, PODS[pod]));
+  const its = specs.filter(({ podSelector }) => matches(podSelector, OPERATOR_POD_LABELS[pod]));
   if (its.length === 0) return true;
   return its.some((spec) =>
     spec[way].some((rule) => {
@@ -160,7 +160,7 @@ describe("the operator's network policies", () => {
   test.each(REFUSED)("deny $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(false));
 
   test("let the controller reach agents only in watched namespaces", () => {
-    const where = ["retail", "shop", "other", NAMESPACE];
+    const where = ["retail", "shop", "other", OPERATOR_NAMESPACE];
     const reached = (specs: readonly Spec[]) =>
       where.filter((namespace) => isAllowed(call("an intent", namespace), specs));
     expect(reached(everywhere)).toEqual(where);
@@ -173,7 +173,7 @@ describe("the operator's network policies", () => {
       isAllowed({ what: "a request", pod: "admission", way: "ingress", port, ...end }, named);
     expect(["10.9.0.1", "10.8.0.1"].map((address) => asks(3000, { address }))).toEqual([true, true]);
     expect(asks(3000, { address: "10.9.0.16" })).toBe(false);
-    expect(asks(3000, { other: stranger, namespace: "retail" })).toBe(false);
+    expect(asks(3000, { other: unrelatedPod, namespace: "retail" })).toBe(false);
     expect(asks(8081, { address: "192.0.2.1" })).toBe(true);
   });
 
@@ -188,8 +188,8 @@ describe("the operator's network policies", () => {
   test("cover ingress and egress separately for each Deployment", () => {
     expect(everywhere.map(({ policyTypes }) => policyTypes)).toEqual(Array(2).fill(["Ingress", "Egress"]));
     expect(everywhere.map(({ podSelector }) => podSelector.matchLabels)).toEqual([
-      PODS.admission,
-      PODS.watcher,
+      OPERATOR_POD_LABELS.admission,
+      OPERATOR_POD_LABELS.watcher,
     ]);
   });
 });

@@ -3,33 +3,33 @@
  * denied. The API server has no label and is often not a pod, so it is allowed by port.
  */
 import { AGENT_PORT } from "../../api/wire/agent";
-import { LABEL, MANAGER } from "../../api/kinds/labels";
+import { LABEL, MANAGER_NAME } from "../../api/kinds/labels";
 import {
-  METRICS_PORT,
-  MODULE,
-  NAMESPACE,
-  PODS,
-  WATCHER,
-  WEBHOOK_PORT,
+  OPERATOR_METRICS_PORT,
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  OPERATOR_POD_LABELS,
+  CONTROLLER_DEPLOYMENT_NAME,
+  DEFAULT_WEBHOOK_PORT,
   type InstallOptions,
-  type Manifest,
+  type KubernetesManifest,
 } from "./manifest";
-import { oneOf } from "./webhooks";
+import { matchNamespacesByName } from "./webhooks";
 
 interface Port {
   readonly protocol: "TCP" | "UDP";
   readonly port: number;
 }
 
-export interface Peer {
+export interface NetworkPolicyPeer {
   readonly podSelector?: object;
   readonly namespaceSelector?: object;
   readonly ipBlock?: { readonly cidr: string };
 }
 
-export interface Traffic {
-  readonly from?: readonly Peer[];
-  readonly to?: readonly Peer[];
+export interface NetworkPolicyRule {
+  readonly from?: readonly NetworkPolicyPeer[];
+  readonly to?: readonly NetworkPolicyPeer[];
   readonly ports: readonly Port[];
 }
 
@@ -39,38 +39,39 @@ const tcp = (port: number): Port => ({ protocol: "TCP", port });
  * Allows DNS to any address, because a node-local cache is not a pod. OpenShift's DNS pods listen on 5353
  * behind the Service's port 53.
  */
-const dns: Traffic = {
+const dns: NetworkPolicyRule = {
   ports: [53, 5353].flatMap((port) => [{ protocol: "UDP", port }, tcp(port)]),
 };
 
-export type NetworkOptions = Pick<
+export type OperatorNetworkOptions = Pick<
   InstallOptions,
   "apiServerPorts" | "apiServerAddresses" | "namespaces" | "webhookPort"
 >;
 
 /** Builds one policy for the admission pods and one for the controller. */
-export function networkPolicies(options: NetworkOptions): Manifest[] {
+export function buildOperatorNetworkPolicies(options: OperatorNetworkOptions): KubernetesManifest[] {
   const { apiServerPorts, namespaces } = options;
-  const apiServer: Traffic = { ports: apiServerPorts.map(tcp) };
-  const agents: Traffic = {
+  const apiServer: NetworkPolicyRule = { ports: apiServerPorts.map(tcp) };
+  const agents: NetworkPolicyRule = {
     to: [
       {
         // Without a namespace selector, the rule would match only the operator's namespace and no agent.
-        namespaceSelector: namespaces.length > 0 ? { matchExpressions: [oneOf(namespaces)] } : {},
-        podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER } },
+        namespaceSelector:
+          namespaces.length > 0 ? { matchExpressions: [matchNamespacesByName(namespaces)] } : {},
+        podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME } },
       },
     ],
     ports: [tcp(AGENT_PORT)],
   };
   return [
-    policy(MODULE, PODS.admission, {
+    buildPolicy(PEPR_MODULE_NAME, OPERATOR_POD_LABELS.admission, {
       // Probes come from the node.
-      ingress: [webhooks(options), { ports: [tcp(METRICS_PORT)] }],
+      ingress: [buildWebhookIngress(options), { ports: [tcp(OPERATOR_METRICS_PORT)] }],
       egress: [dns, apiServer],
     }),
-    policy(WATCHER, PODS.watcher, {
+    buildPolicy(CONTROLLER_DEPLOYMENT_NAME, OPERATOR_POD_LABELS.watcher, {
       // The controller serves only probes and metrics, although Pepr also listens on the webhook port.
-      ingress: [{ ports: [tcp(METRICS_PORT)] }],
+      ingress: [{ ports: [tcp(OPERATOR_METRICS_PORT)] }],
       egress: [dns, apiServer, agents],
     }),
   ];
@@ -81,21 +82,24 @@ export function networkPolicies(options: NetworkOptions): Manifest[] {
  * port stays open, because old pods use it until they are replaced. Ports are given by number, because some
  * network plugins ignore port names.
  */
-function webhooks({ webhookPort, apiServerAddresses }: NetworkOptions): Traffic {
-  const ports = [...new Set([WEBHOOK_PORT, webhookPort])].map(tcp);
+function buildWebhookIngress({ webhookPort, apiServerAddresses }: OperatorNetworkOptions): NetworkPolicyRule {
+  const ports = [...new Set([DEFAULT_WEBHOOK_PORT, webhookPort])].map(tcp);
   if (apiServerAddresses.length === 0) return { ports };
   return { from: apiServerAddresses.map((cidr) => ({ ipBlock: { cidr } })), ports };
 }
 
-function policy(
+function buildPolicy(
   name: string,
   matchLabels: Readonly<Record<string, string>>,
-  { ingress, egress }: { readonly ingress: readonly Traffic[]; readonly egress: readonly Traffic[] },
-): Manifest {
+  {
+    ingress,
+    egress,
+  }: { readonly ingress: readonly NetworkPolicyRule[]; readonly egress: readonly NetworkPolicyRule[] },
+): KubernetesManifest {
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
-    metadata: { name, namespace: NAMESPACE },
+    metadata: { name, namespace: OPERATOR_NAMESPACE },
     spec: { podSelector: { matchLabels }, policyTypes: ["Ingress", "Egress"], ingress, egress },
   };
 }

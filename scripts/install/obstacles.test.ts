@@ -1,22 +1,24 @@
 /** Builds an error in the API server's format. test/installation/doctor.test.ts uses a real API server. */
 import { describe, expect, test } from "vitest";
-import { networkPolicies } from "./network";
-import { obstacleOf, type Policy, type Sight } from "./obstacles";
-import { readOptions } from "./options";
+import { buildOperatorNetworkPolicies } from "./network";
+import { diagnoseWebhookFailure, type ObservedNetworkPolicy, type WebhookNetworkState } from "./obstacles";
+import { parseInstallOptions } from "./options";
 
-const asked = (answer: string) =>
+const buildWebhookError = (answer: string) =>
   'Internal error occurred: failed calling webhook "pepr-porpoise.pepr.dev": failed to call webhook: Post ' +
   `"https://pepr-porpoise.pepr-system.svc:443/mutate/porpoise?timeout=10s": ${answer}`;
 
 /** Builds Porpoise's network policies for these options. */
-const ours = (environment: Record<string, string> = {}) =>
-  networkPolicies(readOptions(environment)) as unknown as readonly Policy[];
-const sight: Sight = { port: 3000, ready: 2, policies: ours() };
-const causeOf = (answer: string, seen: Partial<Sight> = {}) =>
-  obstacleOf({ status: 500, reason: asked(answer) }, { ...sight, ...seen });
+const buildPolicies = (environment: Record<string, string> = {}) =>
+  buildOperatorNetworkPolicies(
+    parseInstallOptions(environment),
+  ) as unknown as readonly ObservedNetworkPolicy[];
+const network: WebhookNetworkState = { port: 3000, ready: 2, policies: buildPolicies() };
+const diagnose = (answer: string, seen: Partial<WebhookNetworkState> = {}) =>
+  diagnoseWebhookFailure({ status: 500, reason: buildWebhookError(answer) }, { ...network, ...seen });
 
 describe("webhook diagnosis", () => {
-  test.each<[string, Partial<Sight>, string]>([
+  test.each<[string, Partial<WebhookNetworkState>, string]>([
     [
       "context deadline exceeded",
       {},
@@ -24,7 +26,7 @@ describe("webhook diagnosis", () => {
     ],
     [
       "dial tcp 10.96.4.1:443: i/o timeout",
-      { port: 10_250, policies: ours({ PORPOISE_WEBHOOK_PORT: "10250" }) },
+      { port: 10_250, policies: buildPolicies({ PORPOISE_WEBHOOK_PORT: "10250" }) },
       "port 10250 of the admission pods is closed to the API server. Open it in the firewall: see",
     ],
     [
@@ -34,7 +36,7 @@ describe("webhook diagnosis", () => {
     ],
     [
       "context deadline exceeded",
-      { policies: ours({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28" }) },
+      { policies: buildPolicies({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28" }) },
       "the network policies (pepr-porpoise) allow only 10.9.0.0/28 to reach port 3000",
     ],
     [
@@ -61,7 +63,7 @@ describe("webhook diagnosis", () => {
     ],
     ["EOF", {}, "the webhooks did not return a valid response"],
   ])('explains "%s" with the network state %j', (answer, seen, wanted) => {
-    const { what, isOurs } = causeOf(answer, seen);
+    const { what, isOurs } = diagnose(answer, seen);
     expect(what.startsWith(wanted)).toBe(true);
     // The API server's message is kept, because users search for it.
     expect(what).toContain(answer);
@@ -69,8 +71,8 @@ describe("webhook diagnosis", () => {
   });
 
   test("does not blame network policies if one of them allows all sources", () => {
-    const denies: Policy = { metadata: { name: "deny-all" }, spec: { podSelector: {} } };
-    expect(causeOf("context deadline exceeded", { policies: [denies, ...ours()] }).what).toMatch(
+    const denies: ObservedNetworkPolicy = { metadata: { name: "deny-all" }, spec: { podSelector: {} } };
+    expect(diagnose("context deadline exceeded", { policies: [denies, ...buildPolicies()] }).what).toMatch(
       /^port 3000 /,
     );
   });
@@ -85,7 +87,7 @@ describe("errors that are not attributed to Porpoise", () => {
       'Internal error occurred: failed calling webhook "validate.kyverno.svc-fail": context deadline exceeded',
     ],
   ])("%d %s", (status, reason) => {
-    const obstacle = obstacleOf({ status, reason }, sight);
+    const obstacle = diagnoseWebhookFailure({ status, reason }, network);
     expect(obstacle.isOurs).toBe(false);
     expect(obstacle.what).toContain(reason);
   });
@@ -93,7 +95,7 @@ describe("errors that are not attributed to Porpoise", () => {
 
 test("a missing CRD is attributed to Porpoise, so that the installer waits for it", () => {
   const reason = "the server could not find the requested resource";
-  expect(obstacleOf({ status: 404, reason }, sight)).toEqual({
+  expect(diagnoseWebhookFailure({ status: 404, reason }, network)).toEqual({
     what: `the MySQLCluster CRD is missing: install Porpoise (${reason})`,
     isOurs: true,
   });

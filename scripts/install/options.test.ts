@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { readOptions } from "./options";
+import { parseInstallOptions } from "./options";
 
-const read = (environment: Record<string, string>) => readOptions(environment);
+const read = (environment: Record<string, string>) => parseInstallOptions(environment);
 
 test("installation options default to all namespaces, any API server address and Pepr's port", () => {
   expect(read({})).toEqual({

@@ -1,8 +1,13 @@
 /** Parses the installation options from environment variables. */
 import { isIP } from "node:net";
-import { imageOptions, readImages } from "../../api/mysql/images";
+import { readImageOverrides, readInstallationImages } from "../../api/mysql/images";
 import { findNodeVersionProblem } from "../../api/mysql/nodeVersion";
-import { METRICS_PORT, NEVER, WEBHOOK_PORT, type InstallOptions } from "./manifest";
+import {
+  OPERATOR_METRICS_PORT,
+  WEBHOOK_EXEMPT_NAMESPACES,
+  DEFAULT_WEBHOOK_PORT,
+  type InstallOptions,
+} from "./manifest";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -13,56 +18,58 @@ const NAMESPACE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
  * comma-separated.
  * @throws if a value is invalid.
  */
-export function readOptions(environment: Environment): InstallOptions {
-  const nodeProblem = findNodeVersionProblem(readImages(environment));
+export function parseInstallOptions(environment: Environment): InstallOptions {
+  const nodeProblem = findNodeVersionProblem(readInstallationImages(environment));
   if (nodeProblem?.isFatal) throw new Error(nodeProblem.message);
   const clusterDomain = environment["PORPOISE_CLUSTER_DOMAIN"];
   return {
-    ...imageOptions(environment),
-    image: readImages(environment).porpoise,
-    namespaces: namespacesOf(environment["PORPOISE_NAMESPACES"]),
-    apiServerPorts: portsOf(environment["PORPOISE_API_SERVER_PORTS"]),
-    apiServerAddresses: networksOf(environment["PORPOISE_API_SERVER_ADDRESSES"]),
-    webhookPort: webhookPortOf(environment["PORPOISE_WEBHOOK_PORT"]),
-    openshift: isTrue("PORPOISE_OPENSHIFT", environment["PORPOISE_OPENSHIFT"]),
+    ...readImageOverrides(environment),
+    image: readInstallationImages(environment).porpoise,
+    namespaces: parseNamespaces(environment["PORPOISE_NAMESPACES"]),
+    apiServerPorts: parsePorts(environment["PORPOISE_API_SERVER_PORTS"]),
+    apiServerAddresses: parseCidrs(environment["PORPOISE_API_SERVER_ADDRESSES"]),
+    webhookPort: parseWebhookPort(environment["PORPOISE_WEBHOOK_PORT"]),
+    openshift: parseBoolean("PORPOISE_OPENSHIFT", environment["PORPOISE_OPENSHIFT"]),
     ...(clusterDomain !== undefined && { clusterDomain }),
   };
 }
 
-function namespacesOf(text: string | undefined): string[] {
-  const namespaces = listOf(text);
-  const wrong = namespaces.find((name) => !NAMESPACE_NAME.test(name) || NEVER.includes(name));
+function parseNamespaces(text: string | undefined): string[] {
+  const namespaces = parseList(text);
+  const wrong = namespaces.find(
+    (name) => !NAMESPACE_NAME.test(name) || WEBHOOK_EXEMPT_NAMESPACES.includes(name),
+  );
   if (wrong !== undefined) {
     throw new Error(
-      `PORPOISE_NAMESPACES: must be a comma-separated list of namespace names other than ${NEVER.join(" and ")}; got ${wrong}`,
+      `PORPOISE_NAMESPACES: must be a comma-separated list of namespace names other than ${WEBHOOK_EXEMPT_NAMESPACES.join(" and ")}; got ${wrong}`,
     );
   }
   return [...new Set(namespaces)].sort();
 }
 
-function portsOf(text = "443,6443"): number[] {
-  const ports = listOf(text).map(Number);
+function parsePorts(text = "443,6443"): number[] {
+  const ports = parseList(text).map(Number);
   if (ports.length === 0 || !ports.every((port) => isPort(port, 1)))
     throw new Error(`PORPOISE_API_SERVER_PORTS: must be a comma-separated list of ports; got ${text}`);
   return ports;
 }
 
 /** The admission pods do not run as root, so they cannot bind ports below 1024. */
-function webhookPortOf(text = ""): number {
-  const port = text === "" ? WEBHOOK_PORT : Number(text);
-  if (!isPort(port, 1_024) || port === METRICS_PORT)
+function parseWebhookPort(text = ""): number {
+  const port = text === "" ? DEFAULT_WEBHOOK_PORT : Number(text);
+  if (!isPort(port, 1_024) || port === OPERATOR_METRICS_PORT)
     throw new Error(
-      `PORPOISE_WEBHOOK_PORT: must be a port from 1024 to 65535 other than ${METRICS_PORT}; got ${text}`,
+      `PORPOISE_WEBHOOK_PORT: must be a port from 1024 to 65535 other than ${OPERATOR_METRICS_PORT}; got ${text}`,
     );
   return port;
 }
 
-const isPort = (port: number, least: number): boolean =>
-  Number.isInteger(port) && port >= least && port <= 65_535;
+const isPort = (port: number, min: number): boolean =>
+  Number.isInteger(port) && port >= min && port <= 65_535;
 
-function networksOf(text: string | undefined): string[] {
-  const networks = listOf(text);
-  const wrong = networks.find((network) => !isNetwork(network));
+function parseCidrs(text: string | undefined): string[] {
+  const networks = parseList(text);
+  const wrong = networks.find((network) => !isCidr(network));
   if (wrong !== undefined) {
     throw new Error(
       `PORPOISE_API_SERVER_ADDRESSES: must be a comma-separated list of CIDR ranges such as 10.0.0.0/28; got ${wrong}`,
@@ -71,17 +78,17 @@ function networksOf(text: string | undefined): string[] {
   return networks;
 }
 
-function isNetwork(text: string): boolean {
+function isCidr(text: string): boolean {
   const [, address = "", bits = ""] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
   return isIP(address) > 0 && Number(bits) <= (isIP(address) === 6 ? 128 : 32);
 }
 
-function isTrue(name: string, text = ""): boolean {
+function parseBoolean(name: string, text = ""): boolean {
   if (!["", "true", "false"].includes(text)) throw new Error(`${name}: must be true or false; got ${text}`);
   return text === "true";
 }
 
-function listOf(text: string | undefined): string[] {
+function parseList(text: string | undefined): string[] {
   return (text ?? "")
     .split(",")
     .map((part) => part.trim())

@@ -1,10 +1,10 @@
-import type { Manifest } from "./manifest";
+import type { KubernetesManifest } from "./manifest";
 
 /**
  * The CRD of Pepr's store. Pepr's /healthz returns 404 until it has read the store, and the bundle does not
  * install the CRD.
  */
-export const peprStores: Manifest = {
+export const PEPR_STORE_CRD: KubernetesManifest = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
   metadata: { name: "peprstores.pepr.dev", annotations: { "helm.sh/resource-policy": "keep" } },

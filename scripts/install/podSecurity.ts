@@ -3,25 +3,27 @@
  * pods of other modules violate "restricted". If it were enforced, they could not be recreated after an
  * eviction.
  */
-import type { Manifest } from "./manifest";
+import type { KubernetesManifest } from "./manifest";
 
 const STANDARD = "restricted";
 const label = (mode: string): string => `pod-security.kubernetes.io/${mode}`;
 
 /** Labels a namespace so that violating pods are reported but still admitted. */
-export const advised = (namespace: Manifest): Manifest => withModes(namespace, ["audit", "warn"]);
+export const addPodSecurityWarnings = (namespace: KubernetesManifest): KubernetesManifest =>
+  addModeLabels(namespace, ["audit", "warn"]);
 
 /** Labels a namespace so that violating pods are rejected. Use it only if no other module runs there. */
-export const enforced = (namespace: Manifest): Manifest => withModes(namespace, ["enforce"]);
+export const enforcePodSecurity = (namespace: KubernetesManifest): KubernetesManifest =>
+  addModeLabels(namespace, ["enforce"]);
 
-export function isEnforced({ metadata }: Pick<Manifest, "metadata">): boolean {
+export function isPodSecurityEnforced({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
   return metadata.labels?.[label("enforce")] === STANDARD;
 }
 
 /** The command with which a user turns enforcement off. */
-export const RELAX = `kubectl label namespace pepr-system ${label("enforce")}-`;
+export const RELAX_POD_SECURITY_COMMAND = `kubectl label namespace pepr-system ${label("enforce")}-`;
 
-function withModes(manifest: Manifest, modes: readonly string[]): Manifest {
+function addModeLabels(manifest: KubernetesManifest, modes: readonly string[]): KubernetesManifest {
   const { metadata } = manifest;
   const labels = { ...metadata.labels, ...Object.fromEntries(modes.map((mode) => [label(mode), STANDARD])) };
   return { ...manifest, metadata: { ...metadata, labels } };

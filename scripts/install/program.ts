@@ -2,24 +2,24 @@
  * Delivers the module to the operator's pods. It is either in the Porpoise image, or is unpacked from
  * ConfigMaps and run on a standard Node.js image.
  */
-import { readImages } from "../../api/mysql/images";
+import { readInstallationImages } from "../../api/mysql/images";
 import {
-  packageVolume,
-  PACKAGES_FOLDER,
-  unpackCommand,
-  UNPACKED_FOLDER,
-  type ProgramPackage,
+  buildBundleVolume,
+  BUNDLE_CHUNKS_FOLDER,
+  buildUnpackCommand,
+  UNPACKED_BUNDLES_FOLDER,
+  type ProgramBundle,
 } from "../../api/wire/packages";
 import type { InstallOptions } from "./manifest";
 
 /** The module's path in the Porpoise image (images/porpoise.ts). */
-const IN_IMAGE = "/app/pepr-porpoise.js";
-export interface PackedPrograms extends ProgramPackage {
+const MODULE_PATH_IN_IMAGE = "/app/pepr-porpoise.js";
+export interface PackedBundles extends ProgramBundle {
   /** The data of each ConfigMap, in base64. */
   readonly contents: readonly string[];
 }
 
-export interface ModuleProgram {
+export interface ModulePodSettings {
   readonly container: {
     readonly image: string;
     readonly command: readonly string[];
@@ -38,29 +38,29 @@ const HARDENED = {
   capabilities: { drop: ["ALL"] },
 };
 
-export function programOf(
+export function buildModulePodSettings(
   options: InstallOptions,
-  { packages, resources }: { readonly packages: readonly ProgramPackage[]; readonly resources: object },
-): ModuleProgram {
+  { packages, resources }: { readonly packages: readonly ProgramBundle[]; readonly resources: object },
+): ModulePodSettings {
   if (options.image !== "") {
     // Run the bundle directly under tini. Pepr's controller.js forwards no signals and needs a writable /app.
-    const container = { image: options.image, command: ["tini", "--", "node"], args: [IN_IMAGE] };
+    const container = { image: options.image, command: ["tini", "--", "node"], args: [MODULE_PATH_IN_IMAGE] };
     return { container, mounts: [], volumes: [] };
   }
-  const image = options.nodeImage ?? readImages({}).node;
-  const folder = { name: "porpoise", mountPath: UNPACKED_FOLDER };
-  const packed = { name: "packages", mountPath: PACKAGES_FOLDER, readOnly: true };
+  const image = options.nodeImage ?? readInstallationImages({}).node;
+  const folder = { name: "porpoise", mountPath: UNPACKED_BUNDLES_FOLDER };
+  const packed = { name: "packages", mountPath: BUNDLE_CHUNKS_FOLDER, readOnly: true };
   // Only the controller has packages besides the module, which it distributes to clusters.
   const unpacked = packages.filter(({ name }) => name !== "backup");
   return {
-    container: { image, command: ["node"], args: [`${UNPACKED_FOLDER}/pepr-porpoise.js`] },
+    container: { image, command: ["node"], args: [`${UNPACKED_BUNDLES_FOLDER}/pepr-porpoise.js`] },
     mounts: [{ ...folder, readOnly: true } as { name: string }, packed],
-    volumes: [{ name: "porpoise", emptyDir: {} } as { name: string }, packageVolume(packages)],
+    volumes: [{ name: "porpoise", emptyDir: {} } as { name: string }, buildBundleVolume(packages)],
     installer: {
       name: "porpoise",
       image,
       imagePullPolicy: "IfNotPresent",
-      command: unpackCommand(UNPACKED_FOLDER, unpacked, { withNode: false }),
+      command: buildUnpackCommand(UNPACKED_BUNDLES_FOLDER, unpacked, { withNode: false }),
       resources,
       securityContext: HARDENED,
       volumeMounts: [folder, packed],

@@ -1,8 +1,8 @@
 /** Converts the permissions that the code declares (api/kinds/rights.ts) into RBAC rules. */
-import { VERBS, type Right, type Verb } from "../../api/kinds/rights";
-import { pathOf } from "../../kube/client";
+import { RBAC_VERBS, type RbacPermission, type RbacVerb } from "../../api/kinds/rights";
+import { buildKubeApiPath } from "../../kube/client";
 
-export interface Rule {
+export interface RbacRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly resourceNames?: readonly string[];
@@ -10,31 +10,38 @@ export interface Rule {
 }
 
 /** Returns "" for the core API group. */
-export const groupOf = ({ apiVersion }: Pick<Right, "apiVersion">): string =>
+export const getApiGroup = ({ apiVersion }: Pick<RbacPermission, "apiVersion">): string =>
   apiVersion.includes("/") ? (apiVersion.split("/")[0] ?? "") : "";
 
 /** Returns the resource and subresource as RBAC names them, for example "endpointslices/restricted". */
-export function resourceOf({ apiVersion, part }: Pick<Right, "apiVersion" | "part">, kind: string): string {
-  const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
+export function getRbacResourceName(
+  { apiVersion, part }: Pick<RbacPermission, "apiVersion" | "part">,
+  kind: string,
+): string {
+  const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
   return part === undefined ? plural : `${plural}/${part}`;
 }
 
 /** Merges all permissions on a kind, and combines kinds with the same verbs into one rule. */
-export function rulesFrom(rights: readonly Right[]): readonly Rule[] {
-  const verbs = new Map<string, Set<Verb>>();
-  for (const right of rights)
-    for (const kind of right.kinds) {
-      const key = JSON.stringify([groupOf(right), right.names?.join() ?? "", resourceOf(right, kind)]);
-      verbs.set(key, new Set([...(verbs.get(key) ?? []), ...right.verbs]));
+export function buildRbacRules(permissions: readonly RbacPermission[]): readonly RbacRule[] {
+  const verbs = new Map<string, Set<RbacVerb>>();
+  for (const permission of permissions)
+    for (const kind of permission.kinds) {
+      const key = JSON.stringify([
+        getApiGroup(permission),
+        permission.names?.join() ?? "",
+        getRbacResourceName(permission, kind),
+      ]);
+      verbs.set(key, new Set([...(verbs.get(key) ?? []), ...permission.verbs]));
     }
-  const rules = new Map<string, Rule>();
+  const rules = new Map<string, RbacRule>();
   for (const [key, all] of [...verbs].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const [group, names, resource] = JSON.parse(key) as [string, string, string];
     const rule = {
       apiGroups: [group],
       resources: [],
       ...(names !== "" && { resourceNames: names.split(",") }),
-      verbs: VERBS.filter((verb) => all.has(verb)),
+      verbs: RBAC_VERBS.filter((verb) => all.has(verb)),
     };
     const { resources } = rules.get(JSON.stringify(rule)) ?? rule;
     rules.set(JSON.stringify(rule), { ...rule, resources: [...resources, resource] });

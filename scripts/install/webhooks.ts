@@ -1,5 +1,11 @@
 /** Configures which requests the API server sends to the webhooks. */
-import { API_PATH, NAMESPACE, NEVER, WATCHER, type Manifest } from "./manifest";
+import {
+  WEBHOOK_API_PATH,
+  OPERATOR_NAMESPACE,
+  WEBHOOK_EXEMPT_NAMESPACES,
+  CONTROLLER_DEPLOYMENT_NAME,
+  type KubernetesManifest,
+} from "./manifest";
 
 interface Webhook {
   readonly clientConfig: { readonly service: { readonly path: string } };
@@ -13,20 +19,20 @@ interface Webhook {
  * deletion protection (capabilities/cluster/protection.ts). The controller must be able to write cluster IDs
  * and finalizers, and to delete expired records.
  */
-const PASSES = [
+const MATCH_CONDITIONS = [
   {
     name: "not-being-deleted",
     expression: "request.operation != 'UPDATE' || !has(oldObject.metadata.deletionTimestamp)",
   },
   {
     name: "not-the-controllers-own",
-    expression: `request.operation == 'CREATE' || request.userInfo.username != 'system:serviceaccount:${NAMESPACE}:${WATCHER}'`,
+    expression: `request.operation == 'CREATE' || request.userInfo.username != 'system:serviceaccount:${OPERATOR_NAMESPACE}:${CONTROLLER_DEPLOYMENT_NAME}'`,
   },
 ] as const;
 
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
-export const oneOf = (names: readonly string[]): object => ({
+export const matchNamespacesByName = (names: readonly string[]): object => ({
   key: NAME_LABEL,
   operator: "In",
   values: names,
@@ -36,19 +42,24 @@ export const oneOf = (names: readonly string[]): object => ({
  * Limits a webhook configuration to the watched namespaces. An empty list means all except kube-system and
  * the operator's namespace.
  */
-export function webhookConfiguration(manifest: Manifest, namespaces: readonly string[]): Manifest {
+export function buildWebhookConfiguration(
+  manifest: KubernetesManifest,
+  namespaces: readonly string[],
+): KubernetesManifest {
   const chosen =
-    namespaces.length > 0 ? oneOf(namespaces) : { key: NAME_LABEL, operator: "NotIn", values: NEVER };
+    namespaces.length > 0
+      ? matchNamespacesByName(namespaces)
+      : { key: NAME_LABEL, operator: "NotIn", values: WEBHOOK_EXEMPT_NAMESPACES };
   const webhooks = (manifest["webhooks"] as readonly Webhook[]).map((webhook) => ({
     ...webhook,
-    clientConfig: { service: at(webhook.clientConfig.service) },
+    clientConfig: { service: setFixedApiPath(webhook.clientConfig.service) },
     namespaceSelector: { matchExpressions: [chosen] },
-    matchConditions: PASSES,
+    matchConditions: MATCH_CONDITIONS,
   }));
   return { ...manifest, webhooks };
 }
 
 /** The configuration has no caBundle. The controller adds it when it issues the certificate. */
-function at(service: { readonly path: string }): object {
-  return { ...service, path: service.path.replace(/[^/]+$/, API_PATH) };
+function setFixedApiPath(service: { readonly path: string }): object {
+  return { ...service, path: service.path.replace(/[^/]+$/, WEBHOOK_API_PATH) };
 }

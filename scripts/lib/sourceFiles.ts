@@ -1,7 +1,7 @@
 /** Lists the source files whose modification makes a build out of date. */
 import { join } from "node:path";
-import { filesBelow } from "../../images/files";
-import { CHECKOUT } from "./directories";
+import { listFilesRecursively } from "../../images/files";
+import { CHECKOUT_ROOT } from "./directories";
 
 const MODULE_SOURCES = [
   "pepr.ts",
@@ -31,9 +31,9 @@ const POD_PROGRAM_SOURCES = [
 ];
 
 const listFiles = (paths: readonly string[]): readonly string[] =>
-  paths.flatMap((path) => filesBelow(join(CHECKOUT, path)));
+  paths.flatMap((path) => listFilesRecursively(join(CHECKOUT_ROOT, path)));
 
-export const moduleSources = (): readonly string[] =>
+export const listModuleSourceFiles = (): readonly string[] =>
   listFiles(MODULE_SOURCES).filter((file) => !file.endsWith(".test.ts"));
 
 export const listPodProgramSourceFiles = (): readonly string[] => listFiles(POD_PROGRAM_SOURCES);

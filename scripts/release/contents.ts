@@ -1,7 +1,7 @@
 /** Builds a release's software bill of materials in SPDX 2.3 (https://spdx.github.io/spdx-spec/v2.3/). */
 import { createHash } from "node:crypto";
 
-export interface Ingredient {
+export interface ThirdPartyPackage {
   readonly from: "npm" | "deb";
   readonly name: string;
   readonly version: string;
@@ -10,24 +10,30 @@ export interface Ingredient {
 }
 
 /** A release file and the third-party packages that it contains. */
-export interface ReleasePart {
+export interface ReleaseFileContents {
   readonly file: string;
-  readonly ingredients: readonly Ingredient[];
+  readonly ingredients: readonly ThirdPartyPackage[];
 }
 
 /** https://github.com/package-url/purl-spec */
-export function purl({ from, name, version, architecture }: Ingredient): string {
+export function formatPackageUrl({ from, name, version, architecture }: ThirdPartyPackage): string {
   const path = name.split("/").map(encodeURIComponent).join("/");
   const [place, query] = from === "deb" ? ["debian/", `?arch=${architecture}`] : ["", ""];
   return `pkg:${from}/${place}${path}@${encodeURIComponent(version)}${query}`;
 }
 
-const idOf = (text: string): string =>
+const computeSpdxId = (text: string): string =>
   `SPDXRef-${createHash("sha256").update(text).digest("hex").slice(0, 16)}`;
 
 /** `created` is the commit time, so that the same sources produce the same document. */
-export function contentsOf(version: string, created: Date, parts: readonly ReleasePart[]): string {
-  const all = new Map(parts.flatMap(({ ingredients }) => ingredients.map((one) => [purl(one), one])));
+export function renderSpdxDocument(
+  version: string,
+  created: Date,
+  parts: readonly ReleaseFileContents[],
+): string {
+  const all = new Map(
+    parts.flatMap(({ ingredients }) => ingredients.map((one) => [formatPackageUrl(one), one])),
+  );
   const related = (from: string, relationshipType: string, to: string) => ({
     spdxElementId: from,
     relationshipType,
@@ -35,17 +41,19 @@ export function contentsOf(version: string, created: Date, parts: readonly Relea
   });
   const listed = {
     packages: [
-      ...parts.map(({ file }) => ({ ...described(file, version), packageFileName: file })),
+      ...parts.map(({ file }) => ({ ...buildSpdxPackage(file, version), packageFileName: file })),
       ...[...all].map(([locator, one]) => ({
-        ...described(one.name, one.version, locator),
+        ...buildSpdxPackage(one.name, one.version, locator),
         externalRefs: [
           ...[{ referenceCategory: "PACKAGE-MANAGER", referenceType: "purl", referenceLocator: locator }],
         ],
       })),
     ],
     relationships: parts.flatMap(({ file, ingredients }) => [
-      related("SPDXRef-DOCUMENT", "DESCRIBES", idOf(file)),
-      ...ingredients.map((one) => related(idOf(file), "CONTAINS", idOf(purl(one)))),
+      related("SPDXRef-DOCUMENT", "DESCRIBES", computeSpdxId(file)),
+      ...ingredients.map((one) =>
+        related(computeSpdxId(file), "CONTAINS", computeSpdxId(formatPackageUrl(one))),
+      ),
     ]),
   };
   const digest = createHash("sha256").update(JSON.stringify(listed)).digest("hex");
@@ -64,8 +72,8 @@ export function contentsOf(version: string, created: Date, parts: readonly Relea
   return `${JSON.stringify(document, undefined, 1)}\n`;
 }
 
-const described = (name: string, versionInfo: string, id = name) => ({
-  SPDXID: idOf(id),
+const buildSpdxPackage = (name: string, versionInfo: string, id = name) => ({
+  SPDXID: computeSpdxId(id),
   name,
   versionInfo,
   downloadLocation: "NOASSERTION",
@@ -73,7 +81,7 @@ const described = (name: string, versionInfo: string, id = name) => ({
 });
 
 /** Parses file names such as `libc6_2.36-9_amd64.deb`. `%3a` is the colon after an epoch. */
-export const debianPackages = (listing: string): Ingredient[] =>
+export const parseDebianPackageList = (listing: string): ThirdPartyPackage[] =>
   listing.split("\n").flatMap((file) => {
     const [, name = "", version = "", architecture = ""] = /^([^_]+)_([^_]+)_([^_]+)\.deb$/.exec(file) ?? [];
     return name === ""
@@ -82,7 +90,7 @@ export const debianPackages = (listing: string): Ingredient[] =>
   });
 
 /** Parses lines such as `node_modules/a/node_modules/@b/c 2.0.0`. */
-export const npmPackages = (lines: readonly string[]): Ingredient[] =>
+export const parseNpmPackageList = (lines: readonly string[]): ThirdPartyPackage[] =>
   lines.map((line) => {
     const [path = "", version = ""] = line.split(" ");
     return { from: "npm", name: path.replace(/^.*node_modules\//, ""), version };

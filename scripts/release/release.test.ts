@@ -3,8 +3,13 @@ import { execFileSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { contentsOf, debianPackages, npmPackages, purl } from "./contents";
-import { fileNames, releaseFaults, writeSums } from "./check";
+import {
+  renderSpdxDocument,
+  parseDebianPackageList,
+  parseNpmPackageList,
+  formatPackageUrl,
+} from "./contents";
+import { getReleaseFileNames, findReleaseProblems, writeReleaseChecksums } from "./check";
 
 let folder = "";
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "porpoise-release-"))));
@@ -14,46 +19,53 @@ const LABELS = (version: string) =>
   `metadata: { name: a, labels: { app.kubernetes.io/version: "${version}" } }\n---\nkind: Namespace\n`;
 
 /** Writes a minimal release whose manifest and chart have the given versions. */
-async function releaseOf(version: string, manifest = version, chart = version): Promise<void> {
-  const names = fileNames(version);
+async function writeRelease(version: string, manifest = version, chart = version): Promise<void> {
+  const names = getReleaseFileNames(version);
   writeFileSync(join(folder, names.manifest), LABELS(manifest));
   mkdirSync(join(folder, "porpoise"));
   writeFileSync(join(folder, "porpoise/Chart.yaml"), `version: ${chart}\nappVersion: ${version}\n`);
   execFileSync("tar", ["-C", folder, "-czf", join(folder, names.chart), "porpoise"]);
   rmSync(join(folder, "porpoise"), { recursive: true });
   for (const name of [names.package, names.contents]) writeFileSync(join(folder, name), "…");
-  await writeSums(folder);
+  await writeReleaseChecksums(folder);
 }
 
 test("a complete release passes verification and sha256sum --check", async () => {
-  await releaseOf("1.2.3");
-  expect(await releaseFaults(folder, "1.2.3")).toEqual([]);
+  await writeRelease("1.2.3");
+  expect(await findReleaseProblems(folder, "1.2.3")).toEqual([]);
   execFileSync("sha256sum", ["--check", "--quiet", "SHA256SUMS"], { cwd: folder });
 });
 
 test("release verification reports missing files, modified files and wrong versions", async () => {
-  await releaseOf("1.2.3", "1.2.2", "1.2.1");
-  expect(await releaseFaults(folder, "1.2.3")).toEqual([
+  await writeRelease("1.2.3", "1.2.2", "1.2.1");
+  expect(await findReleaseProblems(folder, "1.2.3")).toEqual([
     "the manifest or chart specifies 1.2.2 instead of 1.2.3",
     "the manifest or chart specifies 1.2.1 instead of 1.2.3",
   ]);
   appendFileSync(join(folder, "porpoise-1.2.3.tgz"), "!");
-  expect(await releaseFaults(folder, "1.2.3")).toContain("porpoise-1.2.3.tgz does not match its checksum");
+  expect(await findReleaseProblems(folder, "1.2.3")).toContain(
+    "porpoise-1.2.3.tgz does not match its checksum",
+  );
   rmSync(join(folder, "porpoise.yaml"));
-  expect(await releaseFaults(folder, "1.2.3")).toEqual(["porpoise.yaml is missing"]);
+  expect(await findReleaseProblems(folder, "1.2.3")).toEqual(["porpoise.yaml is missing"]);
 });
 
 test("formats package URLs for npm and Debian packages", () => {
   const lines = ["node_modules/a 1.0.0", "node_modules/a/node_modules/@b/c 2.0.0"];
-  expect(npmPackages(lines).map(purl)).toEqual(["pkg:npm/a@1.0.0", "pkg:npm/%40b/c@2.0.0"]);
+  expect(parseNpmPackageList(lines).map(formatPackageUrl)).toEqual([
+    "pkg:npm/a@1.0.0",
+    "pkg:npm/%40b/c@2.0.0",
+  ]);
   const listing = "libc6_2%3a2.42-1_arm64.deb\nlock\n";
-  expect(debianPackages(listing).map(purl)).toEqual(["pkg:deb/debian/libc6@2%3A2.42-1?arch=arm64"]);
+  expect(parseDebianPackageList(listing).map(formatPackageUrl)).toEqual([
+    "pkg:deb/debian/libc6@2%3A2.42-1?arch=arm64",
+  ]);
 });
 
 test("the SBOM lists each package once and links it to every file that contains it", () => {
   const a = { from: "npm", name: "a", version: "1.0.0" } as const;
   const parts = ["x.tgz", "y.tar"].map((file) => ({ file, ingredients: [a] }));
-  const text = contentsOf("1.2.3", new Date("2026-01-02T03:04:05+01:00"), parts);
+  const text = renderSpdxDocument("1.2.3", new Date("2026-01-02T03:04:05+01:00"), parts);
   const { creationInfo, packages, relationships } = JSON.parse(text) as {
     creationInfo: { created: string };
     packages: { SPDXID: string; name: string }[];

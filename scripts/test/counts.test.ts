@@ -1,5 +1,11 @@
 import { expect, test } from "vitest";
-import { countsOf, failuresOf, lastLine, listSkipped, summary } from "./counts";
+import {
+  countTestResults,
+  listTestFailures,
+  formatTestTotals,
+  listSkippedTests,
+  formatTestSummary,
+} from "./counts";
 
 const report = (numPassedTests: number, numFailedTests: number) => ({
   numPassedTests,
@@ -19,17 +25,17 @@ test.each([
     counts: { passed: 0, failed: 1 },
   },
 ])("counts the results when $name", ({ report: found, exit, counts }) =>
-  expect(countsOf(found, exit)).toEqual(counts),
+  expect(countTestResults(found, exit)).toEqual(counts),
 );
 
 test("the totals line adds up the counts of all steps", () => {
   expect(
-    lastLine([
+    formatTestTotals([
       { passed: 7, failed: 0 },
       { passed: 1, failed: 2 },
     ]),
   ).toBe("8 passed, 2 failed");
-  expect(lastLine([])).toBe("0 passed, 0 failed");
+  expect(formatTestTotals([])).toBe("0 passed, 0 failed");
 });
 
 test("the summary lists failures first, then each step's duration and the total", () => {
@@ -37,7 +43,7 @@ test("the summary lists failures first, then each step's duration and the total"
     { name: "types", passed: 1, failed: 0, minutes: 0.06 },
     { name: "unit", passed: 3000, failed: 1, minutes: 12.34, failures: ["a.test.ts > adds"] },
   ];
-  expect(summary(results, 12.37)).toEqual([
+  expect(formatTestSummary(results, 12.37)).toEqual([
     "FAIL  a.test.ts > adds",
     "  ok  types                          0.1 min  1 passed, 0 failed",
     "FAIL  unit                          12.3 min  3000 passed, 1 failed",
@@ -47,7 +53,7 @@ test("the summary lists failures first, then each step's duration and the total"
 
 test("the summary lists each failed test with the start of its error message", () => {
   const long = Array.from({ length: 40 }, (_, at) => `line ${at}`).join("\n");
-  const found = failuresOf({
+  const found = listTestFailures({
     ...report(1, 1),
     testResults: [
       {
@@ -65,7 +71,7 @@ test("the summary lists each failed test with the start of its error message", (
   expect(found[0]).toMatch(/^a\.test\.ts > divides\n {6}line 0\n/);
   expect(found[0]).not.toContain("line 12");
   expect(found[1]).toBe("b.test.ts\n      cannot be loaded");
-  expect(failuresOf(undefined)).toEqual([]);
+  expect(listTestFailures(undefined)).toEqual([]);
 });
 
 test("the summary names and counts skipped tests", () => {
@@ -73,8 +79,11 @@ test("the summary names and counts skipped tests", () => {
     { fullName: "adds", status: "passed" },
     { fullName: "divides", status: "skipped" },
   ];
-  const skipped = listSkipped({ ...report(1, 0), testResults: [{ name: "a.test.ts", assertionResults }] });
+  const skipped = listSkippedTests({
+    ...report(1, 0),
+    testResults: [{ name: "a.test.ts", assertionResults }],
+  });
   const result = { name: "unit", passed: 1, failed: 0, minutes: 1, skipped };
-  expect(summary([result], 1)[0]).toBe("SKIP  a.test.ts > divides");
-  expect(lastLine([result, result])).toBe("2 passed, 0 failed, 2 skipped");
+  expect(formatTestSummary([result], 1)[0]).toBe("SKIP  a.test.ts > divides");
+  expect(formatTestTotals([result, result])).toBe("2 passed, 0 failed, 2 skipped");
 });

@@ -1,11 +1,11 @@
 /** Summarises test counts and failures from Vitest's JSON reports. */
 
-export interface Counts {
+export interface TestCounts {
   readonly passed: number;
   readonly failed: number;
 }
 
-export interface Outcome extends Counts {
+export interface TestStepOutcome extends TestCounts {
   /** Failure details, which are repeated at the end of the log. */
   readonly failures?: readonly string[];
   /** The tests that did not run, as `file > title`. */
@@ -13,7 +13,7 @@ export interface Outcome extends Counts {
 }
 
 /** A line of the summary. */
-export interface Result extends Outcome {
+export interface TestStepResult extends TestStepOutcome {
   readonly name: string;
   readonly minutes: number;
 }
@@ -39,38 +39,39 @@ export interface VitestReport {
  * Counts the tests of one run. A file that fails to load, or an unhandled error, fails no test, so a non-zero
  * exit code counts as one failure. So does a run without a report or without any tests.
  */
-export function countsOf(report: VitestReport | undefined, exitCode: number): Counts {
+export function countTestResults(report: VitestReport | undefined, exitCode: number): TestCounts {
   const { numPassedTests: passed = 0, numFailedTests: failed = 0 } = report ?? {};
-  const silent = failed === 0 && (exitCode !== 0 || passed === 0);
-  return { passed, failed: silent ? 1 : failed };
+  const hasUnreportedFailure = failed === 0 && (exitCode !== 0 || passed === 0);
+  return { passed, failed: hasUnreportedFailure ? 1 : failed };
 }
 
 /**
  * Formats the skipped and failed tests, one line per step, and the total time. The total is passed as
  * `minutes`, because some steps run concurrently.
  */
-export function summary(results: readonly Result[], minutes: number): readonly string[] {
+export function formatTestSummary(results: readonly TestStepResult[], minutes: number): readonly string[] {
   const line = (mark: string, name: string, took: number, rest = ""): string =>
     `${mark.padStart(4)}  ${name.padEnd(28)}${took.toFixed(1).padStart(6)} min${rest}`;
   return [
     ...results.flatMap(({ skipped = [] }) => skipped.map((title) => `SKIP  ${title}`)),
     ...results.flatMap(({ failures = [] }) => failures.map((failure) => `FAIL  ${failure}`)),
     ...results.map((result) =>
-      line(result.failed > 0 ? "FAIL" : "ok", result.name, result.minutes, `  ${lastLine([result])}`),
+      line(result.failed > 0 ? "FAIL" : "ok", result.name, result.minutes, `  ${formatTestTotals([result])}`),
     ),
     line("", "all", minutes),
   ];
 }
 
 /** Formats the last line of every test command. */
-export function lastLine(all: readonly Outcome[]): string {
-  const sum = (pick: (counts: Outcome) => number): number => all.reduce((total, one) => total + pick(one), 0);
+export function formatTestTotals(all: readonly TestStepOutcome[]): string {
+  const sum = (pick: (counts: TestStepOutcome) => number): number =>
+    all.reduce((total, one) => total + pick(one), 0);
   const counts = `${sum(({ passed }) => passed)} passed, ${sum(({ failed }) => failed)} failed`;
   const skippedCount = sum(({ skipped = [] }) => skipped.length);
   return skippedCount === 0 ? counts : `${counts}, ${skippedCount} skipped`;
 }
 
-export const listSkipped = (report: VitestReport | undefined): readonly string[] =>
+export const listSkippedTests = (report: VitestReport | undefined): readonly string[] =>
   (report?.testResults ?? []).flatMap(({ name, assertionResults }) =>
     assertionResults
       .filter(({ status }) => status !== "passed" && status !== "failed")
@@ -78,23 +79,23 @@ export const listSkipped = (report: VitestReport | undefined): readonly string[]
   );
 
 /** The summary repeats enough of each failure to show its cause at the end of a long log. */
-const LINES_OF_A_FAILURE = 12;
+const MAX_FAILURE_LINES = 12;
 
 /** Lists each failed test with the start of its error message. */
-export function failuresOf(report: VitestReport | undefined): readonly string[] {
+export function listTestFailures(report: VitestReport | undefined): readonly string[] {
   return (report?.testResults ?? []).flatMap(({ name, message = "", assertionResults }) => {
     const failed = assertionResults.filter(({ status }) => status === "failed");
-    if (failed.length === 0) return message === "" ? [] : [`${name}\n${beginningOf(message)}`];
+    if (failed.length === 0) return message === "" ? [] : [`${name}\n${formatExcerpt(message)}`];
     return failed.map(
       ({ fullName, failureMessages = [] }) =>
-        `${name} > ${fullName}\n${beginningOf(failureMessages.join("\n"))}`,
+        `${name} > ${fullName}\n${formatExcerpt(failureMessages.join("\n"))}`,
     );
   });
 }
 
-const beginningOf = (text: string): string =>
+const formatExcerpt = (text: string): string =>
   text
     .split("\n")
-    .slice(0, LINES_OF_A_FAILURE)
+    .slice(0, MAX_FAILURE_LINES)
     .map((line) => `      ${line}`)
     .join("\n");

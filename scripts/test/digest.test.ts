@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { digest } from "./digest";
+import { summariseAgentLogs } from "./digest";
 
 const line = (time: string, fields: object): string =>
   `agent | ${JSON.stringify({ level: "info", time: `2026-12-20T02:13:${time}Z`, instance: "x", ...fields })}`;
@@ -20,7 +20,7 @@ const LOGS = [
 ];
 
 test("merges the agents' logs by time and omits routine lines", () => {
-  expect(digest(LOGS, 10)).toEqual([
+  expect(summariseAgentLogs(LOGS, 10)).toEqual([
     "02:13:51.100 shop-0-0 the event loop stalled stalledMs=413",
     "02:13:51.300 shop-1-0 opening -> open term=4",
     '02:13:51.500 shop-0-0 discovered the primary leader="shop-1.a"',
@@ -32,7 +32,7 @@ test("the agent log summary keeps changes of primary, however old they are", () 
     line("40.000", { msg: "event Fenced", event: "the lease ended" }),
     ...["41", "42", "43", "44", "45"].map((at) => line(`${at}.000`, { msg: "replicas published" })),
   ].join("\n");
-  expect(digest([{ pod: "shop-0-0", text }], 4)).toEqual([
+  expect(summariseAgentLogs([{ pod: "shop-0-0", text }], 4)).toEqual([
     '02:13:40.000 shop-0-0 event Fenced event="the lease ended"',
     "02:13:43.000 shop-0-0 replicas published",
     "02:13:44.000 shop-0-0 replicas published",
@@ -41,6 +41,8 @@ test("the agent log summary keeps changes of primary, however old they are", () 
 });
 
 test("the agent log summary keeps the newest lines when it exceeds its limit", () => {
-  expect(digest(LOGS, 1)).toEqual(['02:13:51.500 shop-0-0 discovered the primary leader="shop-1.a"']);
-  expect(digest([], 1)).toEqual([]);
+  expect(summariseAgentLogs(LOGS, 1)).toEqual([
+    '02:13:51.500 shop-0-0 discovered the primary leader="shop-1.a"',
+  ]);
+  expect(summariseAgentLogs([], 1)).toEqual([]);
 });

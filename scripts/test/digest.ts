@@ -2,7 +2,7 @@
  * Merges the agents' logs from a failed test into one short timeline, because CI keeps no files and only the
  * end of its log.
  */
-import { fieldsOf } from "../../testkit/process/timeline";
+import { parseAgentLogLine } from "../../testkit/process/timeline";
 
 export interface PodLog {
   readonly pod: string;
@@ -10,7 +10,7 @@ export interface PodLog {
 }
 
 /** Fields that the line's prefix or message already conveys. */
-const LEFT_OUT = new Set(["time", "level", "msg", "instance", "from", "to", "vote"]);
+const OMITTED_FIELDS = new Set(["time", "level", "msg", "instance", "from", "to", "vote"]);
 /** Routine messages, in both the current wording and that of 0.3.0. */
 const NOISE = /^(starting a mysqld action|verb started|peer |(failed to set the pod's )?role label)/;
 
@@ -31,8 +31,10 @@ interface Line {
  * Selects `count` lines from all agents, oldest first. Half are the most recent lines. The other half prefers
  * changes of primary and long stalls, however old they are.
  */
-export function digest(logs: readonly PodLog[], count: number): string[] {
-  const lines = logs.flatMap(({ pod, text }) => text.split("\n").flatMap((line) => lineOf(pod, line) ?? []));
+export function summariseAgentLogs(logs: readonly PodLog[], count: number): string[] {
+  const lines = logs.flatMap(({ pod, text }) =>
+    text.split("\n").flatMap((line) => parseLine(pod, line) ?? []),
+  );
   lines.sort(byTime);
   const recent = Math.ceil(count / 2);
   const older = lines.slice(0, -recent);
@@ -45,16 +47,16 @@ export function digest(logs: readonly PodLog[], count: number): string[] {
 
 const byTime = (a: Line, b: Line): number => a.at.localeCompare(b.at);
 
-function lineOf(pod: string, line: string): Line | undefined {
-  const fields = fieldsOf(line);
+function parseLine(pod: string, line: string): Line | undefined {
+  const fields = parseAgentLogLine(line);
   const msg = String(fields?.["msg"]);
   if (fields === undefined || NOISE.test(msg)) return undefined;
   const decisive = LEADERSHIP.test(msg) || Number(fields["stalledMs"]) >= LONG_STALL_MS;
-  return { at: String(fields["time"]), said: `${pod} ${told(fields)}`, decisive };
+  return { at: String(fields["time"]), said: `${pod} ${formatFields(fields)}`, decisive };
 }
 
-function told({ msg, ...fields }: Record<string, unknown>): string {
-  const rest = Object.entries(fields).filter(([name]) => !LEFT_OUT.has(name));
+function formatFields({ msg, ...fields }: Record<string, unknown>): string {
+  const rest = Object.entries(fields).filter(([name]) => !OMITTED_FIELDS.has(name));
   const details = rest.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
   return `${String(msg)} ${details}`.slice(0, 200).trimEnd();
 }

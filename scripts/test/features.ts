@@ -1,7 +1,7 @@
 /** Finds the integration tests of one feature, for `make test-feature`. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKOUT } from "../lib/directories";
+import { CHECKOUT_ROOT } from "../lib/directories";
 
 const FEATURES = [
   "accounts",
@@ -40,7 +40,7 @@ interface FeatureTestFolder {
  */
 export function findFeatureTestFolders(
   feature: string,
-  exists = (folder: string): boolean => existsSync(join(CHECKOUT, folder)),
+  exists = (folder: string): boolean => existsSync(join(CHECKOUT_ROOT, folder)),
 ): readonly FeatureTestFolder[] {
   if (!FEATURES.includes(feature))
     throw new Error(`FEATURE must be one of ${FEATURES.join(", ")}; got "${feature}"`);

@@ -3,12 +3,12 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import config from "../../vitest.config";
-import { partsOf, spelling } from "./parts";
-import { CHECKOUT } from "../lib/directories";
-import { seriesFiles } from "./series";
+import { listTestStages, buildSpellCheckCommand } from "./parts";
+import { CHECKOUT_ROOT } from "../lib/directories";
+import { listSeriesTestFiles } from "./series";
 
-const namesOf = (command: string): readonly string[] =>
-  partsOf(command)
+const listStepNames = (command: string): readonly string[] =>
+  listTestStages(command)
     .flat()
     .map(({ name }) => name);
 
@@ -17,16 +17,16 @@ test("every Vitest project is run by `make test` or `make test-long`", () => {
     typeof project === "object" && "test" in project ? [project.test?.name] : [],
   );
   expect(projects).toHaveLength(9);
-  expect([...namesOf("test"), ...namesOf("long")]).toEqual(expect.arrayContaining(projects));
+  expect([...listStepNames("test"), ...listStepNames("long")]).toEqual(expect.arrayContaining(projects));
 });
 
 test("every file that `make test-series` lists exists", () => {
-  const files = [...seriesFiles("process"), ...seriesFiles("process-long")];
-  expect(files.filter((file) => !existsSync(join(CHECKOUT, file)))).toEqual([]);
+  const files = [...listSeriesTestFiles("process"), ...listSeriesTestFiles("process-long")];
+  expect(files.filter((file) => !existsSync(join(CHECKOUT_ROOT, file)))).toEqual([]);
 });
 
 test("an unknown test command is rejected with the list of commands", () => {
-  expect(() => partsOf("everything")).toThrow(
+  expect(() => listTestStages("everything")).toThrow(
     /^the test command must be one of test, check, .*; got everything$/,
   );
 });
@@ -40,11 +40,11 @@ const globs = new Map(
 );
 
 test("every Vitest filter in docs/testing.md matches a file in its project", () => {
-  const page = readFileSync(join(CHECKOUT, "docs/testing.md"), "utf8");
+  const page = readFileSync(join(CHECKOUT_ROOT, "docs/testing.md"), "utf8");
   const commands = [...page.matchAll(/`vitest ([a-z][a-z0-9-]*) ([^`]+)`/g)];
   expect(commands.length).toBeGreaterThan(20);
   const gone = commands.flatMap(([, project = "", words = ""]) => {
-    const files = globSync([...(globs.get(project) ?? [])], { cwd: CHECKOUT }).map((path) =>
+    const files = globSync([...(globs.get(project) ?? [])], { cwd: CHECKOUT_ROOT }).map((path) =>
       path.toLowerCase(),
     );
     return words
@@ -57,15 +57,15 @@ test("every Vitest filter in docs/testing.md matches a file in its project", () 
 
 test("the spell check reports a word with its line and a remedy, and skips code", () => {
   const page = "docs/testing.md";
-  const [command, ...args] = spelling(`stdin://${page}`);
+  const [command, ...args] = buildSpellCheckCommand(`stdin://${page}`);
   const input = "A mysqld replicates.\nAnohter colour, `anohter`.\n\n```sh\nanohter\n```\n";
-  expect(spawnSync(command, args, { cwd: CHECKOUT, input, encoding: "utf8" }).stdout).toBe(
+  expect(spawnSync(command, args, { cwd: CHECKOUT_ROOT, input, encoding: "utf8" }).stdout).toBe(
     `${page}:2 Anohter: unknown word. If it is correct, add it to "words" in cspell.json, in alphabetical order\n`,
   );
 });
 
 test("cspell.json has a sorted word list and no external dictionaries", () => {
-  const text = readFileSync(join(CHECKOUT, "cspell.json"), "utf8");
+  const text = readFileSync(join(CHECKOUT_ROOT, "cspell.json"), "utf8");
   const { words } = JSON.parse(text) as { words: string[] };
   expect(words).toEqual([...new Set(words)].sort());
   expect(text).not.toMatch(/https?:|"import"|"dictionaryDefinitions"/);

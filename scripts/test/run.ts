@@ -1,10 +1,10 @@
 /** Runs a command with a time limit in its own process group, so that killing it also kills its children. */
 import { spawn } from "node:child_process";
-import { CHECKOUT } from "../lib/directories";
+import { CHECKOUT_ROOT } from "../lib/directories";
 
-export type Words = readonly [command: string, ...args: string[]];
+export type CommandWithArgs = readonly [command: string, ...args: string[]];
 
-const running = new Set<number>();
+const runningGroups = new Set<number>();
 
 function kill(group: number): void {
   try {
@@ -14,9 +14,9 @@ function kill(group: number): void {
   }
 }
 
-export function endWithUs(): void {
+export function killChildrenOnInterrupt(): void {
   const end = (): void => {
-    running.forEach(kill);
+    runningGroups.forEach(kill);
     process.exit(130);
   };
   process.once("SIGINT", end).once("SIGTERM", end);
@@ -26,30 +26,34 @@ export function endWithUs(): void {
  * Returns the command's exit code, or 1 if it timed out. Output goes to the terminal. If `print` is given, it
  * receives the whole output at the end instead, which suits concurrent commands.
  */
-export function run(words: Words, minutes: number, print?: (output: string) => void): Promise<number> {
-  const [command, ...args] = words;
+export function runWithTimeLimit(
+  commandLine: CommandWithArgs,
+  minutes: number,
+  print?: (output: string) => void,
+): Promise<number> {
+  const [command, ...args] = commandLine;
   const env = { ...process.env, VITE_CONFIG_NATIVE_IGNORE_WARNING: "true" };
   const streams = print ? "pipe" : "inherit";
   const child = spawn(command, args, {
-    cwd: CHECKOUT,
+    cwd: CHECKOUT_ROOT,
     stdio: ["inherit", streams, streams],
     detached: true,
     env,
   });
   const group = child.pid;
   let output = "";
-  const say = (text: string): void => void (output += text);
-  for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", say);
+  const appendOutput = (text: string): void => void (output += text);
+  for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", appendOutput);
   const limit = setTimeout(() => {
-    say(`timed out after ${Math.round(minutes)} min: ${words.join(" ")}\n`);
+    appendOutput(`timed out after ${Math.round(minutes)} min: ${commandLine.join(" ")}\n`);
     if (group !== undefined) kill(group);
   }, minutes * 60_000);
-  if (group !== undefined) running.add(group);
+  if (group !== undefined) runningGroups.add(group);
   return new Promise((done) => {
-    child.once("error", (cause) => say(`${cause.message}\n`));
+    child.once("error", (cause) => appendOutput(`${cause.message}\n`));
     child.once("close", (code) => {
       clearTimeout(limit);
-      if (group !== undefined) running.delete(group);
+      if (group !== undefined) runningGroups.delete(group);
       if (print) print(output);
       else process.stderr.write(output);
       done(code ?? 1);

@@ -29,6 +29,6 @@ const FILES = {
   ],
 } as const;
 
-export type SeriesProject = keyof typeof FILES;
+export type SeriesTestProject = keyof typeof FILES;
 
-export const seriesFiles = (project: SeriesProject): readonly string[] => FILES[project];
+export const listSeriesTestFiles = (project: SeriesTestProject): readonly string[] => FILES[project];

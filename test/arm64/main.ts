@@ -6,51 +6,60 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { bringNode } from "../../images/node";
-import { cacheDir } from "../../scripts/lib/directories";
-import { rootOf } from "../../sandbox/images";
-import { Refusal } from "../../sandbox/run";
-import { fail } from "../../scripts/fail";
-import { Cluster } from "../../testkit/process/cluster";
+import { writeNodejsBinary } from "../../images/node";
+import { getBuildCacheDir } from "../../scripts/lib/directories";
+import { unpackImageRoot } from "../../sandbox/images";
+import { UserFacingError } from "../../sandbox/run";
+import { reportScriptFailure } from "../../scripts/fail";
+import { LoopbackCluster } from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
 
 const LIMIT_MS = 1_800_000;
 /** The -P variant preserves argv[0], which mysqld uses to find its files. */
 const EMULATOR = "/usr/libexec/qemu-binfmt/aarch64-binfmt-P";
 const BINFMT = "/proc/sys/fs/binfmt_misc";
-const OURS = join(BINFMT, "porpoise-arm64");
+const BINFMT_ENTRY = join(BINFMT, "porpoise-arm64");
 
 /** The first 20 bytes of an arm64 ELF executable, and the mask of the bits to compare. */
-const MAGIC = {
+const ARM64_ELF_MAGIC = {
   bytes: String.raw`\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\xb7\x00`,
   mask: String.raw`\xff\xff\xff\xff\xff\xff\xff\x00\xff\xff\xff\xff\xff\xff\xff\xff\xfe\xff\xff\xff`,
 };
 
 /** Makes the kernel run arm64 executables with QEMU in any root file system. Returns an undo function. */
-function emulate(): () => void {
+function registerEmulator(): () => void {
   if (process.arch === "arm64" || existsSync(join(BINFMT, "qemu-aarch64"))) return () => undefined;
-  if (!existsSync(EMULATOR)) throw new Refusal("qemu is missing: apt-get install qemu-user-static");
+  if (!existsSync(EMULATOR)) throw new UserFacingError("qemu is missing: apt-get install qemu-user-static");
   const isMounted = existsSync(join(BINFMT, "register"));
   if (!isMounted) execFileSync("mount", ["-t", "binfmt_misc", "binfmt_misc", BINFMT]);
-  const rule = ["", "porpoise-arm64", "M", "", MAGIC.bytes, MAGIC.mask, EMULATOR, "OPF"].join(":");
-  if (!existsSync(OURS)) writeFileSync(join(BINFMT, "register"), rule);
+  const rule = [
+    "",
+    "porpoise-arm64",
+    "M",
+    "",
+    ARM64_ELF_MAGIC.bytes,
+    ARM64_ELF_MAGIC.mask,
+    EMULATOR,
+    "OPF",
+  ].join(":");
+  if (!existsSync(BINFMT_ENTRY)) writeFileSync(join(BINFMT, "register"), rule);
   return () => {
-    writeFileSync(OURS, "-1");
+    writeFileSync(BINFMT_ENTRY, "-1");
     if (!isMounted) execFileSync("umount", [BINFMT]);
   };
 }
 
 async function main(): Promise<void> {
-  const image = await rootOf("mysql-arm64");
-  const node = join(cacheDir(), "node-arm64", "node");
+  const image = await unpackImageRoot("mysql-arm64");
+  const node = join(getBuildCacheDir(), "node-arm64", "node");
   if (!existsSync(node)) {
-    await bringNode("arm64", `${node}.new`);
+    await writeNodejsBinary("arm64", `${node}.new`);
     renameSync(`${node}.new`, node);
   }
-  const undo = emulate();
-  let cluster: Cluster | undefined;
+  const undo = registerEmulator();
+  let cluster: LoopbackCluster | undefined;
   try {
-    cluster = await Cluster.start({
+    cluster = await LoopbackCluster.start({
       net: 59,
       members: 1,
       image,
@@ -59,7 +68,7 @@ async function main(): Promise<void> {
       timing: { heartbeatMs: 1_000, electionTimeoutMs: 15_000 },
       env: { PORPOISE_PEER_TIMEOUT_MS: "30000", PORPOISE_WATCHDOG_GRACE_MS: "600000" },
     });
-    const primary = await cluster.settled({ limitMs: LIMIT_MS });
+    const primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
     // The new primary creates the application database first.
     const create = () => primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY)");
     await waitUntil("the table to be created", async () => (await create()).length === 0, LIMIT_MS);
@@ -75,4 +84,4 @@ async function main(): Promise<void> {
   }
 }
 
-main().catch(fail);
+main().catch(reportScriptFailure);

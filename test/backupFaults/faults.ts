@@ -3,65 +3,65 @@
  * and `inject` returns a function that undoes it.
  */
 import { writeFileSync } from "node:fs";
-import type { Random } from "../../testkit/random";
-import type { Undo } from "../faults/faults";
-import type { Member } from "../faults/member";
-import { plug, unplug } from "../faults/network";
-import type { Lab } from "./lab";
-import type { Pod } from "./pod";
-import type { Trouble } from "./storeProxy";
+import type { RandomNumberSource } from "../../testkit/random";
+import type { UndoFault } from "../faults/faults";
+import type { FaultTestMember } from "../faults/member";
+import { setLinkUp, setLinkDown } from "../faults/network";
+import type { BackupTestbed } from "./lab";
+import type { BackupJobPod } from "./pod";
+import type { StoreFault } from "./storeProxy";
 
-export type Work = "backup" | "archive" | "restore";
+export type BackupTaskKind = "backup" | "archive" | "restore";
 
-export interface Scene {
-  readonly lab: Lab;
+export interface BackupFaultContext {
+  readonly lab: BackupTestbed;
   /** The pod that runs the task. */
-  readonly pod: Pod;
+  readonly pod: BackupJobPod;
   /** The member that the task reads from, or the primary for a restore. */
-  readonly source: Member;
-  readonly random: Random;
+  readonly source: FaultTestMember;
+  readonly random: RandomNumberSource;
 }
 
 interface Fault {
   /** The tasks to which the fault applies. Defaults to all tasks. */
-  readonly works?: readonly Work[];
+  readonly works?: readonly BackupTaskKind[];
   /** The fault is injected before the task starts. */
   readonly isEarly?: boolean;
   /** The cluster's members need time to recover from the fault. */
   readonly hitsCluster?: boolean;
   /** The fault may last until the task finishes. */
   readonly mayStay?: boolean;
-  readonly inject: (scene: Scene) => Promise<Undo> | Undo;
+  readonly inject: (scene: BackupFaultContext) => Promise<UndoFault> | UndoFault;
 }
 
-const nothing: Undo = () => undefined;
-const COPIES: readonly Work[] = ["backup", "archive"];
+const noUndo: UndoFault = () => undefined;
+const TASKS_WITH_SOURCE: readonly BackupTaskKind[] = ["backup", "archive"];
 
-const program = (name: NodeJS.Signals): Fault => ({
+const createSignalFault = (name: NodeJS.Signals): Fault => ({
   inject({ pod }) {
     pod.signal(name);
-    return nothing;
+    return noUndo;
   },
 });
 
-const ofTheStore = (trouble: Trouble): Fault => ({
+const createStoreFault = (storeFault: StoreFault): Fault => ({
   mayStay: true,
-  inject: ({ lab }) => lab.store.befall(trouble),
+  inject: ({ lab }) => lab.store.injectFault(storeFault),
 });
 
 /** Kills a member's pod. Undoing the fault restarts it. */
-async function killPod(member: Member): Promise<Undo> {
+async function killPod(member: FaultTestMember): Promise<UndoFault> {
   await member.kill();
   return () => {
-    if (!member.runs) member.start();
+    if (!member.isRunning) member.start();
   };
 }
 
-const FULL_BYTES = 2_000_000;
+const MAX_FREE_BYTES_WHEN_FULL = 2_000_000;
 
-export const FAULTS = {
-  "program-killed": program("SIGKILL"),
-  "program-ended": program("SIGTERM"),
+export const BACKUP_FAULTS = {
+  "program-killed": createSignalFault("SIGKILL"),
+  "program-ended": createSignalFault("SIGTERM"),
   "program-stopped": {
     inject({ pod }) {
       pod.signal("SIGSTOP");
@@ -72,32 +72,36 @@ export const FAULTS = {
     works: ["backup", "restore"],
     inject({ pod }) {
       pod.killMysqld();
-      return nothing;
+      return noUndo;
     },
   },
   "source-killed": {
-    works: COPIES,
+    works: TASKS_WITH_SOURCE,
     hitsCluster: true,
     inject({ source }) {
       source.signal("mysqld", "SIGKILL");
-      return nothing;
+      return noUndo;
     },
   },
   "source-agent-killed": {
-    works: COPIES,
+    works: TASKS_WITH_SOURCE,
     hitsCluster: true,
     inject({ source }) {
       source.signal("agent", "SIGKILL");
-      return nothing;
+      return noUndo;
     },
   },
-  "source-pod-killed": { works: COPIES, hitsCluster: true, inject: ({ source }) => killPod(source) },
+  "source-pod-killed": {
+    works: TASKS_WITH_SOURCE,
+    hitsCluster: true,
+    inject: ({ source }) => killPod(source),
+  },
   "source-cut-off": {
-    works: COPIES,
+    works: TASKS_WITH_SOURCE,
     hitsCluster: true,
     async inject({ source }) {
-      await unplug(source.cable);
-      return () => plug(source.cable);
+      await setLinkDown(source.cable);
+      return () => setLinkUp(source.cable);
     },
   },
   failover: {
@@ -111,30 +115,30 @@ export const FAULTS = {
     async inject({ lab }) {
       const primary = await lab.cluster.primary();
       if (primary) await lab.cluster.transfer(primary);
-      return nothing;
+      return noUndo;
     },
   },
   /** A freshly cloned member, which has no older binary logs, becomes the primary. */
   "copied-member-leads": {
     works: ["archive"],
     hitsCluster: true,
-    inject: ({ lab }) => lab.copiedMemberLeads(),
+    inject: ({ lab }) => lab.promoteClonedMember(),
   },
   "link-cut": {
     mayStay: true,
     async inject({ pod }) {
-      await unplug(pod.cable);
-      return () => plug(pod.cable);
+      await setLinkDown(pod.cable);
+      return () => setLinkUp(pod.cable);
     },
   },
-  "store-away": ofTheStore("away"),
-  "store-silent": ofTheStore("silent"),
-  "store-errors": ofTheStore("errors"),
-  "store-full": ofTheStore("full"),
-  "store-read-only": ofTheStore("read-only"),
+  "store-away": createStoreFault("away"),
+  "store-silent": createStoreFault("silent"),
+  "store-errors": createStoreFault("errors"),
+  "store-full": createStoreFault("full"),
+  "store-read-only": createStoreFault("read-only"),
   "store-slow": {
     async inject({ lab, pod }) {
-      if (lab.store.config.kind === "s3") return lab.store.befall("slow");
+      if (lab.store.config.kind === "s3") return lab.store.injectFault("slow");
       pod.shim.slowFsync(500);
       return () => pod.shim.slowFsync(0);
     },
@@ -142,8 +146,8 @@ export const FAULTS = {
   "disk-full": {
     mayStay: true,
     async inject({ pod, random }) {
-      await pod.disk.fill(random() * FULL_BYTES);
-      return () => pod.disk.empty();
+      await pod.disk.fill(random() * MAX_FREE_BYTES_WHEN_FULL);
+      return () => pod.disk.restoreSize();
     },
   },
   "wrong-key": {
@@ -158,8 +162,9 @@ export const FAULTS = {
   },
 } as const satisfies Readonly<Record<string, Fault>>;
 
-export type FaultName = keyof typeof FAULTS;
+export type BackupFaultName = keyof typeof BACKUP_FAULTS;
 
-export const faultOf = (name: FaultName): Fault => FAULTS[name];
+export const getBackupFault = (name: BackupFaultName): Fault => BACKUP_FAULTS[name];
 
-export const fits = (name: FaultName, work: Work): boolean => faultOf(name).works?.includes(work) ?? true;
+export const faultAppliesToTask = (name: BackupFaultName, work: BackupTaskKind): boolean =>
+  getBackupFault(name).works?.includes(work) ?? true;

@@ -1,24 +1,24 @@
 /** Runs one incident: injects faults into a backup, a restore or the archiver, and checks the result. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { JobResult } from "../../api/wire/backups";
-import { EMPTY, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
-import { knownAfter } from "../../backup/binlogs/beginning";
-import { numbersIn, Pieces } from "../../backup/binlogs/pieces";
-import { backupsAmong } from "../../backup/catalog/layout";
-import { objectsIn } from "../../backup/copy/storedBackups";
-import { errorText } from "../../testkit/errors";
-import type { Job } from "../../testkit/process/backupJob";
-import { random as seeded } from "../../testkit/random";
-import { limit, sleep, waitFor } from "../../testkit/waits";
-import { Disturbance } from "./disturbance";
-import type { Lab } from "./lab";
-import type { IncidentPlan } from "./plan";
-import { aimAt, judgeRestored, type Aim } from "./proof";
-import { judgeReason, judgeUntil } from "./verdict";
+import type { BackupJobResult } from "../../api/wire/backups";
+import { EMPTY_GTID_SET, parseGtidSet, unionGtidSets, type GtidSet } from "../../api/mysql/gtid";
+import { getGtidsAfterSegment } from "../../backup/binlogs/beginning";
+import { listSegmentNumbers, BinlogSegmentStore } from "../../backup/binlogs/pieces";
+import { extractBackupPaths } from "../../backup/catalog/layout";
+import { listStoreObjects } from "../../backup/copy/storedBackups";
+import { formatThrownValue } from "../../testkit/errors";
+import type { BackupJobProcess } from "../../testkit/process/backupJob";
+import { createSeededRandom as seeded } from "../../testkit/random";
+import { awaitWithTimeout, sleep, waitFor } from "../../testkit/waits";
+import { FaultInjector } from "./disturbance";
+import type { BackupTestbed } from "./lab";
+import type { BackupIncidentPlan } from "./plan";
+import { planRestore, verifyRestoredData, type PlannedRestore } from "./proof";
+import { checkErrorMessageQuality, checkEarlierCommitsPresent } from "./verdict";
 
-export interface Incident {
-  readonly plan: IncidentPlan;
+export interface BackupIncident {
+  readonly plan: BackupIncidentPlan;
   /** The outcome of the task. For the archiver it is "went on", which means that it continued. */
   readonly outcome: "succeeded" | "failed" | "killed" | "went on";
   /** The error that the task reported. */
@@ -28,103 +28,150 @@ export interface Incident {
   readonly wrong: readonly string[];
 }
 
-type Judged = Omit<Incident, "plan" | "ms">;
-type Good = Extract<JobResult, { path: string }>;
+type TaskVerdict = Omit<BackupIncident, "plan" | "ms">;
+type SuccessfulJobResult = Extract<BackupJobResult, { path: string }>;
 
 /** A Job waits 2 minutes for a store, and 30 s for each of three requests. A busy machine needs longer. */
-const JOB_MS = 480_000;
-const ARCHIVED_MS = 300_000;
+const JOB_TIMEOUT_MS = 480_000;
+const ARCHIVE_TIMEOUT_MS = 300_000;
 /** How long the archiver is observed under faults. */
 const WATCHED_MS = 5_000;
 
 /** Estimates how long each task takes without faults, so that faults can start while it runs. */
-export class Pace {
-  private readonly lately: Record<"backup" | "restore", number> = { backup: 8_000, restore: 8_000 };
-  of = (work: IncidentPlan["work"]): number => (work === "archive" ? WATCHED_MS : this.lately[work]);
-  note(work: "backup" | "restore", ms: number): void {
-    this.lately[work] = (this.lately[work] + ms) / 2;
+export class TaskDurationEstimator {
+  private readonly averageMs: Record<"backup" | "restore", number> = { backup: 8_000, restore: 8_000 };
+  estimateMs = (work: BackupIncidentPlan["work"]): number =>
+    work === "archive" ? WATCHED_MS : this.averageMs[work];
+  record(work: "backup" | "restore", ms: number): void {
+    this.averageMs[work] = (this.averageMs[work] + ms) / 2;
   }
 }
 
-export async function runIncident(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Incident> {
+export async function runBackupIncident(
+  lab: BackupTestbed,
+  plan: BackupIncidentPlan,
+  durations: TaskDurationEstimator,
+): Promise<BackupIncident> {
   const from = performance.now();
-  const judged = await WORKS[plan.work](lab, plan, pace);
-  const archive = await judgeArchive(lab);
+  const judged = await TASK_RUNNERS[plan.work](lab, plan, durations);
+  const archive = await verifyArchive(lab);
   const ms = Math.round(performance.now() - from);
   return { ...judged, plan, ms, wrong: [...judged.wrong, ...archive] };
 }
 
-const WORKS: Readonly<
-  Record<IncidentPlan["work"], (lab: Lab, plan: IncidentPlan, pace: Pace) => Promise<Judged>>
-> = { backup: disturbBackup, restore: disturbRestore, archive: disturbArchive };
+const TASK_RUNNERS: Readonly<
+  Record<
+    BackupIncidentPlan["work"],
+    (lab: BackupTestbed, plan: BackupIncidentPlan, durations: TaskDurationEstimator) => Promise<TaskVerdict>
+  >
+> = { backup: runBackupWithFaults, restore: runRestoreWithFaults, archive: runArchiverWithFaults };
 
-async function disturbBackup(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Judged> {
-  const source = await lab.source(seeded(plan.seed));
+async function runBackupWithFaults(
+  lab: BackupTestbed,
+  plan: BackupIncidentPlan,
+  durations: TaskDurationEstimator,
+): Promise<TaskVerdict> {
+  const source = await lab.chooseSource(seeded(plan.seed));
   const config = lab.backupConfig(source);
-  const faults = new Disturbance({ lab, pod: lab.job, source }, plan, pace.of(plan.work));
-  await faults.early();
-  const answer = await faults.beside(endOf(lab.job.start("backup", config)));
-  if (isGood(answer)) {
+  const faults = new FaultInjector({ lab, pod: lab.job, source }, plan, durations.estimateMs(plan.work));
+  await faults.injectEarlyFaults();
+  const answer = await faults.injectDuring(awaitJobResult(lab.job.start("backup", config)));
+  if (isSuccess(answer)) {
     lab.made.push({ path: config.path, result: answer, isProven: false });
     return { outcome: "succeeded", wrong: [] };
   }
-  const wrong = judgeFailure(answer);
-  if (backupsAmong((await objectsIn(lab.store.eyes, config.path)).map(({ key }) => key)).length > 0)
+  const wrong = checkJobError(answer);
+  if (
+    extractBackupPaths((await listStoreObjects(lab.store.eyes, config.path)).map(({ key }) => key)).length > 0
+  )
     wrong.push(`backup ${config.path} failed, but the store lists it as a backup`);
   // Delete the failed backup before taking the next one, as the controller does.
   const { store, path } = config;
-  const tidied = await endOf(lab.job.start("delete", { store, path }));
-  if (tidied === undefined || "error" in tidied)
-    wrong.push(`failed to delete the backup: ${JSON.stringify(tidied)}`);
-  return { ...failureOf(answer), wrong: [...wrong, ...(await makeBackup(lab, plan.seed, pace))] };
+  const deletion = await awaitJobResult(lab.job.start("delete", { store, path }));
+  if (deletion === undefined || "error" in deletion)
+    wrong.push(`failed to delete the backup: ${JSON.stringify(deletion)}`);
+  return {
+    ...toFailureOutcome(answer),
+    wrong: [...wrong, ...(await runBackupWithoutFaults(lab, plan.seed, durations))],
+  };
 }
 
 /** Takes a backup and returns the failed checks. */
-export async function makeBackup(lab: Lab, seed: number, pace: Pace): Promise<string[]> {
-  const config = lab.backupConfig(await lab.source(seeded(seed)));
+export async function runBackupWithoutFaults(
+  lab: BackupTestbed,
+  seed: number,
+  durations: TaskDurationEstimator,
+): Promise<string[]> {
+  const config = lab.backupConfig(await lab.chooseSource(seeded(seed)));
   const from = performance.now();
-  const result = await endOf(lab.job.start("backup", config));
-  if (!isGood(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
-  pace.note("backup", performance.now() - from);
+  const result = await awaitJobResult(lab.job.start("backup", config));
+  if (!isSuccess(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
+  durations.record("backup", performance.now() - from);
   lab.made.push({ path: config.path, result, isProven: false });
   return [];
 }
 
-async function disturbRestore(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Judged> {
+async function runRestoreWithFaults(
+  lab: BackupTestbed,
+  plan: BackupIncidentPlan,
+  durations: TaskDurationEstimator,
+): Promise<TaskVerdict> {
   const random = seeded(plan.seed);
-  const aim = await aimAt(lab, plan.goal, random);
-  const faults = new Disturbance(
-    { lab, pod: lab.job, source: await lab.source(random) },
+  const restorePlan = await planRestore(lab, plan.goal, random);
+  const faults = new FaultInjector(
+    { lab, pod: lab.job, source: await lab.chooseSource(random) },
     plan,
-    pace.of(plan.work),
+    durations.estimateMs(plan.work),
   );
-  await faults.early();
-  const config = lab.restoreConfig({ path: aim.made.path, ...(aim.to && { to: aim.to }) });
-  const answer = await faults.beside(endOf(lab.job.start("restore", config)));
-  if (isGood(answer)) return { outcome: "succeeded", wrong: await judgeRestored(lab, aim, answer) };
-  const wrong = judgeFailure(answer);
+  await faults.injectEarlyFaults();
+  const config = lab.restoreConfig({
+    path: restorePlan.made.path,
+    ...(restorePlan.to && { to: restorePlan.to }),
+  });
+  const answer = await faults.injectDuring(awaitJobResult(lab.job.start("restore", config)));
+  if (isSuccess(answer))
+    return { outcome: "succeeded", wrong: await verifyRestoredData(lab, restorePlan, answer) };
+  const wrong = checkJobError(answer);
   if (existsSync(join(lab.volume, "restored.json")))
     wrong.push("the restore failed, but its volume is marked as restored");
-  return { ...failureOf(answer), wrong: [...wrong, ...(await restoreAgain(lab, aim, pace))] };
+  return {
+    ...toFailureOutcome(answer),
+    wrong: [...wrong, ...(await runRestoreWithoutFaults(lab, restorePlan, durations))],
+  };
 }
 
 /** Restores onto the volume without clearing it first, and returns the failed checks. */
-export async function restoreAgain(lab: Lab, aim: Aim, pace: Pace): Promise<string[]> {
+export async function runRestoreWithoutFaults(
+  lab: BackupTestbed,
+  restorePlan: PlannedRestore,
+  durations: TaskDurationEstimator,
+): Promise<string[]> {
   const from = performance.now();
-  const config = lab.restoreConfig({ path: aim.made.path, ...(aim.to && { to: aim.to }) });
-  const result = await endOf(lab.job.start("restore", config));
-  if (!isGood(result)) return [`a restore without faults failed: ${JSON.stringify(result)}`];
-  pace.note("restore", performance.now() - from);
-  return judgeRestored(lab, aim, result);
+  const config = lab.restoreConfig({
+    path: restorePlan.made.path,
+    ...(restorePlan.to && { to: restorePlan.to }),
+  });
+  const result = await awaitJobResult(lab.job.start("restore", config));
+  if (!isSuccess(result)) return [`a restore without faults failed: ${JSON.stringify(result)}`];
+  durations.record("restore", performance.now() - from);
+  return verifyRestoredData(lab, restorePlan, result);
 }
 
-async function disturbArchive(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Judged> {
-  const { primary } = await lab.cluster.whole(ARCHIVED_MS);
-  const faults = new Disturbance({ lab, pod: lab.archive.pod, source: primary }, plan, pace.of(plan.work));
-  await faults.early();
-  await faults.beside(sleep(WATCHED_MS));
+async function runArchiverWithFaults(
+  lab: BackupTestbed,
+  plan: BackupIncidentPlan,
+  durations: TaskDurationEstimator,
+): Promise<TaskVerdict> {
+  const { primary } = await lab.cluster.waitUntilHealthy(ARCHIVE_TIMEOUT_MS);
+  const faults = new FaultInjector(
+    { lab, pod: lab.archive.pod, source: primary },
+    plan,
+    durations.estimateMs(plan.work),
+  );
+  await faults.injectEarlyFaults();
+  await faults.injectDuring(sleep(WATCHED_MS));
   const reason = lab.archive.state?.problem;
-  const wrong = reason === undefined ? [] : judgeReason(reason);
+  const wrong = reason === undefined ? [] : checkErrorMessageQuality(reason);
   return { outcome: "went on", ...(reason !== undefined && { reason }), wrong };
 }
 
@@ -132,55 +179,62 @@ async function disturbArchive(lab: Lab, plan: IncidentPlan, pace: Pace): Promise
  * Checks that every commit acknowledged so far is archived soon, and that the archive contains everything
  * that it has ever reported as restorable.
  */
-async function judgeArchive(lab: Lab): Promise<string[]> {
+async function verifyArchive(lab: BackupTestbed): Promise<string[]> {
   const { archive, writers } = lab;
   const [now, promised] = [Date.now(), archive.restorableTo];
-  const pieces = new Pieces(lab.store.eyes, lab.cluster.intent.clusterId);
+  const segments = new BinlogSegmentStore(lab.store.eyes, lab.cluster.intent.clusterId);
   try {
-    await waitFor("the archive to catch up", { deadlineMs: ARCHIVED_MS, everyMs: 250 }, () =>
+    await waitFor("the archive to catch up", { deadlineMs: ARCHIVE_TIMEOUT_MS, everyMs: 250 }, () =>
       Date.parse(archive.restorableTo) > now
         ? { value: undefined }
         : `the archive is restorable up to ${archive.restorableTo}: ${archive.state?.problem ?? "no problem reported"}`,
     );
   } catch (error) {
-    return [errorText(error)];
+    return [formatThrownValue(error)];
   }
-  const { held, lost } = await archived(pieces);
+  const { held, lost } = await readArchivedGtids(segments);
   return [
     ...lost,
-    ...judgeUntil(writers.written, promised === "" ? 0 : promised, held),
-    ...judgeUntil(writers.written, now, held),
+    ...checkEarlierCommitsPresent(writers.written, promised === "" ? 0 : promised, held),
+    ...checkEarlierCommitsPresent(writers.written, now, held),
   ];
 }
 
-async function archived(
-  pieces: Pieces,
+async function readArchivedGtids(
+  segments: BinlogSegmentStore,
 ): Promise<{ readonly held: GtidSet; readonly lost: readonly string[] }> {
-  const numbers = numbersIn(await pieces.list());
-  const last = await pieces.read(numbers.at(-1) ?? 0);
-  const reached = await pieces.reached();
-  const whole = numbers.every((number, at) => number === (numbers[0] ?? 0) + at);
+  const numbers = listSegmentNumbers(await segments.list());
+  const last = await segments.read(numbers.at(-1) ?? 0);
+  const reached = await segments.readCheckpoint();
+  const isContiguous = numbers.every((number, at) => number === (numbers[0] ?? 0) + at);
   const lost = [
-    ...(whole ? [] : [`the archive's segment numbers have a gap: ${numbers.join(" ")}`]),
+    ...(isContiguous ? [] : [`the archive's segment numbers have a gap: ${numbers.join(" ")}`]),
     ...(last?.gaps ?? []).map(
       ({ gtids, after, until }) => `the archive is missing ${gtids}, from ${after} to ${until}`,
     ),
   ];
-  return { held: unionGtid(last ? knownAfter(last) : EMPTY, parseGtidSet(reached?.gtids ?? "")), lost };
+  return {
+    held: unionGtidSets(
+      last ? getGtidsAfterSegment(last) : EMPTY_GTID_SET,
+      parseGtidSet(reached?.gtids ?? ""),
+    ),
+    lost,
+  };
 }
 
-const isGood = (result: JobResult | undefined): result is Good => result !== undefined && "path" in result;
+const isSuccess = (result: BackupJobResult | undefined): result is SuccessfulJobResult =>
+  result !== undefined && "path" in result;
 
 /** Returns the result that the Job's pod would report, or undefined if the Job was killed. */
-async function endOf(job: Job): Promise<JobResult | undefined> {
-  const { code, result } = await limit(JOB_MS, job.ended);
+async function awaitJobResult(job: BackupJobProcess): Promise<BackupJobResult | undefined> {
+  const { code, result } = await awaitWithTimeout(JOB_TIMEOUT_MS, job.ended);
   return code === 0 || (result !== undefined && "error" in result) ? result : undefined;
 }
 
-const judgeFailure = (answer: JobResult | undefined): string[] =>
-  answer !== undefined && "error" in answer ? judgeReason(answer.error) : [];
+const checkJobError = (answer: BackupJobResult | undefined): string[] =>
+  answer !== undefined && "error" in answer ? checkErrorMessageQuality(answer.error) : [];
 
-const failureOf = (answer: JobResult | undefined): Pick<Judged, "outcome" | "reason"> =>
+const toFailureOutcome = (answer: BackupJobResult | undefined): Pick<TaskVerdict, "outcome" | "reason"> =>
   answer !== undefined && "error" in answer
     ? { outcome: "failed", reason: answer.error }
     : { outcome: "killed" };

@@ -1,59 +1,64 @@
 /** The test environment: a cluster under constant writes, its archiver, its store and a pod for Jobs. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { backupPath, type BackupConfig, type JobResult, type RestoreConfig } from "../../api/wire/backups";
-import { Mysqld, type Program } from "../../backup/copy/mysqld";
-import { ACCOUNTS } from "../../testkit/process/cluster";
-import { mysqldScript } from "../../testkit/process/backupJob";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { fromTemplate } from "../../testkit/process/template";
-import { Service } from "../../testkit/applications/service";
-import { random, type Random } from "../../testkit/random";
-import { Cluster, type SharedSettings } from "../faults/cluster";
+import {
+  buildBackupPath,
+  type BackupJobConfig,
+  type BackupJobResult,
+  type RestoreJobConfig,
+} from "../../api/wire/backups";
+import { JobMysqld, type JobMysqldConfig } from "../../backup/copy/mysqld";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
+import { writeMysqldWrapperScript } from "../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { copyDataDirectoryTemplate } from "../../testkit/process/template";
+import { LoopbackService } from "../../testkit/applications/service";
+import { createSeededRandom, type RandomNumberSource } from "../../testkit/random";
+import { FaultTestCluster, type FaultHarnessSettings } from "../faults/cluster";
 import { waitUntil } from "../faults/command";
-import type { Undo } from "../faults/faults";
-import { PORTS, type Member } from "../faults/member";
-import { cableOf, CLIENTS } from "../faults/network";
+import type { UndoFault } from "../faults/faults";
+import { MEMBER_POD_PORTS, type FaultTestMember } from "../faults/member";
+import { getMemberLink, HARNESS_BRIDGE_IP } from "../faults/network";
 import { ArchivePod } from "./archivePod";
-import { Pod } from "./pod";
-import { openTestStore, type StoreKind, type TestStore } from "./stores";
-import { TABLES, Writers } from "./writers";
+import { BackupJobPod } from "./pod";
+import { openTestStore, type TestStoreKind, type TestStore } from "./stores";
+import { WRITER_SCHEMA_SQL, GtidTrackingWriters } from "./writers";
 
-export interface LabSettings extends SharedSettings {
+export interface BackupTestbedSettings extends FaultHarnessSettings {
   /** Path of the backup.js bundle. */
   readonly program: string;
 }
 
-export interface Made {
+export interface SucceededBackup {
   readonly path: string;
-  readonly result: Extract<JobResult, { path: string }>;
+  readonly result: Extract<BackupJobResult, { path: string }>;
   /** The backup has been verified by restoring it. */
   isProven: boolean;
 }
 
-const INTERVAL_MS = 5_000;
-const KEEP_MS = 7 * 86_400_000;
-const WHOLE_MS = 300_000;
-const [JOB, ARCHIVE] = [8, 9];
+const ARCHIVE_INTERVAL_MS = 5_000;
+const ARCHIVE_RETENTION_MS = 7 * 86_400_000;
+const HEALTHY_TIMEOUT_MS = 300_000;
+const [JOB_ORDINAL, ARCHIVE_ORDINAL] = [8, 9];
 const KEY = "0123456789abcdef".repeat(4);
 
 interface Parts {
-  readonly cluster: Cluster;
+  readonly cluster: FaultTestCluster;
   readonly store: TestStore;
-  readonly service: Service;
-  readonly job: Pod;
+  readonly service: LoopbackService;
+  readonly job: BackupJobPod;
   readonly archive: ArchivePod;
-  readonly writers: Writers;
-  readonly mysqld: Program;
+  readonly writers: GtidTrackingWriters;
+  readonly mysqld: JobMysqldConfig;
 }
 
-export class Lab {
-  readonly made: Made[] = [];
+export class BackupTestbed {
+  readonly made: SucceededBackup[] = [];
   private backups = 0;
 
   private constructor(private readonly parts: Parts) {}
 
-  get cluster(): Cluster {
+  get cluster(): FaultTestCluster {
     return this.parts.cluster;
   }
 
@@ -65,16 +70,16 @@ export class Lab {
     return this.parts.archive;
   }
 
-  get writers(): Writers {
+  get writers(): GtidTrackingWriters {
     return this.parts.writers;
   }
 
   /** The pod that runs Jobs, one at a time. */
-  get job(): Pod {
+  get job(): BackupJobPod {
     return this.parts.job;
   }
 
-  get mysqld(): Program {
+  get mysqld(): JobMysqldConfig {
     return this.parts.mysqld;
   }
 
@@ -82,59 +87,64 @@ export class Lab {
     return { file: join(this.cluster.directory, "key"), text: KEY };
   }
 
-  static async open(shared: LabSettings, number: number, kind: StoreKind): Promise<Lab> {
-    const cluster = await Cluster.create(shared, number, { members: 3, witness: false });
+  static async open(
+    shared: BackupTestbedSettings,
+    number: number,
+    kind: TestStoreKind,
+  ): Promise<BackupTestbed> {
+    const cluster = await FaultTestCluster.create(shared, number, { members: 3, witness: false });
     const { directory } = cluster;
-    for (const { data } of cluster.members) await fromTemplate(join(data, "mysql"), ACCOUNTS, mysqlPackage());
+    for (const { data } of cluster.members)
+      await copyDataDirectoryTemplate(join(data, "mysql"), TEST_MYSQL_ACCOUNTS, prepareMysqlPackage());
     await cluster.start();
     await cluster.onPrimary(async (primary) => {
       const hasDatabase = async () => (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
       await waitUntil("the application's database", hasDatabase);
-      for (const statement of TABLES) await primary.sql(statement);
-    }, WHOLE_MS);
+      for (const statement of WRITER_SCHEMA_SQL) await primary.sql(statement);
+    }, HEALTHY_TIMEOUT_MS);
     const store = await openTestStore(kind, directory);
     writeFileSync(join(directory, "key"), KEY);
-    const service = await Service.open(async () => {
+    const service = await LoopbackService.open(async () => {
       const endpoint = await cluster.endpoint();
-      return endpoint && { host: endpoint.ip, port: PORTS.mysql };
-    }, CLIENTS);
+      return endpoint && { host: endpoint.ip, port: MEMBER_POD_PORTS.mysql };
+    }, HARNESS_BRIDGE_IP);
     const { program, shimLibrary } = shared;
-    const pod = (name: string, ordinal: number, megabytes: number): Promise<Pod> =>
-      Pod.create({
-        cable: cableOf(number, ordinal),
+    const pod = (name: string, ordinal: number, megabytes: number): Promise<BackupJobPod> =>
+      BackupJobPod.create({
+        cable: getMemberLink(number, ordinal),
         directory: join(directory, name),
         megabytes,
         shimLibrary,
         program,
       });
-    const job = await pod("job", JOB, 1_500);
-    const archivePod = await pod("archive", ARCHIVE, 200);
-    const source = { host: CLIENTS, port: service.port };
+    const job = await pod("job", JOB_ORDINAL, 1_500);
+    const archivePod = await pod("archive", ARCHIVE_ORDINAL, 200);
+    const source = { host: HARNESS_BRIDGE_IP, port: service.port };
     const archive = new ArchivePod(archivePod, {
       store: store.config,
       key: join(directory, "key"),
       clusterId: cluster.intent.clusterId,
       source,
-      members: cluster.members.map(({ host }) => ({ host, port: PORTS.mysql })),
-      ...accessTo(directory),
+      members: cluster.members.map(({ host }) => ({ host, port: MEMBER_POD_PORTS.mysql })),
+      ...writeJobCredentials(directory),
       scratch: archivePod.disk.path,
-      intervalMs: INTERVAL_MS,
-      keepMs: KEEP_MS,
+      intervalMs: ARCHIVE_INTERVAL_MS,
+      keepMs: ARCHIVE_RETENTION_MS,
     });
-    const writers = new Writers(cluster, random(number + 1));
-    const mysqld = await programFor(shared, directory);
-    return new Lab({ cluster, store, service, job, archive, writers, mysqld });
+    const writers = new GtidTrackingWriters(cluster, createSeededRandom(number + 1));
+    const mysqld = await createMysqldWrapper(shared, directory);
+    return new BackupTestbed({ cluster, store, service, job, archive, writers, mysqld });
   }
 
   /** Chooses a healthy replica as the backup source, as the controller does. */
-  async source(by: Random): Promise<Member> {
-    const { primary } = await this.cluster.whole(WHOLE_MS);
+  async chooseSource(by: RandomNumberSource): Promise<FaultTestMember> {
+    const { primary } = await this.cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
     const replicas = this.cluster.data.filter((member) => member !== primary);
     return replicas[Math.floor(by() * replicas.length)] ?? primary;
   }
 
   /** Builds the configuration that the controller would write for a backup Job. */
-  backupConfig({ name, host }: Member): BackupConfig {
+  backupConfig({ name, host }: FaultTestMember): BackupJobConfig {
     const { cluster, store, key, job, mysqld } = this;
     const { clusterId } = cluster.intent;
     this.backups += 1;
@@ -148,15 +158,15 @@ export class Lab {
       cluster: cluster.name,
       namespace: "test",
       backup: `backup-${uid}`,
-      path: backupPath(clusterId, new Date(), uid),
+      path: buildBackupPath(clusterId, new Date(), uid),
       scratch,
-      source: { instance: name, host, port: PORTS.mysql, serves: "replica" },
-      ...accessTo(cluster.directory),
+      source: { instance: name, host, port: MEMBER_POD_PORTS.mysql, serves: "replica" },
+      ...writeJobCredentials(cluster.directory),
       mysqld: mysqld.command,
     };
   }
 
-  restoreConfig(more: Pick<RestoreConfig, "path" | "to">): RestoreConfig {
+  restoreConfig(more: Pick<RestoreJobConfig, "path" | "to">): RestoreJobConfig {
     const { store, key, mysqld } = this;
     mkdirSync(this.volume, { recursive: true });
     return { store: store.config, key: key.file, data: this.volume, mysqld: mysqld.command, ...more };
@@ -168,23 +178,23 @@ export class Lab {
   }
 
   /** Wipes a replica so that it clones another member, then switches over to it. */
-  async copiedMemberLeads(): Promise<Undo> {
+  async promoteClonedMember(): Promise<UndoFault> {
     const { cluster } = this;
-    const { primary } = await cluster.whole(WHOLE_MS);
+    const { primary } = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
     const follower = cluster.data.find((member) => member !== primary) ?? primary;
     // Pause the archiver, so that the following commits are not archived.
     this.archive.pod.signal("SIGSTOP");
     await follower.kill();
     await follower.wipe();
     follower.start();
-    await cluster.whole(WHOLE_MS);
+    await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
     // Retry as the controller does, because a switchover to a member that does not vote yet is rejected.
-    const leads = async (): Promise<boolean> => {
+    const trySwitchover = async (): Promise<boolean> => {
       if ((await cluster.primary()) === follower) return true;
       await cluster.transfer(primary, follower.name);
       return false;
     };
-    await waitUntil(`${follower.name} to become the primary`, leads, { everyMs: 1_000 });
+    await waitUntil(`${follower.name} to become the primary`, trySwitchover, { everyMs: 1_000 });
     return () => void this.archive.pod.signal("SIGCONT");
   }
 
@@ -200,11 +210,11 @@ export class Lab {
 }
 
 /** Prepares what a Job's pod mounts: the replication account and the trusted CA. */
-function accessTo(directory: string): { readonly account: string; readonly tls: string } {
+function writeJobCredentials(directory: string): { readonly account: string; readonly tls: string } {
   const account = join(directory, "job-account");
   mkdirSync(account, { recursive: true });
   writeFileSync(join(account, "repl-username"), "porpoise_repl");
-  writeFileSync(join(account, "repl-password"), ACCOUNTS.system.password);
+  writeFileSync(join(account, "repl-password"), TEST_MYSQL_ACCOUNTS.system.password);
   return { account, tls: join(directory, "agent-tls") };
 }
 
@@ -212,12 +222,15 @@ function accessTo(directory: string): { readonly account: string; readonly tls: 
  * Creates the mysqld wrapper for Jobs. It copies each backup's initial data directory from a template, which
  * saves 2 s of CPU time.
  */
-async function programFor({ directory: home }: LabSettings, directory: string): Promise<Program> {
-  const script = mysqldScript(directory, mysqlPackage());
+async function createMysqldWrapper(
+  { directory: home }: BackupTestbedSettings,
+  directory: string,
+): Promise<JobMysqldConfig> {
+  const script = writeMysqldWrapperScript(directory, prepareMysqlPackage());
   const { signal } = new AbortController();
   const template = join(home, "empty-data");
   if (!existsSync(template)) {
-    await Mysqld.initialise({ command: [script], signal }, template, {});
+    await JobMysqld.initialise({ command: [script], signal }, template, {});
     rmSync(join(template, "auto.cnf"), { force: true });
   }
   const quick = join(directory, "mysqld-quick.sh");

@@ -7,99 +7,108 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { LOCAL_ENV } from "../../agent/env";
-import { bundleOne } from "../../images/bundle";
-import { NODE } from "../../images/node";
-import { buildTool } from "../../sandbox/build";
-import { OUT } from "../../testkit/command/result";
-import { choice, setting } from "../../testkit/command/setting";
-import { fail } from "../../testkit/command/terminal";
+import { AGENT_OVERRIDE_ENV } from "../../agent/env";
+import { bundleEntryPoint } from "../../images/bundle";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { buildGoTestTool } from "../../sandbox/build";
+import { TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
+import { reportCommandFailure } from "../../testkit/command/terminal";
 import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { insideDirectory, runInside } from "../faults/isolate";
-import { createBridge } from "../faults/network";
-import { buildShim } from "../faults/shim";
-import { FAULTS, type FaultName } from "./faults";
-import type { LabSettings } from "./lab";
-import { lastLine, summary, type Told } from "./report";
-import { runLane, type LaneSettings } from "./run";
-import { STORES, type StoreKind } from "./stores";
+import { getIsolatedRunDirectory, runInNamespaces } from "../faults/isolate";
+import { createNetworkBridge } from "../faults/network";
+import { buildPreloadShim } from "../faults/shim";
+import { BACKUP_FAULTS, type BackupFaultName } from "./faults";
+import type { BackupTestbedSettings } from "./lab";
+import { formatBackupRunTotals, formatBackupFaultTable, type BackupIncidentRecord } from "./report";
+import { runBackupFaultLane, type BackupFaultLaneSettings } from "./run";
+import { TEST_STORE_KINDS, type TestStoreKind } from "./stores";
 
 const ROOT = join(__dirname, "..", "..");
-const LANE = "PORPOISE_LANE";
+const LANE_VARIABLE = "PORPOISE_LANE";
 /** The harness may run on an older Node.js than the Jobs. */
-const QUIET = { AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: "true" };
+const SUPPRESS_SDK_WARNING = { AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: "true" };
 const BUNDLES = {
   agent: "agent/main.ts",
   supervisor: "agent/supervisor/main.ts",
   backup: "backup/main.ts",
 };
 
-function settingsOf(lane: number): LaneSettings {
+function readLaneSettings(lane: number): BackupFaultLaneSettings {
   const name = process.env["NAME"] || "backup-faults";
-  const fault = process.env["FAULT"] ? choice<FaultName>("FAULT", "program-killed", FAULTS) : undefined;
-  const store = process.env["STORE"] ? choice<StoreKind>("STORE", "s3", STORES) : undefined;
+  const fault = process.env["FAULT"]
+    ? readChoiceFromEnv<BackupFaultName>("FAULT", "program-killed", BACKUP_FAULTS)
+    : undefined;
+  const store = process.env["STORE"]
+    ? readChoiceFromEnv<TestStoreKind>("STORE", "s3", TEST_STORE_KINDS)
+    : undefined;
   return {
-    seed: setting("SEED", 1),
-    from: setting("FROM", 1),
-    to: setting("N", 20),
+    seed: readPositiveNumberFromEnv("SEED", 1),
+    from: readPositiveNumberFromEnv("FROM", 1),
+    to: readPositiveNumberFromEnv("N", 20),
     lane,
-    lanes: setting("LANES", 2),
+    lanes: readPositiveNumberFromEnv("LANES", 2),
     ...(fault && { only: fault }),
     ...(store && { store }),
-    records: join(OUT, `${name}.jsonl`),
-    failure: join(OUT, `${name}-failure`),
+    records: join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`),
+    failure: join(TEST_OUTPUT_DIRECTORY, `${name}-failure`),
   };
 }
 
 async function main(): Promise<void> {
-  const directory = insideDirectory();
-  if (directory !== undefined) return runOne(directory, settingsOf(Number(process.env[LANE])));
-  const settings = settingsOf(0);
+  const directory = getIsolatedRunDirectory();
+  if (directory !== undefined)
+    return runLaneInNamespaces(directory, readLaneSettings(Number(process.env[LANE_VARIABLE])));
+  const settings = readLaneSettings(0);
   const { from, to, lanes, records, failure } = settings;
   if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
   // Download these first, because the namespaces have no external network access.
-  await buildTool("versitygw");
+  await buildGoTestTool("versitygw");
   await installMysqlPackage();
-  mkdirSync(OUT, { recursive: true });
+  mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
   rmSync(failure, { recursive: true, force: true });
   writeFileSync(records, "");
   const command = [process.execPath, "--import", "tsx", __filename];
   const all = Array.from({ length: lanes }, (_, lane) =>
-    runInside(command, { [LANE]: String(lane), ...QUIET }),
+    runInNamespaces(command, { [LANE_VARIABLE]: String(lane), ...SUPPRESS_SDK_WARNING }),
   );
   const codes = await Promise.all(all);
-  const told = readFileSync(records, "utf8")
+  const incidents = readFileSync(records, "utf8")
     .split("\n")
-    .flatMap((line) => (line === "" ? [] : [JSON.parse(line) as Told]));
-  console.log(["", ...summary(told), "", lastLine(told, to - from + 1)].join("\n"));
+    .flatMap((line) => (line === "" ? [] : [JSON.parse(line) as BackupIncidentRecord]));
+  console.log(
+    ["", ...formatBackupFaultTable(incidents), "", formatBackupRunTotals(incidents, to - from + 1)].join(
+      "\n",
+    ),
+  );
   if (existsSync(failure)) console.log(`diagnostics saved in ${failure}`);
   process.exitCode = codes.every((code) => code === 0) ? 0 : 1;
 }
 
-async function runOne(directory: string, settings: LaneSettings): Promise<void> {
-  await createBridge();
+async function runLaneInNamespaces(directory: string, settings: BackupFaultLaneSettings): Promise<void> {
+  await createNetworkBridge();
   for (const [name, source] of Object.entries(BUNDLES))
-    await bundleOne(ROOT, source, join(directory, `${name}.js`));
-  const electionTimeoutMs = setting("ELECTION_MS", 4_000);
-  const shared: LabSettings = {
+    await bundleEntryPoint(ROOT, source, join(directory, `${name}.js`));
+  const electionTimeoutMs = readPositiveNumberFromEnv("ELECTION_MS", 4_000);
+  const shared: BackupTestbedSettings = {
     directory,
     bundles: directory,
-    node: NODE,
-    shimLibrary: await buildShim(directory),
+    node: POD_NODEJS_BINARY,
+    shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
     disk: "memory",
     electionTimeoutMs,
     // On a busy machine, agents stall for seconds. That alone must not cause a failover.
     heartbeatMs: Math.round(electionTimeoutMs / 8),
-    env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
+    env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
     program: join(directory, "backup.js"),
   };
-  const isGood = await runLane(shared, settings);
+  const isGood = await runBackupFaultLane(shared, settings);
   // Exiting destroys the namespaces and every process in them.
   process.exit(isGood ? 0 : 1);
 }
 
 main().catch((cause: unknown) => {
-  fail(cause, []);
+  reportCommandFailure(cause, []);
   process.exit(1);
 });

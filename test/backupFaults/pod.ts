@@ -4,15 +4,15 @@
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { startJob, type Job } from "../../testkit/process/backupJob";
-import { NO_CLOUD } from "../../testkit/stores/servers";
-import { connect, disconnect, type Cable } from "../faults/network";
-import { childrenOf, descendants, send, wordsOf } from "../faults/processes";
-import { Shim } from "../faults/shim";
-import { Volume } from "./volume";
+import { startBackupJobProcess, type BackupJobProcess } from "../../testkit/process/backupJob";
+import { DISABLE_CLOUD_METADATA_ENV } from "../../testkit/stores/servers";
+import { createVethLink, deleteVethLink, type VethLink } from "../faults/network";
+import { listChildPids, listDescendantPids, trySendSignal, readProcessArguments } from "../faults/processes";
+import { PreloadShimControl } from "../faults/shim";
+import { TmpfsVolume } from "./volume";
 
-export interface PodOptions {
-  readonly cable: Cable;
+export interface BackupJobPodOptions {
+  readonly cable: VethLink;
   /** The directory for the pod's configuration, log and disk. */
   readonly directory: string;
   readonly megabytes: number;
@@ -21,36 +21,36 @@ export interface PodOptions {
   readonly program: string;
 }
 
-export class Pod {
+export class BackupJobPod {
   /** The Jobs that the pod has run, oldest first. */
-  readonly jobs: Job[] = [];
+  readonly jobs: BackupJobProcess[] = [];
 
   private constructor(
-    private readonly options: PodOptions,
-    readonly disk: Volume,
-    readonly shim: Shim,
+    private readonly options: BackupJobPodOptions,
+    readonly disk: TmpfsVolume,
+    readonly shim: PreloadShimControl,
   ) {}
 
-  static async create(options: PodOptions): Promise<Pod> {
+  static async create(options: BackupJobPodOptions): Promise<BackupJobPod> {
     const { directory, cable, megabytes, shimLibrary } = options;
     mkdirSync(directory);
-    await connect(cable);
-    const disk = await Volume.mount(join(directory, "disk"), megabytes);
-    return new Pod(options, disk, new Shim(shimLibrary, join(directory, "shim")));
+    await createVethLink(cable);
+    const disk = await TmpfsVolume.mount(join(directory, "disk"), megabytes);
+    return new BackupJobPod(options, disk, new PreloadShimControl(shimLibrary, join(directory, "shim")));
   }
 
-  get cable(): Cable {
+  get cable(): VethLink {
     return this.options.cable;
   }
 
-  start(command: string, config: object): Job {
+  start(command: string, config: object): BackupJobProcess {
     const { directory, program } = this.options;
     const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
     const leading = ["nsenter", `--net=/run/netns/${this.cable.netns}`, ...namespaces];
-    const job = startJob(directory, command, config, {
+    const job = startBackupJobProcess(directory, command, config, {
       leading,
       program,
-      env: { ...NO_CLOUD, ...this.shim.env },
+      env: { ...DISABLE_CLOUD_METADATA_ENV, ...this.shim.env },
     });
     this.jobs.push(job);
     return job;
@@ -61,21 +61,22 @@ export class Pod {
    * false if nothing is running.
    */
   signal(name: NodeJS.Signals): boolean {
-    const [first] = childrenOf(this.jobs.at(-1)?.child.pid ?? 0);
-    return first !== undefined && send(first, name);
+    const [first] = listChildPids(this.jobs.at(-1)?.child.pid ?? 0);
+    return first !== undefined && trySendSignal(first, name);
   }
 
   /** Kills the mysqld that the Job started. Returns false if there is none. */
   killMysqld(): boolean {
-    const isMysqld = (pid: number): boolean => wordsOf(pid).some((word) => word.endsWith("/usr/sbin/mysqld"));
-    const found = descendants(this.jobs.at(-1)?.child.pid ?? 0).find(isMysqld);
-    return found !== undefined && send(found, "SIGKILL");
+    const isMysqld = (pid: number): boolean =>
+      readProcessArguments(pid).some((word) => word.endsWith("/usr/sbin/mysqld"));
+    const found = listDescendantPids(this.jobs.at(-1)?.child.pid ?? 0).find(isMysqld);
+    return found !== undefined && trySendSignal(found, "SIGKILL");
   }
 
   async close(): Promise<void> {
     this.signal("SIGKILL");
     await this.jobs.at(-1)?.ended;
-    await disconnect(this.cable);
+    await deleteVethLink(this.cable);
     await this.disk.close();
     this.shim.close();
   }

@@ -1,49 +1,71 @@
 /** Chooses restore targets and verifies the restored data. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { JobResult, RestoreTarget } from "../../api/wire/backups";
+import type { BackupJobResult, RestoreTarget } from "../../api/wire/backups";
 import { formatGtidSet, hasGtid, parseGtidSet } from "../../api/mysql/gtid";
-import { FOREIGN_DATA, Mysqld, PASSING, type Program } from "../../backup/copy/mysqld";
-import { pick } from "../faults/plan";
-import type { Random } from "../../testkit/random";
+import {
+  COPIED_DATA_MYSQLD_OPTIONS,
+  JobMysqld,
+  NON_DURABLE_MYSQLD_OPTIONS,
+  type JobMysqldConfig,
+} from "../../backup/copy/mysqld";
+import { pickRandomElement } from "../faults/plan";
+import type { RandomNumberSource } from "../../testkit/random";
 import { waitFor } from "../../testkit/waits";
-import type { Lab, Made } from "./lab";
-import type { Goal } from "./plan";
-import { judgeAfter, judgeRows, judgeUntil, type RestoredRows, type Written } from "./verdict";
+import type { BackupTestbed, SucceededBackup } from "./lab";
+import type { RestoreTargetKind } from "./plan";
+import {
+  checkLaterCommitsAbsent,
+  checkRowsMatchGtids,
+  checkEarlierCommitsPresent,
+  type RestoredRows,
+  type WrittenRow,
+} from "./verdict";
 
 /** A restore to perform, and the facts needed to verify it. */
-export interface Aim {
-  readonly made: Made;
+export interface PlannedRestore {
+  readonly made: SucceededBackup;
   readonly to?: RestoreTarget;
   /** The row from which `to` is derived. */
-  readonly mark?: Written;
+  readonly mark?: WrittenRow;
   /** The latest restorable time that the archiver had reported when the restore was planned. */
   readonly restorableTo: string;
 }
 
 /** How long to wait for the archive to pass the end of the backup. */
-const BEYOND_MS = 180_000;
+const ARCHIVE_TIMEOUT_MS = 180_000;
 
 /** Chooses a backup and a target. For PITR, waits until a commit after the backup has been archived. */
-export async function aimAt(lab: Lab, goal: Goal, random: Random): Promise<Aim> {
+export async function planRestore(
+  lab: BackupTestbed,
+  goal: RestoreTargetKind,
+  random: RandomNumberSource,
+): Promise<PlannedRestore> {
   const made = lab.made.find(({ isProven }) => !isProven) ?? lab.made.at(-1);
   if (made === undefined) throw new Error("there is no backup to restore");
   if (goal === "backup") return { made, restorableTo: "" };
   const ended = Date.parse(made.result.endedAt);
-  const mark = await waitFor("a row that is archived after the backup", { deadlineMs: BEYOND_MS }, () => {
-    const until = Date.parse(lab.archive.restorableTo);
-    const able = lab.writers.written.filter(
-      ({ sentAt, ackedAt = Infinity }) => sentAt > ended && ackedAt + 1 < until,
-    );
-    return able.length > 0
-      ? { value: pick(able, random) }
-      : `the archive is restorable up to ${lab.archive.restorableTo}: ${lab.archive.state?.problem ?? "no problem"}`;
-  });
+  const mark = await waitFor(
+    "a row that is archived after the backup",
+    { deadlineMs: ARCHIVE_TIMEOUT_MS },
+    () => {
+      const until = Date.parse(lab.archive.restorableTo);
+      const candidates = lab.writers.written.filter(
+        ({ sentAt, ackedAt = Infinity }) => sentAt > ended && ackedAt + 1 < until,
+      );
+      return candidates.length > 0
+        ? { value: pickRandomElement(candidates, random) }
+        : `the archive is restorable up to ${lab.archive.restorableTo}: ${lab.archive.state?.problem ?? "no problem"}`;
+    },
+  );
   const { restorableTo } = lab.archive;
-  return { made, mark, restorableTo, to: targetOf(goal, mark) };
+  return { made, mark, restorableTo, to: buildRestoreTarget(goal, mark) };
 }
 
-function targetOf(goal: Exclude<Goal, "backup">, { gtid = "", ackedAt = 0 }: Written): RestoreTarget {
+function buildRestoreTarget(
+  goal: Exclude<RestoreTargetKind, "backup">,
+  { gtid = "", ackedAt = 0 }: WrittenRow,
+): RestoreTarget {
   switch (goal) {
     case "latest":
       return { latest: true };
@@ -57,10 +79,10 @@ function targetOf(goal: Exclude<Goal, "backup">, { gtid = "", ackedAt = 0 }: Wri
 }
 
 /** Reads, checks and deletes the restored data. Returns the failed checks. */
-export async function judgeRestored(
-  lab: Lab,
-  aim: Aim,
-  result: Extract<JobResult, { path: string }>,
+export async function verifyRestoredData(
+  lab: BackupTestbed,
+  restorePlan: PlannedRestore,
+  result: Extract<BackupJobResult, { path: string }>,
 ): Promise<string[]> {
   const { written } = lab.writers;
   const restored = await readRestoredRows(lab.mysqld, lab.volume);
@@ -70,43 +92,50 @@ export async function judgeRestored(
     ...(result.gtids === held
       ? []
       : [`the Job reported GTIDs ${result.gtids}, but the restored data contains ${held}`]),
-    ...judgeRows(written, restored),
-    ...judgeGoal(written, aim, restored),
+    ...checkRowsMatchGtids(written, restored),
+    ...checkRestoreTarget(written, restorePlan, restored),
   ];
-  aim.made.isProven ||= wrong.length === 0;
+  restorePlan.made.isProven ||= wrong.length === 0;
   return wrong.map(
-    (what) => `${aim.made.path} restored to ${JSON.stringify(aim.to ?? "the end of the backup")}: ${what}`,
+    (what) =>
+      `${restorePlan.made.path} restored to ${JSON.stringify(restorePlan.to ?? "the end of the backup")}: ${what}`,
   );
 }
 
-function judgeGoal(
-  written: readonly Written[],
-  { made, to, mark, restorableTo }: Aim,
+function checkRestoreTarget(
+  written: readonly WrittenRow[],
+  { made, to, mark, restorableTo }: PlannedRestore,
   { gtids }: RestoredRows,
 ): string[] {
   if (to === undefined || mark === undefined) {
-    const told = formatGtidSet(parseGtidSet(made.result.gtids ?? ""));
-    return told === formatGtidSet(gtids)
+    const reported = formatGtidSet(parseGtidSet(made.result.gtids ?? ""));
+    return reported === formatGtidSet(gtids)
       ? []
-      : [`the restored GTIDs differ from those that the backup reported (${told})`];
+      : [`the restored GTIDs differ from those that the backup reported (${reported})`];
   }
   const { gtid = "", sentAt, ackedAt = 0 } = mark;
-  if (to.latest === true) return judgeUntil(written, restorableTo, gtids);
+  if (to.latest === true) return checkEarlierCommitsPresent(written, restorableTo, gtids);
   if (to.time !== undefined)
-    return [...judgeUntil(written, ackedAt + 1, gtids), ...judgeAfter(written, ackedAt + 1, gtids)];
+    return [
+      ...checkEarlierCommitsPresent(written, ackedAt + 1, gtids),
+      ...checkLaterCommitsAbsent(written, ackedAt + 1, gtids),
+    ];
   const isThere = hasGtid(gtids, gtid);
   return [
     ...(isThere === (to.gtid !== undefined)
       ? []
       : [`${gtid} is ${isThere ? "unexpectedly present" : "missing"}`]),
-    ...judgeUntil(written, sentAt, gtids),
-    ...judgeAfter(written, ackedAt + 1, gtids),
+    ...checkEarlierCommitsPresent(written, sentAt, gtids),
+    ...checkLaterCommitsAbsent(written, ackedAt + 1, gtids),
   ];
 }
 
 /** Reads the restored volume with a temporary mysqld. */
-async function readRestoredRows(program: Program, volume: string): Promise<RestoredRows> {
-  const server = await Mysqld.start(program, join(volume, "mysql"), { ...FOREIGN_DATA, ...PASSING });
+async function readRestoredRows(program: JobMysqldConfig, volume: string): Promise<RestoredRows> {
+  const server = await JobMysqld.start(program, join(volume, "mysql"), {
+    ...COPIED_DATA_MYSQLD_OPTIONS,
+    ...NON_DURABLE_MYSQLD_OPTIONS,
+  });
   try {
     const rows = await server.query("SELECT writer, seq FROM app.entries");
     const totals = await server.query("SELECT writer, n FROM app.totals");

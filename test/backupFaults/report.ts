@@ -1,50 +1,66 @@
 /** Formats a run's output: a line per incident, and how often each fault was injected into each task. */
-import { table } from "../../testkit/command/terminal";
-import type { FaultName, Work } from "./faults";
-import type { Incident } from "./incident";
-import type { IncidentPlan } from "./plan";
+import { formatTextTable } from "../../testkit/command/terminal";
+import type { BackupFaultName, BackupTaskKind } from "./faults";
+import type { BackupIncident } from "./incident";
+import type { BackupIncidentPlan } from "./plan";
 
 /** A line of out/<name>.jsonl. */
-export interface Told extends Incident {
+export interface BackupIncidentRecord extends BackupIncident {
   readonly store: string;
 }
 
-export const wordsOf = ({ work, goal, faults }: IncidentPlan): string => {
+export const describeBackupIncidentPlan = ({ work, goal, faults }: BackupIncidentPlan): string => {
   const named = faults.map(({ fault, stays }) => `${fault}${stays ? " (persistent)" : ""}`).join(" + ");
   return `${work}${work === "restore" ? ` to ${goal}` : ""}: ${named}`;
 };
 
 const COLUMNS = [4, 7, 62, 10] as const;
 
-export function lineOf({ plan, store, outcome, ms, wrong, reason }: Told): string {
-  const cells = [String(plan.number), store, wordsOf(plan), outcome, `${(ms / 1_000).toFixed(0)} s`];
+export function formatBackupIncident({
+  plan,
+  store,
+  outcome,
+  ms,
+  wrong,
+  reason,
+}: BackupIncidentRecord): string {
+  const cells = [
+    String(plan.number),
+    store,
+    describeBackupIncidentPlan(plan),
+    outcome,
+    `${(ms / 1_000).toFixed(0)} s`,
+  ];
   const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 6)).join(" ");
   const verdict = wrong.length === 0 ? "passed" : `FAILED: ${wrong.join("; ")}`;
   return `${line} ${verdict}${reason === undefined ? "" : `\n       ${reason}`}`;
 }
 
-const WORKS: readonly Work[] = ["backup", "archive", "restore"];
+const TASK_KINDS: readonly BackupTaskKind[] = ["backup", "archive", "restore"];
 
-export function summary(told: readonly Told[]): readonly string[] {
-  const faults = told.flatMap(({ plan }) => plan.faults.map(({ fault }) => ({ fault, work: plan.work })));
+export function formatBackupFaultTable(incidents: readonly BackupIncidentRecord[]): readonly string[] {
+  const faults = incidents.flatMap(({ plan }) =>
+    plan.faults.map(({ fault }) => ({ fault, work: plan.work })),
+  );
   const names = [...new Set(faults.map(({ fault }) => fault))].sort();
-  const count = (name: FaultName | undefined, work: Work | undefined): string =>
+  const count = (name: BackupFaultName | undefined, work: BackupTaskKind | undefined): string =>
     String(
       faults.filter((one) => (name ?? one.fault) === one.fault && (work ?? one.work) === one.work).length,
     );
-  const row = (name?: FaultName): string[] => [
+  const row = (name?: BackupFaultName): string[] => [
     name ?? "all",
-    ...WORKS.map((work) => count(name, work)),
+    ...TASK_KINDS.map((work) => count(name, work)),
     count(name, undefined),
   ];
-  return table(["fault", ...WORKS, "all"], [...names.map(row), row()], [1, 2, 3, 4]);
+  return formatTextTable(["fault", ...TASK_KINDS, "all"], [...names.map(row), row()], [1, 2, 3, 4]);
 }
 
 /** Formats the last line of a run, which counts the incidents by outcome. */
-export function lastLine(told: readonly Told[], wanted: number): string {
-  const bad = told.filter(({ wrong }) => wrong.length > 0).length;
-  const of = (outcome: Incident["outcome"]): number => told.filter((one) => one.outcome === outcome).length;
-  const works = `${of("succeeded")} succeeded despite the fault, ${of("failed")} reported an error, ${of("killed")} killed, ${of("went on")} continued archiving`;
-  const verdict = bad === 0 && told.length === wanted ? "all checks passed" : "FAILED";
-  return `${told.length} of ${wanted} incidents: ${works}; ${verdict}`;
+export function formatBackupRunTotals(incidents: readonly BackupIncidentRecord[], planned: number): string {
+  const bad = incidents.filter(({ wrong }) => wrong.length > 0).length;
+  const countOutcome = (outcome: BackupIncident["outcome"]): number =>
+    incidents.filter((one) => one.outcome === outcome).length;
+  const works = `${countOutcome("succeeded")} succeeded despite the fault, ${countOutcome("failed")} reported an error, ${countOutcome("killed")} killed, ${countOutcome("went on")} continued archiving`;
+  const verdict = bad === 0 && incidents.length === planned ? "all checks passed" : "FAILED";
+  return `${incidents.length} of ${planned} incidents: ${works}; ${verdict}`;
 }

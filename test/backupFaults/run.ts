@@ -4,28 +4,34 @@
  */
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Pieces, numbersIn } from "../../backup/binlogs/pieces";
-import { objectsIn } from "../../backup/copy/storedBackups";
-import { errorText } from "../../testkit/errors";
-import { keep } from "../faults/keep";
-import type { FaultName } from "./faults";
-import { makeBackup, Pace, restoreAgain, runIncident, type Incident } from "./incident";
-import { Lab, type LabSettings } from "./lab";
-import { planOf, type IncidentPlan } from "./plan";
-import { lineOf, type Told } from "./report";
-import type { StoreKind } from "./stores";
+import { BinlogSegmentStore, listSegmentNumbers } from "../../backup/binlogs/pieces";
+import { listStoreObjects } from "../../backup/copy/storedBackups";
+import { formatThrownValue } from "../../testkit/errors";
+import { saveIncidentDiagnostics } from "../faults/keep";
+import type { BackupFaultName } from "./faults";
+import {
+  runBackupWithoutFaults,
+  TaskDurationEstimator,
+  runRestoreWithoutFaults,
+  runBackupIncident,
+  type BackupIncident,
+} from "./incident";
+import { BackupTestbed, type BackupTestbedSettings } from "./lab";
+import { planBackupIncident, type BackupIncidentPlan } from "./plan";
+import { formatBackupIncident, type BackupIncidentRecord } from "./report";
+import type { TestStoreKind } from "./stores";
 
 /** Clusters are replaced because GTID sets grow with every failover, and PITR slows with every row. */
-const OF_A_CLUSTER = 20;
+const INCIDENTS_PER_CLUSTER = 20;
 
-export interface LaneSettings {
+export interface BackupFaultLaneSettings {
   readonly seed: number;
   /** First and last incident of the run. */
   readonly from: number;
   readonly to: number;
-  readonly only?: FaultName;
+  readonly only?: BackupFaultName;
   /** Defaults to alternating between the store kinds. */
-  readonly store?: StoreKind;
+  readonly store?: TestStoreKind;
   /** The index of this lane, out of `lanes`. */
   readonly lane: number;
   readonly lanes: number;
@@ -36,13 +42,16 @@ export interface LaneSettings {
 }
 
 /** Returns true if every incident passed. */
-export async function runLane(shared: LabSettings, settings: LaneSettings): Promise<boolean> {
+export async function runBackupFaultLane(
+  shared: BackupTestbedSettings,
+  settings: BackupFaultLaneSettings,
+): Promise<boolean> {
   const { seed, from, to, only, lane, lanes } = settings;
   const numbers = Array.from({ length: to - from + 1 }, (_, at) => from + at);
-  const groups = Math.max(lanes, Math.ceil(numbers.length / OF_A_CLUSTER));
+  const groups = Math.max(lanes, Math.ceil(numbers.length / INCIDENTS_PER_CLUSTER));
   for (let group = lane; group < groups; group += lanes) {
     const own = numbers.filter((_, at) => at % groups === group);
-    const plans = own.map((number) => planOf(seed, number, only));
+    const plans = own.map((number) => planBackupIncident(seed, number, only));
     const kind = settings.store ?? (group % 2 === 0 ? "volume" : "s3");
     if (plans.length > 0 && !(await runGroup(shared, settings, { group, kind, plans }))) return false;
   }
@@ -51,54 +60,66 @@ export async function runLane(shared: LabSettings, settings: LaneSettings): Prom
 
 interface Group {
   readonly group: number;
-  readonly kind: StoreKind;
-  readonly plans: readonly IncidentPlan[];
+  readonly kind: TestStoreKind;
+  readonly plans: readonly BackupIncidentPlan[];
 }
 
-async function runGroup(shared: LabSettings, settings: LaneSettings, of: Group): Promise<boolean> {
-  const { group, kind, plans } = of;
-  const lab = await Lab.open(shared, group, kind);
-  const pace = new Pace();
+async function runGroup(
+  shared: BackupTestbedSettings,
+  settings: BackupFaultLaneSettings,
+  incidentGroup: Group,
+): Promise<boolean> {
+  const { group, kind, plans } = incidentGroup;
+  const lab = await BackupTestbed.open(shared, group, kind);
+  const durations = new TaskDurationEstimator();
   try {
-    const wrong = await makeBackup(lab, settings.seed, pace);
+    const wrong = await runBackupWithoutFaults(lab, settings.seed, durations);
     if (wrong.length > 0) {
       console.log(`FAILED before any fault: ${wrong.join("; ")}`);
-      await keepAll(lab, { wrong }, settings.failure);
+      await saveBackupDiagnostics(lab, { wrong }, settings.failure);
       return false;
     }
     for (const plan of plans) {
       if (existsSync(settings.failure)) return false;
-      const told: Told = { ...(await tried(lab, plan, pace)), store: kind };
-      console.log(lineOf(told));
-      appendFileSync(settings.records, `${JSON.stringify(told)}\n`);
-      if (told.wrong.length > 0) {
-        await keepAll(lab, told, settings.failure);
+      const record: BackupIncidentRecord = { ...(await tryRunIncident(lab, plan, durations)), store: kind };
+      console.log(formatBackupIncident(record));
+      appendFileSync(settings.records, `${JSON.stringify(record)}\n`);
+      if (record.wrong.length > 0) {
+        await saveBackupDiagnostics(lab, record, settings.failure);
         return false;
       }
     }
-    return await proveRest(lab, settings, pace);
+    return await verifyRemainingBackups(lab, settings, durations);
   } finally {
     await lab.close();
   }
 }
 
-async function tried(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Incident> {
+async function tryRunIncident(
+  lab: BackupTestbed,
+  plan: BackupIncidentPlan,
+  durations: TaskDurationEstimator,
+): Promise<BackupIncident> {
   const from = performance.now();
   try {
-    return await runIncident(lab, plan, pace);
+    return await runBackupIncident(lab, plan, durations);
   } catch (error) {
-    const text = error instanceof Error ? (error.stack ?? error.message) : errorText(error);
+    const text = error instanceof Error ? (error.stack ?? error.message) : formatThrownValue(error);
     return { plan, outcome: "failed", ms: Math.round(performance.now() - from), wrong: [text] };
   }
 }
 
 /** Restores the backups that no incident has restored, because every successful backup must be restorable. */
-async function proveRest(lab: Lab, { failure }: LaneSettings, pace: Pace): Promise<boolean> {
+async function verifyRemainingBackups(
+  lab: BackupTestbed,
+  { failure }: BackupFaultLaneSettings,
+  durations: TaskDurationEstimator,
+): Promise<boolean> {
   for (const made of lab.made.filter(({ isProven }) => !isProven)) {
-    const wrong = await restoreAgain(lab, { made, restorableTo: "" }, pace);
+    const wrong = await runRestoreWithoutFaults(lab, { made, restorableTo: "" }, durations);
     if (wrong.length === 0) continue;
     console.log(`FAILED: ${wrong.join("; ")}`);
-    await keepAll(lab, { wrong }, failure);
+    await saveBackupDiagnostics(lab, { wrong }, failure);
     return false;
   }
   console.log(`     restored every backup of this cluster (${lab.made.length})`);
@@ -106,9 +127,9 @@ async function proveRest(lab: Lab, { failure }: LaneSettings, pace: Pace): Promi
 }
 
 /** Saves the members' merged log, the Jobs' output, the archive's manifests and the writers' records. */
-async function keepAll(
-  lab: Lab,
-  { plan, wrong }: { readonly plan?: IncidentPlan; readonly wrong: readonly string[] },
+async function saveBackupDiagnostics(
+  lab: BackupTestbed,
+  { plan, wrong }: { readonly plan?: BackupIncidentPlan; readonly wrong: readonly string[] },
   to: string,
 ): Promise<void> {
   mkdirSync(to, { recursive: true });
@@ -122,8 +143,11 @@ async function keepAll(
   put("rows.jsonl", lab.writers.written);
   put("backups.jsonl", lab.made);
   const { clusterId } = lab.cluster.intent;
-  const pieces = new Pieces(lab.store.eyes, clusterId);
-  put("objects.jsonl", await objectsIn(lab.store.eyes, clusterId));
-  put("pieces.jsonl", await Promise.all(numbersIn(await pieces.list()).map((number) => pieces.read(number))));
-  await keep(lab.cluster, { plan, wrong, to });
+  const pieces = new BinlogSegmentStore(lab.store.eyes, clusterId);
+  put("objects.jsonl", await listStoreObjects(lab.store.eyes, clusterId));
+  put(
+    "pieces.jsonl",
+    await Promise.all(listSegmentNumbers(await pieces.list()).map((number) => pieces.read(number))),
+  );
+  await saveIncidentDiagnostics(lab.cluster, { plan, wrong, to });
 }

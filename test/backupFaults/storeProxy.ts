@@ -4,36 +4,36 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-export type Trouble = "away" | "silent" | "errors" | "full" | "read-only" | "slow";
+export type StoreFault = "away" | "silent" | "errors" | "full" | "read-only" | "slow";
 
 const REQUEST = /^(GET|HEAD|PUT|POST|DELETE) \S+ HTTP\/1/;
 const WRITES = new Set(["PUT", "POST"]);
 const CHANGES = new Set(["PUT", "POST", "DELETE"]);
 
 /** The error responses of S3 servers. `of` selects the HTTP methods that fail. */
-const ANSWERS = {
+const ERROR_RESPONSES = {
   errors: { status: "503 Service Unavailable", code: "SlowDown", of: (_: string) => true },
   full: {
     status: "507 Insufficient Storage",
     code: "XMinioStorageFull",
-    of: (way: string) => WRITES.has(way),
+    of: (method: string) => WRITES.has(method),
   },
-  "read-only": { status: "403 Forbidden", code: "AccessDenied", of: (way: string) => CHANGES.has(way) },
+  "read-only": { status: "403 Forbidden", code: "AccessDenied", of: (method: string) => CHANGES.has(method) },
 } as const;
 
 const SLOW_BYTES_PER_MS = 1_000;
 
-export class StoreProxy {
-  private readonly ends = new Set<Socket>();
+export class StoreFaultProxy {
+  private readonly sockets = new Set<Socket>();
   private readonly server: Server;
-  private trouble: Trouble | undefined;
+  private fault: StoreFault | undefined;
 
   private constructor(private readonly to: number) {
-    this.server = createServer((near) => this.carry(near));
+    this.server = createServer((client) => this.handleConnection(client));
   }
 
-  static async open(to: number, host: string): Promise<StoreProxy> {
-    const proxy = new StoreProxy(to);
+  static async open(to: number, host: string): Promise<StoreFaultProxy> {
+    const proxy = new StoreFaultProxy(to);
     proxy.server.listen({ host, port: 0 });
     await once(proxy.server, "listening");
     return proxy;
@@ -44,10 +44,10 @@ export class StoreProxy {
   }
 
   /** Sets the fault, or clears it with undefined. Resets open connections where a real store would. */
-  has(trouble: Trouble | undefined): void {
-    const isOver = trouble === undefined && this.trouble === "silent";
-    this.trouble = trouble;
-    if (trouble === "away" || isOver) this.reset();
+  setFault(fault: StoreFault | undefined): void {
+    const isOver = fault === undefined && this.fault === "silent";
+    this.fault = fault;
+    if (fault === "away" || isOver) this.reset();
   }
 
   close(): void {
@@ -56,54 +56,54 @@ export class StoreProxy {
   }
 
   private reset(): void {
-    for (const end of this.ends) end.resetAndDestroy();
+    for (const socket of this.sockets) socket.resetAndDestroy();
   }
 
-  private carry(near: Socket): void {
-    this.keep(near);
-    if (this.trouble === "away") return void near.resetAndDestroy();
-    const far = connect(this.to, "127.0.0.1");
-    this.keep(far);
-    near.on("close", () => far.destroy());
-    far.on("close", () => near.destroy());
-    near.on("data", (chunk) => {
-      const answer = this.refusal(chunk);
-      if (answer === undefined) return this.pass(chunk, near, far);
-      near.removeAllListeners("data");
-      near.resume();
-      near.end(answer);
+  private handleConnection(client: Socket): void {
+    this.trackSocket(client);
+    if (this.fault === "away") return void client.resetAndDestroy();
+    const upstream = connect(this.to, "127.0.0.1");
+    this.trackSocket(upstream);
+    client.on("close", () => upstream.destroy());
+    upstream.on("close", () => client.destroy());
+    client.on("data", (chunk) => {
+      const answer = this.buildErrorResponse(chunk);
+      if (answer === undefined) return this.forward(chunk, client, upstream);
+      client.removeAllListeners("data");
+      client.resume();
+      client.end(answer);
     });
-    far.on("data", (chunk) => this.pass(chunk, far, near));
+    upstream.on("data", (chunk) => this.forward(chunk, upstream, client));
   }
 
-  private pass(chunk: Buffer, from: Socket, to: Socket): void {
-    if (this.trouble === "silent") return;
-    const goesOn = to.write(chunk);
-    if (this.trouble === "slow") {
+  private forward(chunk: Buffer, from: Socket, to: Socket): void {
+    if (this.fault === "silent") return;
+    const hasCapacity = to.write(chunk);
+    if (this.fault === "slow") {
       from.pause();
       setTimeout(() => from.resume(), chunk.length / SLOW_BYTES_PER_MS);
-    } else if (!goesOn) {
+    } else if (!hasCapacity) {
       from.pause();
       to.once("drain", () => from.resume());
     }
   }
 
   /** Returns the error response for the request that starts in `chunk`, or undefined to forward it. */
-  private refusal(chunk: Buffer): string | undefined {
-    const { trouble } = this;
-    if (trouble !== "errors" && trouble !== "full" && trouble !== "read-only") return undefined;
-    const way = REQUEST.exec(chunk.toString("latin1", 0, 2_000))?.[1];
-    const { status, code, of } = ANSWERS[trouble];
-    if (way === undefined || !of(way)) return undefined;
-    const body = way === "HEAD" ? "" : `<Error><Code>${code}</Code><Message>${code}</Message></Error>`;
+  private buildErrorResponse(chunk: Buffer): string | undefined {
+    const { fault } = this;
+    if (fault !== "errors" && fault !== "full" && fault !== "read-only") return undefined;
+    const method = REQUEST.exec(chunk.toString("latin1", 0, 2_000))?.[1];
+    const { status, code, of } = ERROR_RESPONSES[fault];
+    if (method === undefined || !of(method)) return undefined;
+    const body = method === "HEAD" ? "" : `<Error><Code>${code}</Code><Message>${code}</Message></Error>`;
     const head = ["Content-Type: application/xml", `Content-Length: ${body.length}`, "Connection: close"];
     return [`HTTP/1.1 ${status}`, ...head, "", body].join("\r\n");
   }
 
-  private keep(end: Socket): void {
-    this.ends.add(end);
-    end.setNoDelay(true);
-    end.on("error", () => undefined);
-    end.on("close", () => this.ends.delete(end));
+  private trackSocket(socket: Socket): void {
+    this.sockets.add(socket);
+    socket.setNoDelay(true);
+    socket.on("error", () => undefined);
+    socket.on("close", () => this.sockets.delete(socket));
   }
 }

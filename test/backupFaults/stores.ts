@@ -1,46 +1,46 @@
 /** A backup store with fault injection, backed by a volume or a real S3 server. */
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { StoreConfig } from "../../api/wire/backups";
-import { openStore } from "../../backup/store/open";
-import type { Store } from "../../backup/store/store";
-import { s3Server } from "../../testkit/stores/servers";
-import { CLIENTS } from "../faults/network";
-import { StoreProxy, type Trouble } from "./storeProxy";
-import { Volume } from "./volume";
+import type { BackupStoreConfig } from "../../api/wire/backups";
+import { openBackupStore } from "../../backup/store/open";
+import type { BackupObjectStore } from "../../backup/store/store";
+import { startS3Server } from "../../testkit/stores/servers";
+import { HARNESS_BRIDGE_IP } from "../faults/network";
+import { StoreFaultProxy, type StoreFault } from "./storeProxy";
+import { TmpfsVolume } from "./volume";
 
-export const STORES = { volume: true, s3: true } as const;
-export type StoreKind = keyof typeof STORES;
+export const TEST_STORE_KINDS = { volume: true, s3: true } as const;
+export type TestStoreKind = keyof typeof TEST_STORE_KINDS;
 
 export interface TestStore {
   /** The configuration that Jobs use. */
-  readonly config: StoreConfig;
+  readonly config: BackupStoreConfig;
   /** Direct access to the store for the harness, unaffected by faults. */
-  readonly eyes: Store;
+  readonly eyes: BackupObjectStore;
   /** Resolves when the fault is in effect, with a function that undoes it. */
-  befall(trouble: Trouble): Promise<() => Promise<void>>;
+  injectFault(fault: StoreFault): Promise<() => Promise<void>>;
   close(): Promise<void>;
 }
 
 const MEGABYTES = 3_000;
 /** A full store still has space for the first few objects. */
-const LEFT_BYTES = 300_000;
+const FREE_BYTES_WHEN_FULL = 300_000;
 
-export const openTestStore = (kind: StoreKind, directory: string): Promise<TestStore> =>
-  kind === "s3" ? objectStore(directory) : volumeStore(directory);
+export const openTestStore = (kind: TestStoreKind, directory: string): Promise<TestStore> =>
+  kind === "s3" ? openS3TestStore(directory) : openVolumeTestStore(directory);
 
-async function objectStore(directory: string): Promise<TestStore> {
+async function openS3TestStore(directory: string): Promise<TestStore> {
   const home = join(directory, "s3");
-  const volume = await Volume.mount(home, MEGABYTES);
-  const server = await s3Server(home);
-  const proxy = await StoreProxy.open(server.port, CLIENTS);
+  const volume = await TmpfsVolume.mount(home, MEGABYTES);
+  const server = await startS3Server(home);
+  const proxy = await StoreFaultProxy.open(server.port, HARNESS_BRIDGE_IP);
   const own = server.config();
   return {
-    config: { ...own, endpoint: `http://${CLIENTS}:${proxy.port}` } as StoreConfig,
-    eyes: await openStore(own),
-    befall(trouble) {
-      proxy.has(trouble);
-      return Promise.resolve(() => Promise.resolve(proxy.has(undefined)));
+    config: { ...own, endpoint: `http://${HARNESS_BRIDGE_IP}:${proxy.port}` } as BackupStoreConfig,
+    eyes: await openBackupStore(own),
+    injectFault(fault) {
+      proxy.setFault(fault);
+      return Promise.resolve(() => Promise.resolve(proxy.setFault(undefined)));
     },
     async close() {
       proxy.close();
@@ -51,13 +51,13 @@ async function objectStore(directory: string): Promise<TestStore> {
 }
 
 /** Jobs reach the volume through a symlink, which is removed to emulate the loss of the volume's server. */
-async function volumeStore(directory: string): Promise<TestStore> {
-  const volume = await Volume.mount(join(directory, "volume"), MEGABYTES);
+async function openVolumeTestStore(directory: string): Promise<TestStore> {
+  const volume = await TmpfsVolume.mount(join(directory, "volume"), MEGABYTES);
   const real = join(volume.path, "data");
   const path = join(directory, "store");
   mkdirSync(real);
   symlinkSync(real, path);
-  const away = (): Promise<() => Promise<void>> => {
+  const makeUnavailable = (): Promise<() => Promise<void>> => {
     rmSync(path);
     writeFileSync(path, "");
     return Promise.resolve(() => {
@@ -66,21 +66,21 @@ async function volumeStore(directory: string): Promise<TestStore> {
       return Promise.resolve();
     });
   };
-  const befall: TestStore["befall"] = async (trouble) => {
-    if (trouble === "full") {
-      await volume.fill(LEFT_BYTES);
-      return () => volume.empty();
+  const injectFault: TestStore["injectFault"] = async (fault) => {
+    if (fault === "full") {
+      await volume.fill(FREE_BYTES_WHEN_FULL);
+      return () => volume.restoreSize();
     }
-    if (trouble === "read-only") {
-      await volume.readOnly();
-      return () => volume.writable();
+    if (fault === "read-only") {
+      await volume.remountReadOnly();
+      return () => volume.remountWritable();
     }
-    return away();
+    return makeUnavailable();
   };
   return {
     config: { kind: "directory", path },
-    eyes: await openStore({ kind: "directory", path: real }),
-    befall,
+    eyes: await openBackupStore({ kind: "directory", path: real }),
+    injectFault,
     close: () => volume.close(),
   };
 }

@@ -1,19 +1,25 @@
 /** Tests that the checks detect failures, and that incident plans are deterministic. */
 import { describe, expect, test } from "vitest";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { FAULTS, fits } from "./faults";
-import { planOf } from "./plan";
-import { judgeAfter, judgeReason, judgeRows, judgeUntil, type Written } from "./verdict";
+import { BACKUP_FAULTS, faultAppliesToTask } from "./faults";
+import { planBackupIncident } from "./plan";
+import {
+  checkLaterCommitsAbsent,
+  checkErrorMessageQuality,
+  checkRowsMatchGtids,
+  checkEarlierCommitsPresent,
+  type WrittenRow,
+} from "./verdict";
 
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";
-const row = (seq: number): Written => ({
+const row = (seq: number): WrittenRow => ({
   writer: 1,
   seq,
   sentAt: 10 * seq,
   ackedAt: 10 * seq + 5,
   gtid: `${UUID}:${seq}`,
 });
-const written: readonly Written[] = [row(1), row(2), row(3), { writer: 1, seq: 4, sentAt: 40 }];
+const written: readonly WrittenRow[] = [row(1), row(2), row(3), { writer: 1, seq: 4, sentAt: 40 }];
 const restored = (gtids: string, rows: readonly number[], total = rows.length) => ({
   gtids: parseGtidSet(`${UUID}:${gtids}`),
   rows: new Set(rows.map((seq) => `1/${seq}`)),
@@ -27,17 +33,17 @@ describe("comparing restored rows with the GTID set", () => {
     ["reports a missing row", restored("1-3", [1, 3]), /^missing rows whose .* \(1\): 1\/2$/],
     ["reports a row without its GTID", restored("1", [1, 3]), /^restored rows whose .* \(1\): 1\/3$/],
     ["reports a row applied twice", restored("1-2", [1, 2], 3), /is 2, but its stored total is 3/],
-  ])("%s", (_, of, says) => expect(judgeRows(written, of).join()).toMatch(says));
+  ])("%s", (_, of, says) => expect(checkRowsMatchGtids(written, of).join()).toMatch(says));
 });
 
 test("requires the commits acknowledged before the target time, and rejects those sent after it", () => {
   const held = parseGtidSet(`${UUID}:1:3`);
-  expect(judgeUntil(written, 20, held)).toEqual([]);
-  expect(judgeUntil(written, 30, held)).toEqual([
+  expect(checkEarlierCommitsPresent(written, 20, held)).toEqual([]);
+  expect(checkEarlierCommitsPresent(written, 30, held)).toEqual([
     expect.stringMatching(/^missing rows acknowledged .* \(1\): 1\/2$/),
   ]);
-  expect(judgeAfter(written, 30, held)).toEqual([]);
-  expect(judgeAfter(written, 29, held)).toEqual([
+  expect(checkLaterCommitsAbsent(written, 30, held)).toEqual([]);
+  expect(checkLaterCommitsAbsent(written, 29, held)).toEqual([
     expect.stringMatching(/^unexpected rows sent after .* \(1\): 1\/3$/),
   ]);
 });
@@ -49,16 +55,17 @@ test.each([
   ["it failed", false],
   ["", false],
 ])("classifies the error message %j as helpful: %s", (text, isGood) =>
-  expect(judgeReason(text).length === 0).toBe(isGood),
+  expect(checkErrorMessageQuality(text).length === 0).toBe(isGood),
 );
 
 test("incident plans depend only on seed and number, and use every fault only on tasks to which it applies", () => {
-  const all = Array.from({ length: 400 }, (_, at) => planOf(1, at + 1));
-  expect(planOf(1, 77)).toEqual(all[76]);
-  expect(planOf(2, 77)).not.toEqual(all[76]);
-  for (const { work, faults } of all) for (const { fault } of faults) expect(fits(fault, work)).toBe(true);
+  const all = Array.from({ length: 400 }, (_, at) => planBackupIncident(1, at + 1));
+  expect(planBackupIncident(1, 77)).toEqual(all[76]);
+  expect(planBackupIncident(2, 77)).not.toEqual(all[76]);
+  for (const { work, faults } of all)
+    for (const { fault } of faults) expect(faultAppliesToTask(fault, work)).toBe(true);
   expect(new Set(all.flatMap(({ faults }) => faults.map(({ fault }) => fault)))).toEqual(
-    new Set(Object.keys(FAULTS)),
+    new Set(Object.keys(BACKUP_FAULTS)),
   );
   const double = all.filter(({ faults }) => faults.length === 2).length;
   expect(double).toBeGreaterThan(60);

@@ -1,20 +1,20 @@
 /** A separate tmpfs file system, which returns real errors when it is full or read-only. */
 import { mkdirSync, statfsSync } from "node:fs";
-import { command, waitUntil } from "../faults/command";
+import { runHostCommand, waitUntil } from "../faults/command";
 
 /** Remounting read-only fails while a file is open for writing, so it is retried for this long. */
 const READ_ONLY_MS = 20_000;
 
-export class Volume {
+export class TmpfsVolume {
   private constructor(
     readonly path: string,
     private readonly megabytes: number,
   ) {}
 
-  static async mount(path: string, megabytes: number): Promise<Volume> {
+  static async mount(path: string, megabytes: number): Promise<TmpfsVolume> {
     mkdirSync(path, { recursive: true });
-    await command("mount", ["-t", "tmpfs", "-o", `size=${megabytes}M`, "none", path]);
-    return new Volume(path, megabytes);
+    await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${megabytes}M`, "none", path]);
+    return new TmpfsVolume(path, megabytes);
   }
 
   /** Shrinks the file system so that only `leaveBytes` remain free. */
@@ -33,24 +33,24 @@ export class Volume {
     return this.remount(`size=${kib}k`);
   }
 
-  async empty(): Promise<void> {
-    await command("mount", ["-o", `remount,size=${this.megabytes}M`, this.path]);
+  async restoreSize(): Promise<void> {
+    await runHostCommand("mount", ["-o", `remount,size=${this.megabytes}M`, this.path]);
   }
 
-  async readOnly(): Promise<void> {
+  async remountReadOnly(): Promise<void> {
     await waitUntil(`${this.path} to become read-only`, () => this.remount("ro"), { limitMs: READ_ONLY_MS });
   }
 
-  async writable(): Promise<void> {
-    await command("mount", ["-o", "remount,rw", this.path]);
+  async remountWritable(): Promise<void> {
+    await runHostCommand("mount", ["-o", "remount,rw", this.path]);
   }
 
   async close(): Promise<void> {
-    await command("umount", ["-l", this.path]);
+    await runHostCommand("umount", ["-l", this.path]);
   }
 
   private remount(options: string): Promise<boolean> {
-    return command("mount", ["-o", `remount,${options}`, this.path]).then(
+    return runHostCommand("mount", ["-o", `remount,${options}`, this.path]).then(
       () => true,
       () => false,
     );

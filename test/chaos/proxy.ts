@@ -3,32 +3,32 @@ import { readFileSync } from "node:fs";
 import { Agent, createServer, request, type Server } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { pkiIn } from "../../sandbox/pki";
-import type { ApiServer } from "../../testkit/apiserver/start";
+import { getPkiFilePaths } from "../../sandbox/pki";
+import type { TestApiServer } from "../../testkit/apiserver/start";
 
-export type Fault =
+export type ApiRequestFault =
   | { readonly status: number; readonly retryAfterSeconds?: number }
   | { readonly delayMs: number }
   /** Closes the connection without a response. */
   | { readonly cut: true };
 
-export interface Asked {
+export interface ProxiedRequest {
   readonly at: number;
   readonly method: string;
   readonly path: string;
   readonly watch: boolean;
   /** True if the request came from the controller's Kubernetes client rather than Pepr's. */
   readonly ours: boolean;
-  readonly fault?: Fault;
+  readonly fault?: ApiRequestFault;
 }
 
 export class ChaosProxy {
   /** Chooses the fault for a request, or returns undefined to forward it unchanged. */
-  fault: (asked: Omit<Asked, "fault">) => Fault | undefined = () => undefined;
-  readonly asked: Asked[] = [];
+  fault: (request: Omit<ProxiedRequest, "fault">) => ApiRequestFault | undefined = () => undefined;
+  readonly asked: ProxiedRequest[] = [];
   /** The number of connections refused during simulated outages. */
   refused = 0;
-  private away = false;
+  private isOffline = false;
   private readonly sockets = new Set<Socket>();
   /** Maps each open watch to whether it belongs to the controller's client. */
   private readonly watches = new Map<ServerResponse, boolean>();
@@ -40,14 +40,16 @@ export class ChaosProxy {
     ca: string,
   ) {
     this.upstream = new Agent({ ca, keepAlive: true });
-    server.on("request", (asking: IncomingMessage, answer: ServerResponse) => this.handle(asking, answer));
-    server.on("connection", (socket: Socket) => this.connected(socket));
+    server.on("request", (incoming: IncomingMessage, response: ServerResponse) =>
+      this.handle(incoming, response),
+    );
+    server.on("connection", (socket: Socket) => this.handleConnection(socket));
     server.on("tlsClientError", () => undefined); // The proxy causes these errors itself.
   }
 
   /** Listens on a free loopback port with the API server's own certificate. */
-  static async start(api: ApiServer): Promise<ChaosProxy> {
-    const files = pkiIn(api.directory);
+  static async start(api: TestApiServer): Promise<ChaosProxy> {
+    const files = getPkiFilePaths(api.directory);
     const read = (file: string): string => readFileSync(file, "utf8");
     const server = createServer({ cert: read(files.cert("apiserver")), key: read(files.key("apiserver")) });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -59,25 +61,25 @@ export class ChaosProxy {
   }
 
   /** Simulates an API server outage: refuses new connections and closes existing ones. */
-  setAway(away: boolean): void {
-    this.away = away;
-    if (away) this.sockets.forEach((socket) => socket.destroy());
+  setOffline(isOffline: boolean): void {
+    this.isOffline = isOffline;
+    if (isOffline) this.sockets.forEach((socket) => socket.destroy());
   }
 
   /** Drops every open watch and returns their number. */
   dropWatches(): number {
     const count = this.watches.size;
-    this.watches.forEach((_, answer) => answer.destroy());
+    this.watches.forEach((_, response) => response.destroy());
     return count;
   }
 
   /** The number of watches that the controller's client has open. */
-  get watching(): number {
+  get controllerWatchCount(): number {
     return [...this.watches.values()].filter((ours) => ours).length;
   }
 
   /** Returns the requests of the controller's client since a time (epoch ms). */
-  ours(since: number): Asked[] {
+  listControllerRequests(since: number): ProxiedRequest[] {
     return this.asked.filter(({ at, ours }) => ours && at >= since);
   }
 
@@ -87,8 +89,8 @@ export class ChaosProxy {
     this.upstream.destroy();
   }
 
-  private connected(socket: Socket): void {
-    if (this.away) {
+  private handleConnection(socket: Socket): void {
+    if (this.isOffline) {
       this.refused += 1;
       socket.destroy();
       return;
@@ -98,59 +100,59 @@ export class ChaosProxy {
     socket.on("close", () => this.sockets.delete(socket));
   }
 
-  private handle(asking: IncomingMessage, answer: ServerResponse): void {
-    const { method = "", url = "" } = asking;
+  private handle(incoming: IncomingMessage, response: ServerResponse): void {
+    const { method = "", url = "" } = incoming;
     const seen = {
       at: Date.now(),
       method,
       path: url,
       watch: /[?&]watch=(true|1)/.test(url),
-      ours: asking.headers["user-agent"] === "porpoise",
+      ours: incoming.headers["user-agent"] === "porpoise",
     };
     const fault = this.fault(seen);
     this.asked.push({ ...seen, ...(fault && { fault }) });
-    asking.on("error", () => answer.destroy());
-    if (fault && "cut" in fault) answer.destroy();
-    else if (fault && "status" in fault) refuse(asking, answer, fault);
-    else setTimeout(() => this.pass(asking, answer, seen), fault?.delayMs ?? 0);
+    incoming.on("error", () => response.destroy());
+    if (fault && "cut" in fault) response.destroy();
+    else if (fault && "status" in fault) sendErrorStatus(incoming, response, fault);
+    else setTimeout(() => this.forward(incoming, response, seen), fault?.delayMs ?? 0);
   }
 
-  private pass(
-    asking: IncomingMessage,
-    answer: ServerResponse,
-    { watch, ours }: Pick<Asked, "watch" | "ours">,
+  private forward(
+    incoming: IncomingMessage,
+    response: ServerResponse,
+    { watch, ours }: Pick<ProxiedRequest, "watch" | "ours">,
   ): void {
     const { hostname, port } = this.target;
-    const headers = { ...asking.headers, host: this.target.host };
+    const headers = { ...incoming.headers, host: this.target.host };
     const options = {
       hostname,
       port,
-      path: asking.url,
-      method: asking.method,
+      path: incoming.url,
+      method: incoming.method,
       headers,
       agent: this.upstream,
     };
-    const passed = request(options, (back) => {
-      answer.writeHead(back.statusCode ?? 502, back.headers);
-      answer.flushHeaders();
-      back.on("error", () => answer.destroy());
-      back.pipe(answer);
+    const forwarded = request(options, (upstreamResponse) => {
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+      response.flushHeaders();
+      upstreamResponse.on("error", () => response.destroy());
+      upstreamResponse.pipe(response);
     });
-    passed.on("error", () => answer.destroy());
-    if (watch) this.watches.set(answer, ours);
-    answer.on("close", () => {
-      this.watches.delete(answer);
-      passed.destroy();
+    forwarded.on("error", () => response.destroy());
+    if (watch) this.watches.set(response, ours);
+    response.on("close", () => {
+      this.watches.delete(response);
+      forwarded.destroy();
     });
-    asking.pipe(passed);
+    incoming.pipe(forwarded);
   }
 }
 
 /** Responds with a Status object, as the API server does. */
-function refuse(
-  asking: IncomingMessage,
-  answer: ServerResponse,
-  { status, retryAfterSeconds }: Extract<Fault, { status: number }>,
+function sendErrorStatus(
+  incoming: IncomingMessage,
+  response: ServerResponse,
+  { status, retryAfterSeconds }: Extract<ApiRequestFault, { status: number }>,
 ): void {
   const reason = { 409: "Conflict", 429: "TooManyRequests", 500: "InternalError" }[status] ?? "Unknown";
   const body = {
@@ -162,9 +164,9 @@ function refuse(
     message: "chaos",
   };
   const retry = retryAfterSeconds === undefined ? {} : { "retry-after": String(retryAfterSeconds) };
-  asking.resume();
-  asking.on("end", () => {
-    answer.writeHead(status, { "content-type": "application/json", ...retry });
-    answer.end(JSON.stringify(body));
+  incoming.resume();
+  incoming.on("end", () => {
+    response.writeHead(status, { "content-type": "application/json", ...retry });
+    response.end(JSON.stringify(body));
   });
 }

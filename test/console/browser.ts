@@ -5,18 +5,18 @@ import { chromium, type Browser } from "playwright-core";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome"];
 
-function browserHere(): string {
+function findBrowserExecutable(): string {
   const named = process.env["PORPOISE_BROWSER"];
   if (named !== undefined) return named;
   const places = (process.env["PATH"] ?? "").split(delimiter);
-  const found = places.flatMap((place) => NAMES.map((name) => join(place, name))).find(isProgram);
+  const found = places.flatMap((place) => NAMES.map((name) => join(place, name))).find(isExecutable);
   if (found !== undefined) return found;
   throw new Error(
     "Chromium was not found. Run apt-get install chromium, or set PORPOISE_BROWSER to its path",
   );
 }
 
-function isProgram(path: string): boolean {
+function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;
@@ -26,7 +26,7 @@ function isProgram(path: string): boolean {
 }
 
 /** Stops the browser from contacting anything but the console's server. */
-const QUIET = [
+const BROWSER_FLAGS = [
   "--disable-gpu",
   "--disable-quic",
   "--no-first-run",
@@ -36,4 +36,4 @@ const QUIET = [
 ];
 
 export const startBrowser = (): Promise<Browser> =>
-  chromium.launch({ executablePath: browserHere(), args: QUIET });
+  chromium.launch({ executablePath: findBrowserExecutable(), args: BROWSER_FLAGS });

@@ -2,19 +2,20 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
-import type { StatementCost, Statements } from "../../api/wire/statements";
-import type { KubeObject, Ref } from "../../kube/objects";
+import type { StatementCost, TopStatementsReport } from "../../api/wire/statements";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
 import { KubeError } from "../../kube/port";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Facts } from "../../cli/plugin/status/facts";
-import { merged } from "../../testkit/controller/fakes";
-import { PlayedApi, resourceOf } from "../../testkit/plugin/person";
-import { admitted } from "./admission";
+import type { ClusterWithRelatedResources } from "../../cli/plugin/status/facts";
+import { applyJsonMergePatch } from "../../testkit/controller/fakes";
+import { FakeCliKubeApi, formatRbacResource } from "../../testkit/plugin/person";
+import { runAdmissionRules } from "./admission";
 
 const TESTDATA = join(__dirname, "..", "..", "cli", "plugin", "status", "testdata");
-const factsIn = (name: string): Facts => load(readFileSync(join(TESTDATA, name), "utf8")) as Facts;
+const loadFixture = (name: string): ClusterWithRelatedResources =>
+  load(readFileSync(join(TESTDATA, name), "utf8")) as ClusterWithRelatedResources;
 
-export const NOON = Date.parse("2026-11-21T12:00:00Z");
+export const FIXTURE_START_TIME_MS = Date.parse("2026-11-21T12:00:00Z");
 const DAY = 86_400_000;
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
@@ -38,52 +39,56 @@ const STATEMENTS = [
 const AGENT = /\/namespaces\/(.*)\/pods\/(.*)-0:8080\/proxy\/status$/;
 
 /** Also serves the agents' endpoints through the pod proxy, if the user has permission. */
-export class Company extends PlayedApi {
+export class FakeConsoleKubeApi extends FakeCliKubeApi {
   private readonly beganMs = Date.now();
   /** Simulated time, which is added to the real elapsed time. */
   passedMs = 0;
 
   constructor() {
     super();
-    const { cluster, backups, schedules, users, events } = factsIn("healthy.yaml");
+    const { cluster, backups, schedules, users, events } = loadFixture("healthy.yaml");
     for (const seen of [backups, schedules, users, events])
       for (const object of "all" in seen ? seen.all : []) this.put(object);
     this.put({ ...cluster, spec: { ...cluster.spec, backup: { stores: [STORE] } } } as KubeObject);
-    for (let day = 1; day < 8; day += 1) this.put(nightly(NOON - day * DAY));
+    for (let day = 1; day < 8; day += 1) this.put(buildNightlyBackup(FIXTURE_START_TIME_MS - day * DAY));
     this.put(switchover);
     this.put(STANDARD);
-    const trouble = factsIn("degraded.yaml").cluster;
-    this.put(renamed(trouble, "web", "storefront"));
+    const trouble = loadFixture("degraded.yaml").cluster;
+    this.put(copyCluster(trouble, "web", "storefront"));
   }
 
-  nowMs = (): number => NOON + this.passedMs + Date.now() - this.beganMs;
+  nowMs = (): number => FIXTURE_START_TIME_MS + this.passedMs + Date.now() - this.beganMs;
 
   /** Returns the query statistics that the primary's agent would report. */
-  statements(): Statements {
+  statements(): TopStatementsReport {
     const since = new Date(this.nowMs() - 3_540_000).toISOString();
     return { since, seconds: 1_700, statements: STATEMENTS };
   }
 
   /** Runs the real admission rules and emits their warnings. */
-  private async judge(next: KubeObject, previous?: KubeObject): Promise<void> {
-    for (const warning of await admitted(this, next, previous)) this.warned(warning);
+  private async admit(next: KubeObject, previous?: KubeObject): Promise<void> {
+    for (const warning of await runAdmissionRules(this, next, previous)) this.warned(warning);
   }
 
-  override async tryOut<T extends KubeObject>(object: T): Promise<T> {
-    const made = await super.tryOut(object);
+  override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+    const made = await super.dryRunCreate(object);
     const { name } = object.metadata;
     if (this.all(object.kind).some(({ metadata }) => metadata.name === name))
-      throw new KubeError(409, `try ${object.kind}`, `${resourceOf(object)} "${name}" already exists`);
-    await this.judge(object);
+      throw new KubeError(
+        409,
+        `try ${object.kind}`,
+        `${formatRbacResource(object)} "${name}" already exists`,
+      );
+    await this.admit(object);
     return made;
   }
 
-  override async tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T> {
+  override async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
     const before = await this.get<T>(ref);
     if (!before) throw new KubeError(404, "patch", "not found");
-    if (!this.mayDo("patch", resourceOf(ref))) return super.tryPatch(ref, change);
-    const next = merged(before, change) as T;
-    await this.judge(next, before);
+    if (!this.mayDo("patch", formatRbacResource(ref))) return super.dryRunPatch(ref, change);
+    const next = applyJsonMergePatch(before, change) as T;
+    await this.admit(next, before);
     return next;
   }
 
@@ -97,7 +102,7 @@ export class Company extends PlayedApi {
   }
 
   /** Advances the end of the recovery window with the clock. */
-  override async get<T extends KubeObject>(ref: Ref): Promise<T | undefined> {
+  override async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
     const found = await super.get<T & MySQLCluster>(ref);
     if (!found?.status?.backup?.restorableTo) return found;
     const restorableTo = new Date(this.nowMs() - 12_000).toISOString();
@@ -122,7 +127,7 @@ export class Company extends PlayedApi {
     const cluster = this.find<MySQLCluster>(`MySQLCluster ${namespace}/${name.replace(/-\d+$/, "")}`);
     const member = cluster?.status?.members?.find((one) => one.name === name);
     if (!member || !member.ready) throw new KubeError(503, `read ${path}`, "no endpoints available");
-    const seconds = (this.nowMs() - NOON) / 1_000;
+    const seconds = (this.nowMs() - FIXTURE_START_TIME_MS) / 1_000;
     // About 340 commits per second, with slow fluctuations.
     const commits = Math.round(
       4_000_000 + 340 * seconds + 1_500 * Math.sin(seconds / 19) + 600 * Math.sin(seconds / 7.3),
@@ -149,13 +154,13 @@ const STANDARD = {
   metadata: { name: "standard", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
 } as KubeObject;
 
-const renamed = (cluster: MySQLCluster, name: string, namespace: string): KubeObject => {
+const copyCluster = (cluster: MySQLCluster, name: string, namespace: string): KubeObject => {
   const text = JSON.stringify(cluster).replaceAll('"shop', `"${name}`).replaceAll("shop-", `${name}-`);
   const copy = JSON.parse(text) as MySQLCluster;
   return { ...copy, metadata: { ...copy.metadata, name, namespace, uid: name } };
 };
 
-function nightly(ms: number): KubeObject {
+function buildNightlyBackup(ms: number): KubeObject {
   const at = (hour: string): string => `${new Date(ms).toISOString().slice(0, 10)}T${hour}Z`;
   const name = `nightly-${at("").slice(0, 10).replaceAll("-", "")}`;
   return {

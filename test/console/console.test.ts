@@ -4,8 +4,14 @@ import type { AddressInfo } from "node:net";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { startBrowser } from "./browser";
-import { faintTexts, nameless, tooWide } from "./sight";
-import { asOnlooker, asTenant, visit, type Look, type Visit } from "./visit";
+import { findLowContrastTexts, findUnlabelledControls, findOverflowingElements } from "./sight";
+import {
+  allowOnlyClusterReads,
+  loadTenantPermissions,
+  openConsoleSession,
+  type BrowserDisplayOptions,
+  type ConsoleBrowserSession,
+} from "./visit";
 
 let browser: Browser;
 beforeAll(async () => {
@@ -13,14 +19,14 @@ beforeAll(async () => {
 });
 afterAll(() => browser?.close());
 
-let here: Visit;
+let session: ConsoleBrowserSession;
 afterEach(async () => {
-  await here.end();
-  expect(here.complaints).toEqual([]);
+  await session.close();
+  expect(session.complaints).toEqual([]);
 });
 
-const DESK: Look = { width: 1180, colorScheme: "light" };
-const PHONE: Look = { width: 360, colorScheme: "dark" };
+const DESKTOP: BrowserDisplayOptions = { width: 1180, colorScheme: "light" };
+const PHONE: BrowserDisplayOptions = { width: 360, colorScheme: "dark" };
 
 const SHOP = "cluster/retail/shop";
 /** Each page, with a text that shows that it has loaded. */
@@ -36,31 +42,31 @@ const PAGES: readonly (readonly [route: string, text: string])[] = [
   [`${SHOP}/act/MySQLOperation/shop-switchover`, "Done"],
 ];
 
-describe.each<readonly [string, Look]>([
-  ["light theme on a desktop", DESK],
-  ["dark theme on a desktop", { ...DESK, colorScheme: "dark" }],
+describe.each<readonly [string, BrowserDisplayOptions]>([
+  ["light theme on a desktop", DESKTOP],
+  ["dark theme on a desktop", { ...DESKTOP, colorScheme: "dark" }],
   ["light theme on a phone", { ...PHONE, colorScheme: "light" }],
   ["dark theme on a phone", PHONE],
 ])("%s", (_, look) => {
   test("every page has enough contrast, fits the viewport and labels its controls", async () => {
-    here = await visit(browser, look);
-    const { page } = here;
+    session = await openConsoleSession(browser, look);
+    const { page } = session;
     for (const [route, text] of PAGES) {
-      await here.go(route);
+      await session.navigate(route);
       await page.getByText(text).first().waitFor();
-      expect([route, await faintTexts(page), await tooWide(page), await nameless(page)]).toEqual([
+      expect([
         route,
-        [],
-        [],
-        [],
-      ]);
+        await findLowContrastTexts(page),
+        await findOverflowingElements(page),
+        await findUnlabelledControls(page),
+      ]).toEqual([route, [], [], []]);
     }
   });
 });
 
 test("the cluster page's layout does not shift while it loads", async () => {
-  here = await visit(browser, DESK);
-  const { page } = here;
+  session = await openConsoleSession(browser, DESKTOP);
+  const { page } = session;
   await page.addInitScript(() => {
     const seen = window as unknown as { moved: number };
     seen.moved = 0;
@@ -68,7 +74,7 @@ test("the cluster page's layout does not shift while it loads", async () => {
       for (const entry of list.getEntries()) seen.moved += (entry as unknown as { value: number }).value;
     }).observe({ type: "layout-shift", buffered: true });
   });
-  await here.go(SHOP);
+  await session.navigate(SHOP);
   await page.reload();
   await page.getByText("Commits per second").waitFor();
   await page.waitForFunction(() => /\d/.test(document.querySelector(".curve strong")?.textContent ?? ""));
@@ -76,28 +82,32 @@ test("the cluster page's layout does not shift while it loads", async () => {
 });
 
 test("the most expensive queries load on request", async () => {
-  here = await visit(browser, PHONE);
-  const { page } = here;
-  await here.go(SHOP);
+  session = await openConsoleSession(browser, PHONE);
+  const { page } = session;
+  await session.navigate(SHOP);
   await page.getByRole("button", { name: "Load queries" }).click();
   await page.getByText("71% of total time: 12,310 calls, average 98 ms").waitFor();
-  expect([await faintTexts(page), await tooWide(page), await nameless(page)]).toEqual([[], [], []]);
+  expect([
+    await findLowContrastTexts(page),
+    await findOverflowingElements(page),
+    await findUnlabelledControls(page),
+  ]).toEqual([[], [], []]);
 });
 
 /** Browsers treat a page on another port of this machine as same-site. */
 test("a page on another port can neither read nor write, even if it knows the console's URL", async () => {
-  here = await visit(browser, DESK);
-  const { page, company } = here;
+  session = await openConsoleSession(browser, DESKTOP);
+  const { page, company } = session;
   await page.getByText("storefront").waitFor();
-  const room = page.url().replace(/#.*/, "");
+  const consoleUrl = page.url().replace(/#.*/, "");
   const other = createServer(
     (_, response) => void response.setHeader("content-type", "text/html").end("<p>hello"),
   );
   await new Promise<void>((listening) => other.listen(0, "127.0.0.1", listening));
-  const stranger = await page.context().newPage();
-  await stranger.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`);
-  const wish = { task: "backup", namespace: "retail", name: "shop", fields: {} };
-  const heard = await stranger.evaluate(
+  const otherPage = await page.context().newPage();
+  await otherPage.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`);
+  const request = { task: "backup", namespace: "retail", name: "shop", fields: {} };
+  const received = await otherPage.evaluate(
     async ({ url, body }) => {
       const read = await fetch(`${url}api/overview`, { credentials: "include" }).then(
         (response) => response.text(),
@@ -108,9 +118,9 @@ test("a page on another port can neither read nor write, even if it knows the co
       );
       return read;
     },
-    { url: room, body: JSON.stringify(wish) },
+    { url: consoleUrl, body: JSON.stringify(request) },
   );
-  expect(heard).toBe("nothing");
+  expect(received).toBe("nothing");
   expect(company.asked.filter((one) => one.startsWith("create"))).toEqual([]);
   other.close();
   other.closeAllConnections();
@@ -132,8 +142,8 @@ async function tabTo(page: Page, name: string): Promise<void> {
 
 describe("a user with full permissions", () => {
   test("completes a switchover using only the keyboard", async () => {
-    here = await visit(browser, DESK);
-    const { page, company } = here;
+    session = await openConsoleSession(browser, DESKTOP);
+    const { page, company } = session;
     await page.getByText("storefront").waitFor();
     await tabTo(page, "shop");
     await page.keyboard.press("Enter");
@@ -153,8 +163,8 @@ describe("a user with full permissions", () => {
   });
 
   test("creates a cluster", async () => {
-    here = await visit(browser, PHONE);
-    const { page, company } = here;
+    session = await openConsoleSession(browser, PHONE);
+    const { page, company } = session;
     await page.getByRole("link", { name: "New cluster" }).click();
     await page.getByLabel("Cluster name").fill("shop");
     await page.getByRole("alert").getByText("already exists").waitFor();
@@ -170,9 +180,9 @@ describe("a user with full permissions", () => {
   });
 
   test("edits a cluster and sees which changes need a restart", async () => {
-    here = await visit(browser, DESK);
-    const { page, company } = here;
-    await here.go(`${SHOP}/change`);
+    session = await openConsoleSession(browser, DESKTOP);
+    const { page, company } = session;
+    await session.navigate(`${SHOP}/change`);
     await page.getByLabel("Volume size per instance").fill("1Gi");
     await page.getByText(/volumes cannot shrink/).waitFor();
     await page.getByLabel("Volume size per instance").fill("10Gi");
@@ -188,9 +198,9 @@ describe("a user with full permissions", () => {
   });
 
   test("takes a logical backup of two databases", async () => {
-    here = await visit(browser, PHONE);
-    const { page, company } = here;
-    await here.go(`${SHOP}/backup`);
+    session = await openConsoleSession(browser, PHONE);
+    const { page, company } = session;
+    await session.navigate(`${SHOP}/backup`);
     await page.getByLabel(/^Logical backup/).check();
     await page.getByLabel("Databases").fill("orders, customers");
     await page.getByText("- customers").waitFor();
@@ -200,9 +210,9 @@ describe("a user with full permissions", () => {
   });
 
   test("restores a time from the recovery window into a new cluster", async () => {
-    here = await visit(browser, DESK);
-    const { page, company } = here;
-    await here.go(SHOP);
+    session = await openConsoleSession(browser, DESKTOP);
+    const { page, company } = session;
+    await session.navigate(SHOP);
     const bar = page.getByLabel("Point in time to restore");
     await bar.click({ position: { x: 400, y: 15 } });
     await page.keyboard.press("ArrowLeft");
@@ -216,9 +226,9 @@ describe("a user with full permissions", () => {
   });
 
   test("confirms an in-place restore and reverts it", async () => {
-    here = await visit(browser, DESK);
-    const { page, company } = here;
-    await here.go(`${SHOP}/restore`);
+    session = await openConsoleSession(browser, DESKTOP);
+    const { page, company } = session;
+    await session.navigate(`${SHOP}/restore`);
     await page.getByLabel(/^In place, replacing/).check();
     await page.getByText("Type shop to confirm that").waitFor();
     expect(await page.getByRole("button", { name: "Restore" }).isDisabled()).toBe(true);
@@ -238,20 +248,20 @@ describe("a user with full permissions", () => {
 
 describe("with limited permissions", () => {
   test("a tenant sees the cluster page with notices about what is missing", async () => {
-    here = await visit(browser, DESK);
-    here.company.mayDo = asTenant();
-    const { page } = here;
-    await here.go(SHOP);
+    session = await openConsoleSession(browser, DESKTOP);
+    session.company.mayDo = loadTenantPermissions();
+    const { page } = session;
+    await session.navigate(SHOP);
     await page.getByText("You do not have permission to get pods/proxy").waitFor();
     await page.getByText("Not shown. events: you do not have permission to list Events.").waitFor();
     await page.getByText("backups succeeded").first().waitFor();
   });
 
   test("a read-only user learns what is hidden and whom to ask for permission", async () => {
-    here = await visit(browser, PHONE);
-    here.company.mayDo = asOnlooker;
-    const { page } = here;
-    await here.go(SHOP);
+    session = await openConsoleSession(browser, PHONE);
+    session.company.mayDo = allowOnlyClusterReads;
+    const { page } = session;
+    await session.navigate(SHOP);
     await page.getByText(/Not shown\. operations: you do not have permission/).waitFor();
     expect(await page.getByText(/no backup yet|No activity yet/i).count()).toBe(0);
     for (const name of ["Switch over", "Back up", "Restore"]) {

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "./browser";
-import { visit, type Look, type Visit } from "./visit";
+import { openConsoleSession, type BrowserDisplayOptions, type ConsoleBrowserSession } from "./visit";
 
 const ROOT = join(__dirname, "..", "..");
 const FOLDER = process.env["PICTURES"] ? join(ROOT, "docs", "console") : join(ROOT, "out", "console");
-const MOST_BYTES = 150_000;
+const MAX_SCREENSHOT_BYTES = 150_000;
 const SHOP = "cluster/retail/shop";
 
 let browser: Browser;
@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(() => browser?.close());
 
 /** Advances the page's clock and the fake API server's clock together. */
-async function look(minutes: number, { page, company }: Visit): Promise<void> {
+async function fastForward(minutes: number, { page, company }: ConsoleBrowserSession): Promise<void> {
   for (let second = 0; second < minutes * 60; second += 2) {
     company.passedMs += 2_000;
     const answer = page.waitForResponse((response) => response.url().includes("api/live"));
@@ -33,7 +33,7 @@ async function look(minutes: number, { page, company }: Visit): Promise<void> {
 interface Picture {
   readonly name: string;
   readonly route: string;
-  readonly look: Look;
+  readonly look: BrowserDisplayOptions;
   readonly height: number;
   /** The simulated time for which the page collects metrics before the screenshot. */
   readonly minutes?: number;
@@ -68,17 +68,17 @@ const PICTURES: readonly Picture[] = [
 test.each(PICTURES)(
   "the $name screenshot is within the size limit",
   async ({ name, route, look: how, height, minutes = 0, text }) => {
-    const here = await visit(browser, how);
-    const { page } = here;
+    const session = await openConsoleSession(browser, how);
+    const { page } = session;
     await page.setViewportSize({ width: how.width, height });
     if (minutes > 0) await page.clock.install();
-    await here.go(route);
+    await session.navigate(route);
     await page.reload();
     await page.getByText(text).waitFor();
-    await look(minutes, here);
+    await fastForward(minutes, session);
     const picture = await page.screenshot({ animations: "disabled" });
     writeFileSync(join(FOLDER, `${name}.png`), picture);
-    expect(picture.length).toBeLessThan(MOST_BYTES);
-    await here.end();
+    expect(picture.length).toBeLessThan(MAX_SCREENSHOT_BYTES);
+    await session.close();
   },
 );

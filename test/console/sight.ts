@@ -2,7 +2,7 @@
 import type { Page } from "playwright-core";
 
 /** Returns the texts whose contrast is below the WCAG minimum of 4.5:1. */
-export const faintTexts = (page: Page): Promise<string[]> =>
+export const findLowContrastTexts = (page: Page): Promise<string[]> =>
   page.evaluate(() => {
     const canvas = document.createElement("canvas").getContext("2d", { willReadFrequently: true })!;
     const rgba = (colour: string): number[] => {
@@ -11,14 +11,14 @@ export const faintTexts = (page: Page): Promise<string[]> =>
       canvas.fillRect(0, 0, 1, 1);
       return [...canvas.getImageData(0, 0, 1, 1).data];
     };
-    const light = (colour: readonly number[]): number => {
+    const getLuminance = (colour: readonly number[]): number => {
       const [red = 0, green = 0, blue = 0] = colour.map((part) => {
         const share = part / 255;
         return share <= 0.04045 ? share / 12.92 : ((share + 0.055) / 1.055) ** 2.4;
       });
       return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
     };
-    const behind = (element: Element | null): number[] => {
+    const getBackground = (element: Element | null): number[] => {
       for (let one = element; one; one = one.parentElement) {
         const colour = rgba(getComputedStyle(one).backgroundColor);
         if (colour[3] === 255) return colour;
@@ -32,7 +32,10 @@ export const faintTexts = (page: Page): Promise<string[]> =>
       const element = node.parentElement;
       // Disabled elements may have low contrast.
       if (!element || text === "" || element.closest(":disabled, script, noscript, title, .stale")) continue;
-      const [one, other] = [light(rgba(getComputedStyle(element).color)), light(behind(element))];
+      const [one, other] = [
+        getLuminance(rgba(getComputedStyle(element).color)),
+        getLuminance(getBackground(element)),
+      ];
       const contrast = (Math.max(one, other) + 0.05) / (Math.min(one, other) + 0.05);
       if (contrast < 4.5) faint.push(`${text}: ${contrast.toFixed(1)}`);
     }
@@ -40,7 +43,7 @@ export const faintTexts = (page: Page): Promise<string[]> =>
   });
 
 /** Returns the elements that extend past the right edge and cause horizontal scrolling. */
-export const tooWide = (page: Page): Promise<string[]> =>
+export const findOverflowingElements = (page: Page): Promise<string[]> =>
   page.evaluate(() => {
     if (document.documentElement.scrollWidth <= window.innerWidth) return [];
     return [...document.body.querySelectorAll("*")]
@@ -49,7 +52,7 @@ export const tooWide = (page: Page): Promise<string[]> =>
   });
 
 /** Returns the fields, buttons and links that have no accessible name. */
-export const nameless = (page: Page): Promise<string[]> =>
+export const findUnlabelledControls = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
     [...document.querySelectorAll<HTMLElement>("a, button, input, textarea, select, meter, [role=img]")]
       .filter((one) => {

@@ -3,48 +3,52 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import type { Browser, Page } from "playwright-core";
-import { openRoom } from "../../cli/console/server/room";
-import { Warnings } from "../../cli/console/server/warnings";
-import { Company } from "./company";
+import { startConsole } from "../../cli/console/server/room";
+import { AdmissionWarningCollector } from "../../cli/console/server/warnings";
+import { FakeConsoleKubeApi } from "./company";
 
 /** Generous, so that a busy machine does not fail the tests. */
-const PATIENCE_MS = 180_000;
+const BROWSER_TIMEOUT_MS = 180_000;
 
-export interface Look {
+export interface BrowserDisplayOptions {
   readonly width: number;
   readonly colorScheme: "light" | "dark";
 }
 
-export interface Visit {
-  readonly company: Company;
+export interface ConsoleBrowserSession {
+  readonly company: FakeConsoleKubeApi;
   readonly page: Page;
   /** Script errors and error messages from the browser. */
   readonly complaints: readonly string[];
   /** Opens a console page by its URL fragment. */
-  go(route: string): Promise<void>;
-  end(): Promise<void>;
+  navigate(route: string): Promise<void>;
+  close(): Promise<void>;
 }
 
-export async function visit(browser: Browser, look: Look, company = new Company()): Promise<Visit> {
-  const warnings = new Warnings();
-  company.warned = warnings.heard;
+export async function openConsoleSession(
+  browser: Browser,
+  display: BrowserDisplayOptions,
+  company = new FakeConsoleKubeApi(),
+): Promise<ConsoleBrowserSession> {
+  const warnings = new AdmissionWarningCollector();
+  company.warned = warnings.onWarning;
   const connection = { api: company, namespace: "retail", context: "test", contexts: ["test"] };
-  const serving = await openRoom({
+  const serving = await startConsole({
     connection,
     warnings,
     only: undefined,
     nowMs: company.nowMs,
-    statements: async () => company.statements(),
+    fetchStatements: async () => company.statements(),
   });
   const context = await browser.newContext({
-    viewport: { width: look.width, height: 800 },
-    colorScheme: look.colorScheme,
+    viewport: { width: display.width, height: 800 },
+    colorScheme: display.colorScheme,
     locale: "en-GB",
     timezoneId: "UTC",
     reducedMotion: "reduce",
   });
   const page = await context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(BROWSER_TIMEOUT_MS);
   const complaints: string[] = [];
   page.on("pageerror", ({ message }) => complaints.push(message));
   page.on("console", (message) => {
@@ -58,8 +62,8 @@ export async function visit(browser: Browser, look: Look, company = new Company(
     company,
     page,
     complaints,
-    go: async (route) => void (await page.goto(`${root}#/${route}`)),
-    end: async () => {
+    navigate: async (route) => void (await page.goto(`${root}#/${route}`)),
+    close: async () => {
       await context.close();
       await serving.close();
     },
@@ -75,7 +79,7 @@ interface Role {
 }
 
 /** Allows the requests that examples/policies/tenant.yaml allows. */
-export function asTenant(): Company["mayDo"] {
+export function loadTenantPermissions(): FakeConsoleKubeApi["mayDo"] {
   const file = join(__dirname, "..", "..", "examples", "policies", "tenant.yaml");
   const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
   return (verb, resource) => {
@@ -89,5 +93,5 @@ export function asTenant(): Company["mayDo"] {
   };
 }
 
-export const asOnlooker: Company["mayDo"] = (verb, resource) =>
+export const allowOnlyClusterReads: FakeConsoleKubeApi["mayDo"] = (verb, resource) =>
   resource === "porpoise.dev/mysqlclusters" && ["get", "list"].includes(verb);

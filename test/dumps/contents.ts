@@ -5,10 +5,10 @@ import type { Connection } from "mysql2/promise";
 type Row = readonly (string | null)[];
 
 /** Sorted rows, keyed by `rows of <table or view>` or by the name of an information_schema query. */
-export type Contents = Readonly<Record<string, readonly Row[]>>;
+export type DatabaseContents = Readonly<Record<string, readonly Row[]>>;
 
 /** Storage engines and the properties that depend on them may differ, so they are not queried. */
-const SAID: Readonly<Record<string, string>> = {
+const SCHEMA_QUERIES: Readonly<Record<string, string>> = {
   columns: `SELECT table_name, column_name, data_type, is_nullable, REPLACE(character_set_name, 'utf8mb3', 'utf8'), column_comment
     FROM information_schema.columns WHERE table_schema = DATABASE()`,
   indexes: `SELECT table_name, index_name, seq_in_index, column_name, non_unique
@@ -26,33 +26,35 @@ const SAID: Readonly<Record<string, string>> = {
 };
 
 /** Reads the connection's default database. */
-export async function contentsOf(connection: Connection): Promise<Contents> {
+export async function readDatabaseContents(connection: Connection): Promise<DatabaseContents> {
   await connection.query("SET NAMES utf8mb4");
   await connection.query("SET time_zone='+00:00'");
   const contents: Record<string, readonly Row[]> = {};
-  for (const [name] of await read(connection, "SHOW TABLES"))
-    contents[`rows of ${name}`] = await read(connection, `SELECT * FROM \`${name}\``);
-  for (const [what, question] of Object.entries(SAID)) contents[what] = await read(connection, question);
+  for (const [name] of await querySortedRows(connection, "SHOW TABLES"))
+    contents[`rows of ${name}`] = await querySortedRows(connection, `SELECT * FROM \`${name}\``);
+  for (const [what, query] of Object.entries(SCHEMA_QUERIES))
+    contents[what] = await querySortedRows(connection, query);
   return contents;
 }
 
 /** Also reads each table's checksum, which is comparable only between servers of the same version. */
-export async function bitsOf(connection: Connection): Promise<Contents> {
-  const tables = await read(connection, "SHOW FULL TABLES WHERE table_type = 'BASE TABLE'");
+export async function readContentsWithChecksums(connection: Connection): Promise<DatabaseContents> {
+  const tables = await querySortedRows(connection, "SHOW FULL TABLES WHERE table_type = 'BASE TABLE'");
   const sums: Record<string, readonly Row[]> = {};
-  for (const [name] of tables) sums[`sum of ${name}`] = await read(connection, `CHECKSUM TABLE \`${name}\``);
-  return { ...(await contentsOf(connection)), ...sums };
+  for (const [name] of tables)
+    sums[`sum of ${name}`] = await querySortedRows(connection, `CHECKSUM TABLE \`${name}\``);
+  return { ...(await readDatabaseContents(connection)), ...sums };
 }
 
 /** Creates values whose corruption only a checksum reveals. */
-export const MEASURES: readonly string[] = [
+export const BIT_EXACT_VALUES_SQL: readonly string[] = [
   "CREATE TABLE shop.measures (id INT PRIMARY KEY, f FLOAT, d DOUBLE, s VARCHAR(9) CHARACTER SET cp932, e ENUM('?','🐬') DEFAULT '🐬', j JSON)",
   `INSERT INTO shop.measures VALUES (1, 16777216, -0e0, 0xFA4A, 1, JSON_OBJECT('price', 1.50, 'at', DATE'2020-01-01')),
     (2, 123456.789, 5e-324, 0x875F, 2, '[0.1]'), (3, 0.1, 0.1, '', 2, NULL)`,
 ];
 
 /** Returns each value as the server sent it, or in hex if it is not valid UTF-8. */
-async function read(connection: Connection, sql: string): Promise<Row[]> {
+async function querySortedRows(connection: Connection, sql: string): Promise<Row[]> {
   const [rows] = await connection.query({
     sql,
     rowsAsArray: true,

@@ -1,35 +1,35 @@
 /** Generates seeded tables of every column type with minimum, maximum and unusual values. */
 import { escape } from "mysql2";
-import { TESTED } from "../../testkit/process/mysqlPackage";
-import type { Random } from "../../testkit/random";
+import { TESTED_SERIES_FEATURES } from "../../testkit/process/mysqlPackage";
+import type { RandomNumberSource } from "../../testkit/random";
 
 /** A column type and a generator of values that MySQL accepts for it outside strict mode. */
-interface Kind {
+interface ColumnGenerator {
   readonly type: string;
-  value(random: Random): unknown;
+  value(random: RandomNumberSource): unknown;
 }
 
 const ROWS = 40;
-const whole = (random: Random, below: number): number => Math.floor(random() * below);
+const randomInteger = (random: RandomNumberSource, below: number): number => Math.floor(random() * below);
 
-function pick<T>(random: Random, among: readonly T[]): T {
-  const found = among[whole(random, among.length)];
+function pick<T>(random: RandomNumberSource, among: readonly T[]): T {
+  const found = among[randomInteger(random, among.length)];
   if (found === undefined) throw new Error("nothing to choose from");
   return found;
 }
 
-const bytes = (random: Random, most: number): Buffer =>
-  Buffer.from(Array.from({ length: whole(random, most + 1) }, () => whole(random, 256)));
+const randomBytes = (random: RandomNumberSource, maxLength: number): Buffer =>
+  Buffer.from(Array.from({ length: randomInteger(random, maxLength + 1) }, () => randomInteger(random, 256)));
 
 /** Returns a boundary value, or a finite number with a random bit pattern. */
-function float(random: Random, size: 4 | 8): string {
-  const found = pick(random, SPECIAL[size]);
+function randomFloat(random: RandomNumberSource, size: 4 | 8): string {
+  const found = pick(random, BOUNDARY_FLOATS[size]);
   if (random() < 0.5) return found;
-  const bits = Buffer.from(Array.from({ length: size }, () => whole(random, 256)));
+  const bits = Buffer.from(Array.from({ length: size }, () => randomInteger(random, 256)));
   const value = size === 4 ? bits.readFloatBE() : bits.readDoubleBE();
   return Number.isFinite(value) ? String(value) : found;
 }
-const SPECIAL = {
+const BOUNDARY_FLOATS = {
   4: [
     "-0",
     "0",
@@ -55,10 +55,10 @@ const SPECIAL = {
   ],
 } as const;
 
-const digits = (random: Random, count: number): string =>
-  Array.from({ length: count }, () => whole(random, 10)).join("");
+const digits = (random: RandomNumberSource, count: number): string =>
+  Array.from({ length: count }, () => randomInteger(random, 10)).join("");
 const integer =
-  (bits: number): Kind["value"] =>
+  (bits: number): ColumnGenerator["value"] =>
   (random) =>
     pick(random, [
       "0",
@@ -69,9 +69,9 @@ const integer =
       String(-(2n ** BigInt(bits - 1))),
     ]);
 const decimal =
-  (before: number, behind: number): Kind["value"] =>
+  (before: number, scale: number): ColumnGenerator["value"] =>
   (random) =>
-    `${pick(random, ["", "-"])}${pick(random, ["0", "9".repeat(before), digits(random, before)])}.${pick(random, ["0", "9".repeat(behind), digits(random, behind)])}`;
+    `${pick(random, ["", "-"])}${pick(random, ["0", "9".repeat(before), digits(random, before)])}.${pick(random, ["0", "9".repeat(scale), digits(random, scale)])}`;
 
 const DATES = [
   "0000-00-00",
@@ -83,9 +83,10 @@ const DATES = [
   "0001-01-01",
 ];
 const TIMES = ["00:00:00", "23:59:59.999999", "12:34:56.789", "02:30:00.000001"];
-const moment = (random: Random): string => `${pick(random, DATES)} ${pick(random, TIMES)}`;
+const randomDateTime = (random: RandomNumberSource): string =>
+  `${pick(random, DATES)} ${pick(random, TIMES)}`;
 
-const NUMBERS: readonly Kind[] = [
+const NUMERIC_COLUMNS: readonly ColumnGenerator[] = [
   ...Object.entries({ tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 }).flatMap(
     ([type, bits]) =>
       ["", " unsigned", " unsigned zerofill"].map((more) => ({
@@ -101,31 +102,31 @@ const NUMBERS: readonly Kind[] = [
       [30, 30],
       [1, 0],
     ] as const
-  ).map(([all, behind]) => ({
-    type: `decimal(${all},${behind})`,
-    value: decimal(all - behind, behind),
+  ).map(([all, scale]) => ({
+    type: `decimal(${all},${scale})`,
+    value: decimal(all - scale, scale),
   })),
   ...["float", "float unsigned", "float(7,4)", "float(20,3)"].map((type) => ({
     type,
-    value: (random: Random) => float(random, 4),
+    value: (random: RandomNumberSource) => randomFloat(random, 4),
   })),
   ...["double", "double unsigned", "double(20,5)", "double(255,30)"].map((type) => ({
     type,
-    value: (random: Random) => float(random, 8),
+    value: (random: RandomNumberSource) => randomFloat(random, 8),
   })),
   ...[1, 5, 8, 39, 64].map((length) => ({
     type: `bit(${length})`,
-    value: (random: Random) =>
+    value: (random: RandomNumberSource) =>
       pick(random, [Buffer.alloc(8, 0xff), Buffer.alloc(8), Buffer.from("27"), Buffer.from("5c0a", "hex")]),
   })),
-  { type: "bool", value: (random) => whole(random, 2) },
+  { type: "bool", value: (random) => randomInteger(random, 2) },
   { type: "year", value: (random) => pick(random, [0, 1901, 2155, 1999]) },
 ];
 
-const MOMENTS: readonly Kind[] = [
+const TEMPORAL_COLUMNS: readonly ColumnGenerator[] = [
   { type: "date", value: (random) => pick(random, DATES) },
-  ...[0, 3, 6].flatMap((length): Kind[] => [
-    { type: `datetime(${length})`, value: moment },
+  ...[0, 3, 6].flatMap((length): ColumnGenerator[] => [
+    { type: `datetime(${length})`, value: randomDateTime },
     {
       type: `time(${length})`,
       value: (random) =>
@@ -157,14 +158,16 @@ const TEXTS = [
   ",(1)\n,(2)",
   "DELIMITER ;;\nUSE `x`;\n",
 ];
-const text = (random: Random): unknown => (random() < 0.5 ? pick(random, TEXTS) : bytes(random, 12));
-const BYTES: readonly Kind[] = [
+const text = (random: RandomNumberSource): unknown =>
+  random() < 0.5 ? pick(random, TEXTS) : randomBytes(random, 12);
+const BINARY_COLUMNS: readonly ColumnGenerator[] = [
   ...["binary(3)", "varbinary(60)", "tinyblob", "blob", "mediumblob", "longblob"].map((type) => ({
     type,
-    value: (random: Random) => (random() < 0.5 ? Buffer.from(pick(random, TEXTS)) : bytes(random, 60)),
+    value: (random: RandomNumberSource) =>
+      random() < 0.5 ? Buffer.from(pick(random, TEXTS)) : randomBytes(random, 60),
   })),
 ];
-const LISTS: readonly Kind[] = [
+const ENUM_AND_SET_COLUMNS: readonly ColumnGenerator[] = [
   ["'a','b'", ""],
   ["'','a','?'", ""],
   ["'?','🐬','🐳','it''s','a\\\\b','\\n'", ""],
@@ -173,11 +176,11 @@ const LISTS: readonly Kind[] = [
   ["'东','京'", " character set gbk"],
   ["'🐬','b'", " character set utf16"],
 ].flatMap(([members = "", more = ""]) => [
-  { type: `enum(${members})${more}`, value: (random) => whole(random, 8) },
-  { type: `set(${members})${more}`, value: (random) => whole(random, 8) },
+  { type: `enum(${members})${more}`, value: (random) => randomInteger(random, 8) },
+  { type: `set(${members})${more}`, value: (random) => randomInteger(random, 8) },
 ]);
 
-const SPACES: readonly Kind[] = Object.entries({
+const SPATIAL_COLUMNS: readonly ColumnGenerator[] = Object.entries({
   point: ["POINT(1e-300 -0)", "POINT(1.7976931348623157e308 5e-324)"],
   linestring: ["LINESTRING(0 0,1 0.1)"],
   polygon: ["POLYGON((0 0,1 0,1 1,0 0))"],
@@ -194,13 +197,13 @@ const SPACES: readonly Kind[] = Object.entries({
   }),
 }));
 
-const vector: Kind = {
+const vector: ColumnGenerator = {
   type: "vector(3)",
   value: (random) =>
-    Buffer.from(new Float32Array([float(random, 4), float(random, 4), "-0"].map(Number)).buffer),
+    Buffer.from(new Float32Array([randomFloat(random, 4), randomFloat(random, 4), "-0"].map(Number)).buffer),
 };
 
-const LEAVES = [
+const JSON_LEAVES = [
   "1.50",
   "CAST('5' AS DECIMAL(10,0))",
   "-0.000000000000000000000000000001",
@@ -218,7 +221,7 @@ const LEAVES = [
   "'a\\nb\\\\\"🦬'",
   "'1.50'",
   "DATE'2020-02-29'",
-  `TIME'-${TESTED.jsonHoursMax ?? 837}:59:59.000001'`,
+  `TIME'-${TESTED_SERIES_FEATURES.jsonHoursMax ?? 837}:59:59.000001'`,
   "TIMESTAMP'2020-01-01 00:00:00.123456'",
   "x'00ff27'",
   "b'101'",
@@ -227,23 +230,26 @@ const LEAVES = [
 ] as const;
 const KEYS = ["a", "", "a b", 'a"b', "a.b", "it\\'s", "ключ", "🦬", "$", "a\\\\b", "line\\nbreak"] as const;
 
-function json(random: Random, depth = 0): string {
-  if (depth > 3 || random() < 0.4) return pick(random, LEAVES);
-  const all = Array.from({ length: whole(random, 4) }, () => json(random, depth + 1));
+function randomJson(random: RandomNumberSource, depth = 0): string {
+  if (depth > 3 || random() < 0.4) return pick(random, JSON_LEAVES);
+  const all = Array.from({ length: randomInteger(random, 4) }, () => randomJson(random, depth + 1));
   if (random() < 0.5) return `JSON_ARRAY(${all.join(",")})`;
   return `JSON_OBJECT(${all.map((value) => `'${pick(random, KEYS)}',${value}`).join(",")})`;
 }
 
-const documents: Kind = {
+const documents: ColumnGenerator = {
   type: "json",
-  value: (random) => ({ toSqlString: () => `JSON_EXTRACT(JSON_ARRAY(${json(random)}),'$[0]')` }),
+  value: (random) => ({ toSqlString: () => `JSON_EXTRACT(JSON_ARRAY(${randomJson(random)}),'$[0]')` }),
 };
 
 /**
  * Returns statements that create and fill one table per type family in an empty database. `charsets` lists
  * the server's character sets.
  */
-export function extremes(random: Random, charsets: readonly string[]): string[] {
+export function buildExtremeValueStatements(
+  random: RandomNumberSource,
+  charsets: readonly string[],
+): string[] {
   const texts = charsets.flatMap((charset) =>
     ["char(20)", "varchar(200)", "text"].map((type) => ({
       type: `${type} character set ${charset}`,
@@ -251,13 +257,13 @@ export function extremes(random: Random, charsets: readonly string[]): string[] 
     })),
   );
   const groups = {
-    numbers: NUMBERS,
-    moments: MOMENTS,
+    numbers: NUMERIC_COLUMNS,
+    moments: TEMPORAL_COLUMNS,
     texts,
-    bytes: BYTES,
-    lists: LISTS,
-    spaces: SPACES,
-    ...(TESTED.lacksTypes?.includes("vector") !== true && { vectors: [vector] }),
+    bytes: BINARY_COLUMNS,
+    lists: ENUM_AND_SET_COLUMNS,
+    spaces: SPATIAL_COLUMNS,
+    ...(TESTED_SERIES_FEATURES.lacksTypes?.includes("vector") !== true && { vectors: [vector] }),
     documents: [documents],
   };
   return Object.entries(groups).flatMap(([name, kinds]) => [

@@ -7,48 +7,51 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
-import { DOCUMENTATION, extractDebian, type Debian } from "../../images/debian";
-import { run } from "../../sandbox/run";
+import { UNUSED_DEBIAN_PATHS, extractDebianRoot, type DebianRootSpec } from "../../images/debian";
+import { runHostCommand } from "../../sandbox/run";
 import { waitUntil } from "../../testkit/waits";
-import { CACHE } from "../../testkit/process/mysqlPackage";
+import { TEST_CACHE_DIRECTORY } from "../../testkit/process/mysqlPackage";
 
 const TOOLS = ["bash", "coreutils", "dash", "grep", "hostname", "sed"];
 
-const ROOTS = {
+const CHROOTS = {
   bookworm: {
     suite: "bookworm",
     packages: [...TOOLS, "mariadb-server-core", "mariadb-client"],
   },
   mariadb: { suite: "sid", packages: [...TOOLS, "mariadb-server-core", "mariadb-client", "mydumper"] },
   mysql: { suite: "sid", packages: [...TOOLS, "mysql-server-core", "mysql-client-core", "mydumper"] },
-} as const satisfies Record<string, Pick<Debian, "suite" | "packages">>;
+} as const satisfies Record<string, Pick<DebianRootSpec, "suite" | "packages">>;
 
-export type Root = keyof typeof ROOTS;
+export type DumpChrootName = keyof typeof CHROOTS;
 
 /** Returns the chroot's path. Creating it takes about 30 s and needs the Debian archive. */
-export async function rootDirectory(name: Root): Promise<string> {
-  const root = join(CACHE, "dumps", name);
+export async function ensureDumpChroot(name: DumpChrootName): Promise<string> {
+  const root = join(TEST_CACHE_DIRECTORY, "dumps", name);
   if (existsSync(root)) return root;
   const partial = `${root}.${process.pid}`;
-  await extractDebian(partial, { ...ROOTS[name], prune: DOCUMENTATION, users: [] });
+  await extractDebianRoot(partial, { ...CHROOTS[name], prune: UNUSED_DEBIAN_PATHS, users: [] });
   for (const directory of ["dev", "tmp", "run/mysqld"])
     await mkdir(join(partial, directory), { recursive: true });
   if (!existsSync(join(partial, "dev/null")))
-    await run("mknod", ["-m", "666", join(partial, "dev/null"), "c", "1", "3"]);
+    await runHostCommand("mknod", ["-m", "666", join(partial, "dev/null"), "c", "1", "3"]);
   await rename(partial, root);
   await rm(`${partial}.packages`);
   return root;
 }
 
 /** The commands that initialise and run a server. `DATA` is a placeholder for the data directory. */
-export interface Program {
-  readonly root: Root;
+export interface DumpServerCommands {
+  readonly root: DumpChrootName;
   readonly initialise: readonly string[];
   readonly serve: readonly string[];
 }
 
 /** Enables GTIDs, which add statements to dumps. `environment` is a command prefix. */
-export function mysql(mysqld: string, environment: readonly string[] = []): Program {
+export function buildMysqlServerCommands(
+  mysqld: string,
+  environment: readonly string[] = [],
+): DumpServerCommands {
   const home = mysqld.replace(/\/s?bin\/mysqld$/, "");
   const options = [
     ...environment,
@@ -69,7 +72,7 @@ export function mysql(mysqld: string, environment: readonly string[] = []): Prog
   return { root: "mysql", initialise: [...options, "--initialize-insecure", "--secure-file-priv="], serve };
 }
 
-export function mariadb(root: Root): Program {
+export function buildMariadbServerCommands(root: DumpChrootName): DumpServerCommands {
   const options = ["--no-defaults", "--user=root", "--datadir=DATA"];
   return {
     root,
@@ -85,7 +88,7 @@ export function mariadb(root: Root): Program {
 }
 
 /** A server with a temporary data directory, reachable only by its socket. root has no password. */
-export class Server {
+export class DumpSourceServer {
   private constructor(
     private readonly root: string,
     /** The path inside the chroot. */
@@ -93,15 +96,15 @@ export class Server {
     private readonly process: ChildProcess,
   ) {}
 
-  static async start({ root: name, initialise, serve }: Program): Promise<Server> {
-    const root = await rootDirectory(name);
+  static async start({ root: name, initialise, serve }: DumpServerCommands): Promise<DumpSourceServer> {
+    const root = await ensureDumpChroot(name);
     const directory = (await mkdtemp(join(root, "tmp/server-"))).slice(root.length);
-    const here = (words: readonly string[]): string[] =>
-      words.map((word) => word.replace("DATA", `${directory}/data`));
-    await run("chroot", [root, ...here(initialise)], { timeoutMs: 120_000 });
+    const substituteDataDirectory = (args: readonly string[]): string[] =>
+      args.map((arg) => arg.replace("DATA", `${directory}/data`));
+    await runHostCommand("chroot", [root, ...substituteDataDirectory(initialise)], { timeoutMs: 120_000 });
     const own = [`--socket=${directory}/s`, `--pid-file=${directory}/pid`, `--log-error=${directory}/log`];
-    const process = spawn("chroot", [root, ...here(serve), ...own], { stdio: "ignore" });
-    const server = new Server(root, directory, process);
+    const process = spawn("chroot", [root, ...substituteDataDirectory(serve), ...own], { stdio: "ignore" });
+    const server = new DumpSourceServer(root, directory, process);
     await waitUntil(`${name}'s server`, async () => {
       (await server.connect()).destroy();
       return true;
@@ -126,12 +129,12 @@ export class Server {
   /**
    * Runs a client in the chroot and returns its output. `SOCKET` is a placeholder for the server's socket.
    */
-  async client(command: readonly string[]): Promise<Buffer> {
+  async runClient(command: readonly string[]): Promise<Buffer> {
     const { directory } = this;
-    const words = command.map((word) =>
-      word.replace("SOCKET", `${directory}/s`).replace("OUTPUT", `${directory}/output`),
+    const args = command.map((arg) =>
+      arg.replace("SOCKET", `${directory}/s`).replace("OUTPUT", `${directory}/output`),
     );
-    const child = spawn("chroot", [this.root, ...words], { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn("chroot", [this.root, ...args], { stdio: ["ignore", "pipe", "inherit"] });
     const chunks: Buffer[] = [];
     child.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
     const code = await new Promise((resolve) => child.once("close", resolve));

@@ -6,17 +6,17 @@
 import { join } from "node:path";
 
 /** The output of `record.ts`, with one subdirectory per server. */
-export const RECORDED = join(__dirname, "recorded");
+export const RECORDED_DUMPS_DIRECTORY = join(__dirname, "recorded");
 /** The subdirectory that contains mydumper's files instead of an SQL dump. */
-export const MYDUMPER = "mydumper-0.10";
+export const MYDUMPER_RECORDING_NAME = "mydumper-0.10";
 
 /** A statement, optionally with values for its placeholders. */
-export type Statement = string | readonly [sql: string, values: readonly unknown[]];
+export type FixtureStatement = string | readonly [sql: string, values: readonly unknown[]];
 
 /** The definer of all stored objects. This account does not exist in the target cluster. */
-const LEGACY = "`legacy`@`10.%`";
+const LEGACY_DEFINER = "`legacy`@`10.%`";
 
-export const TEXTS: readonly string[] = [
+export const EDGE_CASE_TEXTS: readonly string[] = [
   "",
   "  spaces  ",
   `it's "quoted" \`so\`, \\ and \\n, 100 % _;`,
@@ -35,9 +35,9 @@ export const TEXTS: readonly string[] = [
   ].join("\n"),
 ];
 
-const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+const ALL_BYTE_VALUES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
-const TABLES: readonly Statement[] = [
+const TABLES: readonly FixtureStatement[] = [
   `CREATE TABLE customers (
     id INT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY,
     name VARCHAR(200) NOT NULL COMMENT 'it''s; a "name"',
@@ -75,18 +75,21 @@ const TABLES: readonly Statement[] = [
   "CREATE TABLE `group` (`select` INT PRIMARY KEY, `two words` INT) ENGINE=InnoDB",
 ];
 
-const ROWS: readonly Statement[] = [
-  ...TEXTS.map((text, at): Statement => [
+const ROWS: readonly FixtureStatement[] = [
+  ...EDGE_CASE_TEXTS.map((text, at): FixtureStatement => [
     "INSERT INTO customers (name, notes, token, since, born, seen, waited) VALUES (?, ?, ?, '2001-09-09 01:46:40.123', '1970-01-01', '9999-12-31 23:59:59.999999', '-838:59:58.123')",
     [text, `${text}${text}`, Buffer.alloc(16, at * 37)],
   ]),
   [
     "INSERT INTO customers (name, city, former, colour, likes, flags, balance, ratio, picture, place, joined) VALUES ('all', 'Zürich', 'Łódź', 'red', 'tea,milk', b'11111', -123456789012345678901234.567891, 1.5e-10, ?, ST_GeomFromText('POINT(1 -2.5)'), 1901)",
-    [BYTES],
+    [ALL_BYTE_VALUES],
   ],
-  ["INSERT INTO orders VALUES (1, 1, NULL, ?, 9.99)", [JSON.stringify({ lines: TEXTS, n: 1.5, none: null })]],
+  [
+    "INSERT INTO orders VALUES (1, 1, NULL, ?, 9.99)",
+    [JSON.stringify({ lines: EDGE_CASE_TEXTS, n: 1.5, none: null })],
+  ],
   "INSERT INTO orders VALUES (1, 2, 1, '[]', 0), (2, 1, NULL, NULL, NULL)",
-  ["INSERT INTO articles (body) VALUES (?), ('words to find')", [TEXTS[4]]],
+  ["INSERT INTO articles (body) VALUES (?), ('words to find')", [EDGE_CASE_TEXTS[4]]],
   "INSERT INTO codes VALUES ('a', 1), ('a', 1), (NULL, NULL)",
   "INSERT INTO sessions VALUES (1, 'one'), (2, 'zwölf')",
   "INSERT INTO visits VALUES (0, '0000-00-00 00:00:00', '0000-00-00'), (1, '2020-02-29 12:00:00', '2020-00-00')",
@@ -94,40 +97,40 @@ const ROWS: readonly Statement[] = [
   "INSERT INTO `group` VALUES (1, 2)",
 ];
 
-const PROGRAMS: readonly Statement[] = [
-  `CREATE DEFINER=${LEGACY} VIEW spenders AS SELECT c.name AS name, SUM(o.total) AS total FROM customers c JOIN orders o ON o.customer = c.id GROUP BY c.id, c.name`,
-  `CREATE DEFINER=${LEGACY} SQL SECURITY INVOKER VIEW \`a view of it\` AS SELECT name FROM spenders WHERE total > 1`,
-  `CREATE DEFINER=${LEGACY} TRIGGER numbered BEFORE INSERT ON orders FOR EACH ROW
+const STORED_OBJECTS: readonly FixtureStatement[] = [
+  `CREATE DEFINER=${LEGACY_DEFINER} VIEW spenders AS SELECT c.name AS name, SUM(o.total) AS total FROM customers c JOIN orders o ON o.customer = c.id GROUP BY c.id, c.name`,
+  `CREATE DEFINER=${LEGACY_DEFINER} SQL SECURITY INVOKER VIEW \`a view of it\` AS SELECT name FROM spenders WHERE total > 1`,
+  `CREATE DEFINER=${LEGACY_DEFINER} TRIGGER numbered BEFORE INSERT ON orders FOR EACH ROW
 BEGIN
   -- A comment; with a semicolon.
   IF NEW.total IS NULL THEN SET NEW.total = 7; END IF;
 END`,
-  `CREATE DEFINER=${LEGACY} FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n`,
-  `CREATE DEFINER=${LEGACY} PROCEDURE spent(IN who INT, OUT much DECIMAL(10,2)) READS SQL DATA COMMENT 'it''s'
+  `CREATE DEFINER=${LEGACY_DEFINER} FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n`,
+  `CREATE DEFINER=${LEGACY_DEFINER} PROCEDURE spent(IN who INT, OUT much DECIMAL(10,2)) READS SQL DATA COMMENT 'it''s'
 BEGIN
   SELECT SUM(total) INTO much FROM orders WHERE customer = who;
 END`,
-  `CREATE DEFINER=${LEGACY} EVENT forget ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01 00:00:00' DO DELETE FROM sessions WHERE id < 0`,
+  `CREATE DEFINER=${LEGACY_DEFINER} EVENT forget ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01 00:00:00' DO DELETE FROM sessions WHERE id < 0`,
 ];
 
-const OLD = "SET SESSION sql_mode='NO_AUTO_VALUE_ON_ZERO'";
-const AS_IT_COMES = "SET SESSION sql_mode=DEFAULT";
+const SET_LEGACY_SQL_MODE = "SET SESSION sql_mode='NO_AUTO_VALUE_ON_ZERO'";
+const SET_DEFAULT_SQL_MODE = "SET SESSION sql_mode=DEFAULT";
 
-export const SHOP: readonly Statement[] = [
+export const SHOP_FIXTURE_STATEMENTS: readonly FixtureStatement[] = [
   "CREATE USER `legacy`@`10.%` IDENTIFIED BY 'Legacy-1'",
   "GRANT ALL ON *.* TO `legacy`@`10.%`",
   "CREATE DATABASE shop DEFAULT CHARACTER SET utf8mb4",
   "USE shop",
   "SET time_zone='+00:00'",
-  OLD,
+  SET_LEGACY_SQL_MODE,
   ...TABLES,
   ...ROWS,
-  AS_IT_COMES,
-  ...PROGRAMS,
+  SET_DEFAULT_SQL_MODE,
+  ...STORED_OBJECTS,
 ];
 
 /** Additional tables in the same database, which use features that only some servers support. */
-export const EXTRAS = {
+export const SERVER_SPECIFIC_STATEMENTS = {
   "mysql-5.7": [
     "CREATE TABLE parts (a INT) ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2",
     "INSERT INTO parts VALUES (1), (2)",
@@ -142,4 +145,4 @@ export const EXTRAS = {
     "CREATE TABLE sorted (name VARCHAR(20) COLLATE utf8mb4_uca1400_german2_as_ci, n VARCHAR(36) DEFAULT uuid()) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_uca1400_ai_ci",
     "INSERT INTO sorted VALUES ('Ärger', 'x')",
   ],
-} as const satisfies Record<string, readonly Statement[]>;
+} as const satisfies Record<string, readonly FixtureStatement[]>;

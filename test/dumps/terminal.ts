@@ -4,12 +4,12 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { run } from "../../sandbox/run";
-import { PORTS, type Cluster } from "../../testkit/process/cluster";
-import { rootDirectory } from "./servers";
+import { runHostCommand } from "../../sandbox/run";
+import { LOOPBACK_PORTS, type LoopbackCluster } from "../../testkit/process/cluster";
+import { ensureDumpChroot } from "./servers";
 
 const CHECKOUT = join(__dirname, "..", "..");
-const LOADED_MS = 300_000;
+const IMPORT_TIMEOUT_MS = 300_000;
 
 /**
  * Supports `exec [-i] <pod> -c mysql -- <command>` and the two documented `get` commands. `port-forward` does
@@ -44,9 +44,13 @@ exec chroot "$ROOT" bash -c 'cd /tmp; exec myloader "$@"' sh "\${@/127.0.0.1/$HO
  * Runs the lines in one shell in `directory`, which contains the dump, and returns their output. Throws if a
  * line fails.
  */
-export async function typed(cluster: Cluster, directory: string, lines: readonly string[]): Promise<string> {
-  const primary = await cluster.settled();
-  const root = await rootDirectory("mysql");
+export async function runDocumentedDumpCommands(
+  cluster: LoopbackCluster,
+  directory: string,
+  lines: readonly string[],
+): Promise<string> {
+  const primary = await cluster.waitForPrimary();
+  const root = await ensureDumpChroot("mysql");
   const programs = join(cluster.directory, "bin");
   await Promise.all(
     [programs, join(root, "etc/porpoise/secrets")].map((each) => mkdir(each, { recursive: true })),
@@ -61,13 +65,13 @@ export async function typed(cluster: Cluster, directory: string, lines: readonly
     CLUSTER: cluster.directory,
     PRIMARY: primary.name,
     HOST: primary.host,
-    MYSQL_TCP_PORT: String(PORTS.mysql),
+    MYSQL_TCP_PORT: String(LOOPBACK_PORTS.mysql),
   };
   const script = lines.join("\n").replaceAll("examples/", `${CHECKOUT}/examples/`);
   // A separate mount namespace removes the bind mounts when the shell exits.
-  return run("unshare", ["--mount", "bash", "--norc", "-euo", "pipefail", "-c", script], {
+  return runHostCommand("unshare", ["--mount", "bash", "--norc", "-euo", "pipefail", "-c", script], {
     cwd: directory,
     env,
-    timeoutMs: LOADED_MS,
+    timeoutMs: IMPORT_TIMEOUT_MS,
   });
 }

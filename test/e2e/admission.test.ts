@@ -6,24 +6,28 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
 import { kubectl } from "../../sandbox/kube";
-import { patchSpec } from "./members";
-import { NAMESPACE, SHOP, wholeShop } from "./shop";
+import { patchClusterSpec } from "./members";
+import { E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "./shop";
 
-const refusal = async (work: Promise<string>): Promise<string> =>
+const captureRejection = async (work: Promise<string>): Promise<string> =>
   work.then(
     (output) => `not rejected: ${output}`,
     (cause: unknown) => String(cause),
   );
 
 /** Builds a resource named `trial`, which does not exist. The cluster `shop` does. */
-const manifest = (kind: string, spec: object): object => ({
+const buildManifest = (kind: string, spec: object): object => ({
   apiVersion: API_VERSION,
   kind,
-  metadata: { name: "trial", namespace: NAMESPACE },
+  metadata: { name: "trial", namespace: E2E_NAMESPACE },
   spec,
 });
 
-const BAD: readonly { readonly kind: string; readonly spec: object; readonly says: readonly string[] }[] = [
+const INVALID_RESOURCES: readonly {
+  readonly kind: string;
+  readonly spec: object;
+  readonly says: readonly string[];
+}[] = [
   {
     kind: MYSQLCLUSTER_KIND,
     spec: { instances: 0 },
@@ -80,55 +84,59 @@ const BAD: readonly { readonly kind: string; readonly spec: object; readonly say
 ];
 
 beforeAll(async () => {
-  await wholeShop();
+  await ensureHealthyCluster();
 });
 
 describe("admission rejects an invalid resource", () => {
-  test.each(BAD.map((one) => ({ ...one, title: `${one.kind} ${JSON.stringify(one.spec)}` })))(
+  test.each(INVALID_RESOURCES.map((one) => ({ ...one, title: `${one.kind} ${JSON.stringify(one.spec)}` })))(
     "$title",
     async ({ kind, spec, says }) => {
-      const input = JSON.stringify(manifest(kind, spec));
-      const text = await refusal(kubectl(["apply", "--dry-run=server", "-f", "-"], { input }));
+      const input = JSON.stringify(buildManifest(kind, spec));
+      const text = await captureRejection(kubectl(["apply", "--dry-run=server", "-f", "-"], { input }));
       for (const line of says) expect(text).toContain(line);
     },
   );
 });
 
 test("kubectl lists the Porpoise kinds and explains their fields", async () => {
-  const others = new Set(BAD.map(({ kind }) => kind).filter((kind) => kind !== MYSQLCLUSTER_KIND));
+  const others = new Set(
+    INVALID_RESOURCES.map(({ kind }) => kind).filter((kind) => kind !== MYSQLCLUSTER_KIND),
+  );
   const explained = [...others].map((kind) => kubectl(["explain", `${kind.toLowerCase()}.spec.cluster`]));
   for (const text of await Promise.all(explained)) expect(text).toContain("Name of the MySQLCluster");
-  const listed = await kubectl(["-n", NAMESPACE, "get", "porpoise", "-o", "name"]);
+  const listed = await kubectl(["-n", E2E_NAMESPACE, "get", "porpoise", "-o", "name"]);
   expect(listed).toContain("mysqlcluster.porpoise.dev/shop");
 });
 
 test("the schema rejects an invalid kubectl scale, which bypasses the webhooks", async () => {
-  const text = await refusal(kubectl(["-n", NAMESPACE, "scale", "mysqlcluster", "shop", "--replicas=10"]));
+  const text = await captureRejection(
+    kubectl(["-n", E2E_NAMESPACE, "scale", "mysqlcluster", "shop", "--replicas=10"]),
+  );
   expect(text).toContain(
     "spec.instances: must be 1 to 9; got 10. Set stopped: true to keep data without pods.",
   );
 });
 
 test("a cluster with deletion protection cannot be deleted", async () => {
-  await patchSpec(SHOP, { deletion: { protect: true } });
+  await patchClusterSpec(SHOP_CLUSTER, { deletion: { protect: true } });
   try {
-    const text = await refusal(
-      kubectl(["-n", NAMESPACE, "delete", "mysqlcluster", "shop", "--wait=false", "--dry-run=server"]),
+    const text = await captureRejection(
+      kubectl(["-n", E2E_NAMESPACE, "delete", "mysqlcluster", "shop", "--wait=false", "--dry-run=server"]),
     );
     expect(text).toContain("shop has deletion protection enabled. Set spec.deletion.protect: false first.");
   } finally {
-    await patchSpec(SHOP, { deletion: { protect: false } });
+    await patchClusterSpec(SHOP_CLUSTER, { deletion: { protect: false } });
   }
 });
 
 test("an empty spec receives defaults, the cluster label and the finalizer", async () => {
-  const input = JSON.stringify(manifest(MYSQLCLUSTER_KIND, {}));
+  const input = JSON.stringify(buildManifest(MYSQLCLUSTER_KIND, {}));
   const text = await kubectl(["apply", "--dry-run=server", "-o", "json", "-f", "-"], { input });
-  const given = JSON.parse(text) as {
+  const defaulted = JSON.parse(text) as {
     metadata: { finalizers?: string[]; labels?: Record<string, string> };
     spec: object;
   };
-  expect(given.metadata.finalizers).toContain("porpoise.dev/cleanup");
-  expect(given.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "trial" });
-  expect(given.spec).toMatchObject({ instances: 3, topology: "raft", version: "9.7" });
+  expect(defaulted.metadata.finalizers).toContain("porpoise.dev/cleanup");
+  expect(defaulted.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "trial" });
+  expect(defaulted.spec).toMatchObject({ instances: 3, topology: "raft", version: "9.7" });
 });

@@ -3,13 +3,13 @@
  * network.
  */
 import { expect } from "vitest";
-import { FAULTS, incident } from "../../testkit/faults/incident";
-import { expectFailover, SHOP, scenario, underWriters } from "./shop";
+import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../testkit/faults/incident";
+import { expectFailover, SHOP_CLUSTER, clusterTest, runUnderWriteLoad } from "./shop";
 
-scenario("fails over when the primary's node is disconnected, and the old primary rejoins", () =>
-  underWriters({}, async (writers) => {
-    const one = await incident(SHOP, writers, FAULTS["node-lost"]);
-    await expectFailover("node-lost", one);
-    expect(one.after.primary).not.toBe(one.before.primary);
+clusterTest("fails over when the primary's node is disconnected, and the old primary rejoins", () =>
+  runUnderWriteLoad({}, async (writers) => {
+    const result = await measureFaultImpact(SHOP_CLUSTER, writers, PRIMARY_FAULT_INJECTORS["node-lost"]);
+    await expectFailover("node-lost", result);
+    expect(result.after.primary).not.toBe(result.before.primary);
   }),
 );

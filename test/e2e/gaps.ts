@@ -1,10 +1,14 @@
 /** Collects the write gaps of all tests; at the end of the run they are written to out/<project>.json. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { row, writeResult, OUT } from "../../testkit/command/result";
+import {
+  summariseMeasurements,
+  writeBenchmarkResult,
+  TEST_OUTPUT_DIRECTORY,
+} from "../../testkit/command/result";
 
 // The gaps are collected in a file because each test file runs in its own process.
-const FILE = join(OUT, "test", "gaps.jsonl");
+const FILE = join(TEST_OUTPUT_DIRECTORY, "test", "gaps.jsonl");
 
 interface Gap {
   readonly row: string;
@@ -12,15 +16,15 @@ interface Gap {
 }
 
 /** Records a measured duration under a row name. */
-export function recordGap(name: string, ms: number): void {
+export function recordWriteGap(name: string, ms: number): void {
   mkdirSync(dirname(FILE), { recursive: true });
   appendFileSync(FILE, `${JSON.stringify({ row: name, ms } satisfies Gap)}\n`);
 }
 
-export const forgetGaps = (): void => rmSync(FILE, { force: true });
+export const clearWriteGaps = (): void => rmSync(FILE, { force: true });
 
 /** Writes out/<name>.json. `lost` and `divergent` are always 0, because either one fails its test. */
-export function writeGaps(name: string): void {
+export function saveWriteGapResults(name: string): void {
   if (!existsSync(FILE)) return;
   const gaps = readFileSync(FILE, "utf8")
     .trim()
@@ -28,13 +32,13 @@ export function writeGaps(name: string): void {
     .map((line) => JSON.parse(line) as Gap);
   const titles = [...new Set(gaps.map((gap) => gap.row))];
   const rows = titles.flatMap((title) =>
-    row(
+    summariseMeasurements(
       title,
       "ms",
       gaps.filter((gap) => gap.row === title).map(({ ms }) => ms),
     ),
   );
-  writeResult({
+  writeBenchmarkResult({
     name,
     seed: null,
     rows,

@@ -2,14 +2,14 @@
 import type { ClusterRef } from "../../testkit/cluster/read";
 import { waitFor } from "../../testkit/waits";
 import { kubectl } from "../../sandbox/kube";
-import { WHOLE_MS } from "./shop";
+import { HEALTHY_TIMEOUT_MS } from "./shop";
 
 const OWNED =
   "pods,statefulsets,deployments,services,endpointslices,secrets,configmaps,poddisruptionbudgets,networkpolicies,serviceaccounts,roles,rolebindings";
 const CLAIMS = "persistentvolumeclaims";
 
 /** Returns the objects as sorted kind/name strings. */
-async function list({ namespace, name }: ClusterRef, kinds: string): Promise<string[]> {
+async function listObjects({ namespace, name }: ClusterRef, kinds: string): Promise<string[]> {
   const selector = `porpoise.dev/cluster=${name}`;
   const args = ["-n", namespace, "get", kinds, "-l", selector, "-o", "name", "--ignore-not-found"];
   return (await kubectl(args))
@@ -21,15 +21,15 @@ async function list({ namespace, name }: ClusterRef, kinds: string): Promise<str
 /**
  * Lists the cluster's claims, including those of removed instances, as persistentvolumeclaim/data-shop-0-0.
  */
-export const claimsOf = (ref: ClusterRef): Promise<string[]> => list(ref, CLAIMS);
+export const listClusterClaims = (ref: ClusterRef): Promise<string[]> => listObjects(ref, CLAIMS);
 
 /** Waits until exactly the expected objects (kind/name) remain. */
-export const awaitLeft = (ref: ClusterRef, wanted: readonly string[]): Promise<void> =>
+export const waitForRemainingObjects = (ref: ClusterRef, expected: readonly string[]): Promise<void> =>
   waitFor(
     `only the retained objects of ${ref.name} to remain`,
-    { deadlineMs: WHOLE_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
     async () => {
-      const left = await list(ref, `${OWNED},${CLAIMS}`);
-      return left.join() === [...wanted].sort().join() ? { value: undefined } : left.join(", ");
+      const left = await listObjects(ref, `${OWNED},${CLAIMS}`);
+      return left.join() === [...expected].sort().join() ? { value: undefined } : left.join(", ");
     },
   );

@@ -1,5 +1,8 @@
 /** Vitest runs the smallest file last: this one deletes the shared cluster. */
-import { wholeLifecycle } from "./lifecycle";
-import { scenario } from "./shop";
+import { verifyClusterLifecycle } from "./lifecycle";
+import { clusterTest } from "./shop";
 
-scenario("a deleted cluster is recreated on its retained volumes, then deleted completely", wholeLifecycle);
+clusterTest(
+  "a deleted cluster is recreated on its retained volumes, then deleted completely",
+  verifyClusterLifecycle,
+);

@@ -3,24 +3,28 @@
  * volumes. The body is kept out of the test file so that the test file stays the smallest and runs last.
  */
 import { expect } from "vitest";
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { readSecret } from "../../testkit/cluster/read";
 import { deleteCluster } from "../../testkit/cluster/create";
-import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
-import type { View } from "../../testkit/cluster/view";
+import {
+  isDataConsistent,
+  checkDataConsistency,
+  formatConsistencyReport,
+} from "../../testkit/clients/verdict";
+import type { ClusterStateSnapshot } from "../../testkit/cluster/view";
 import { waitFor } from "../../testkit/waits";
-import { Writers } from "../../testkit/clients/writers";
+import { WriteLoadGenerator } from "../../testkit/clients/writers";
 import { kubectl } from "../../sandbox/kube";
-import { awaitLeft, claimsOf } from "./leftovers";
-import { instancesOf, patchSpec } from "./members";
-import { makeShop, NAMESPACE, SHOP, wholeShop } from "./shop";
+import { waitForRemainingObjects, listClusterClaims } from "./leftovers";
+import { listInstanceNames, patchClusterSpec } from "./members";
+import { createSharedCluster, E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "./shop";
 
 const ROWS = 20;
 
 /** Writes a few rows with the current credentials from the Secret. */
-async function write(): Promise<Writers> {
-  const writers = await Writers.start(SHOP, { writers: 2 });
+async function writeRows(): Promise<WriteLoadGenerator> {
+  const writers = await WriteLoadGenerator.start(SHOP_CLUSTER, { writers: 2 });
   const wait = { deadlineMs: 30_000 };
   const enough = waitFor(`${ROWS} rows acknowledged`, wait, () => {
     const rows = writers.entries().filter(({ outcome }) => outcome === "ok").length;
@@ -31,8 +35,8 @@ async function write(): Promise<Writers> {
 }
 
 /** Checks that the cluster reports Ready in the form that Kubernetes tools expect. */
-async function expectReady({ cluster, pods }: View): Promise<void> {
-  await kubectl(["-n", NAMESPACE, "wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s"]);
+async function expectReady({ cluster, pods }: ClusterStateSnapshot): Promise<void> {
+  await kubectl(["-n", E2E_NAMESPACE, "wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s"]);
   const status = cluster?.status;
   expect(status).toMatchObject({ ready: "3/3", instances: 3, phase: "Ready" });
   const conditions = new Map(status?.conditions?.map(({ type, status: is }) => [type, is]));
@@ -40,43 +44,48 @@ async function expectReady({ cluster, pods }: View): Promise<void> {
     expect(conditions.get(good), good).toBe("True");
   for (const bad of ["Reconciling", "Stalled"]) expect(conditions.get(bad), bad).toBe("False");
   expect(new Set(pods.map(({ node }) => node)).size, "one instance per node").toBe(3);
-  const line = (await kubectl(["-n", NAMESPACE, "get", "mysql", "shop", "--no-headers"])).split(/\s+/);
+  const line = (await kubectl(["-n", E2E_NAMESPACE, "get", "mysql", "shop", "--no-headers"])).split(/\s+/);
   expect(line.slice(0, 6)).toEqual(["shop", "raft", status?.primary, "3/3", status?.version, "Ready"]);
 }
 
-const passwordNow = async (): Promise<string | undefined> =>
-  (await readSecret(NAMESPACE, names.appSecret(SHOP.name))).password;
+const readAppPassword = async (): Promise<string | undefined> =>
+  (await readSecret(E2E_NAMESPACE, resourceNames.appSecret(SHOP_CLUSTER.name))).password;
 
-export async function wholeLifecycle(): Promise<void> {
-  const first = await wholeShop();
+export async function verifyClusterLifecycle(): Promise<void> {
+  const first = await ensureHealthyCluster();
   await expectReady(first);
-  const before = await write();
-  const password = await passwordNow();
+  const before = await writeRows();
+  const password = await readAppPassword();
 
-  const claims = await claimsOf(SHOP);
-  const data = instancesOf(SHOP, 3).map((name) => `persistentvolumeclaim/${names.dataVolume(name)}`);
+  const claims = await listClusterClaims(SHOP_CLUSTER);
+  const data = listInstanceNames(SHOP_CLUSTER, 3).map(
+    (name) => `persistentvolumeclaim/${resourceNames.dataVolume(name)}`,
+  );
   expect(claims).toEqual(expect.arrayContaining(data));
-  const keys = [names.appSecret, names.rootSecret, names.systemSecret].map((of) => `secret/${of(SHOP.name)}`);
-  await deleteCluster(SHOP);
-  await awaitLeft(SHOP, [...claims, ...keys]);
+  const keys = [resourceNames.appSecret, resourceNames.rootSecret, resourceNames.systemSecret].map(
+    (of) => `secret/${of(SHOP_CLUSTER.name)}`,
+  );
+  await deleteCluster(SHOP_CLUSTER);
+  await waitForRemainingObjects(SHOP_CLUSTER, [...claims, ...keys]);
 
-  const again = await makeShop("apply on retained volumes until healthy");
-  const idOf = ({ cluster }: View) => cluster?.metadata.annotations?.[ANNOTATION.clusterId];
+  const again = await createSharedCluster("apply on retained volumes until healthy");
+  const getClusterId = ({ cluster }: ClusterStateSnapshot) =>
+    cluster?.metadata.annotations?.[ANNOTATION.clusterId];
   expect(again.cluster?.metadata.uid).not.toBe(first.cluster?.metadata.uid);
-  expect(idOf(first)).toBeTruthy();
-  expect(idOf(again)).toBe(idOf(first));
+  expect(getClusterId(first)).toBeTruthy();
+  expect(getClusterId(again)).toBe(getClusterId(first));
   expect(again.cluster?.status?.term).toBeGreaterThan(first.cluster?.status?.term ?? NaN);
-  expect(await passwordNow()).toBe(password);
-  const after = await write();
+  expect(await readAppPassword()).toBe(password);
+  const after = await writeRows();
   const written = [before, after].map((writers) => ({
     run: writers.run,
     entries: writers.entries(),
   }));
-  const judged = await verdict(SHOP, written);
-  expect(isGood(judged), verdictText(judged)).toBe(true);
+  const judged = await checkDataConsistency(SHOP_CLUSTER, written);
+  expect(isDataConsistent(judged), formatConsistencyReport(judged)).toBe(true);
 
-  await patchSpec(SHOP, { deletion: { volumes: "delete" } });
-  await deleteCluster(SHOP);
-  await awaitLeft(SHOP, []);
-  for (const writers of [before, after]) writers.forget();
+  await patchClusterSpec(SHOP_CLUSTER, { deletion: { volumes: "delete" } });
+  await deleteCluster(SHOP_CLUSTER);
+  await waitForRemainingObjects(SHOP_CLUSTER, []);
+  for (const writers of [before, after]) writers.deleteLog();
 }

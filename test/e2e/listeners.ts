@@ -1,10 +1,10 @@
 /** The sockets that pods listen on, according to the kernel and according to docs/security.md. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { podProcesses } from "../../sandbox/faults";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { listPodProcesses } from "../../sandbox/faults";
 
-export interface Listener {
+export interface DocumentedListener {
   readonly pods: readonly string[];
   readonly port: number;
   /** The socket in the format of `listListeningSockets`. */
@@ -12,8 +12,8 @@ export interface Listener {
   readonly protocol: string;
 }
 
-export function readDocumentedListeners(): Listener[] {
-  const page = readFileSync(join(CHECKOUT, "docs/security.md"), "utf8");
+export function readDocumentedListeners(): DocumentedListener[] {
+  const page = readFileSync(join(CHECKOUT_ROOT, "docs/security.md"), "utf8");
   const section = page.split(/^## /m).find((text) => text.startsWith("Listening ports")) ?? "";
   const rows = section
     .split("\n")
@@ -31,8 +31,8 @@ const LISTENING = { tcp: "0A", udp: "07" };
 const LOOPBACK = /^((0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
 
 /** Returns sorted entries such as "tcp 3306 pod" and "tcp 9105 loopback". `pod` is "namespace/name". */
-export async function listSockets(pod: string): Promise<string[]> {
-  const [first] = await podProcesses(pod);
+export async function listListeningSockets(pod: string): Promise<string[]> {
+  const [first] = await listPodProcesses(pod);
   if (first === undefined) throw new Error(`${pod} has no process`);
   const isExposed = new Map<string, boolean>();
   for (const [protocol, listening] of Object.entries(LISTENING)) {

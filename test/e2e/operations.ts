@@ -4,14 +4,17 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { waitFor } from "../../testkit/waits";
-import { CHECKOUT } from "../../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { applyManifests, kubectl, kubectlJson } from "../../sandbox/kube";
-import { NAMESPACE, WHOLE_MS } from "./shop";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./shop";
 
 export const readOperation = (name: string): Promise<MySQLOperation> =>
-  kubectlJson<MySQLOperation>(["-n", NAMESPACE, "get", "mysqloperation", name]);
+  kubectlJson<MySQLOperation>(["-n", E2E_NAMESPACE, "get", "mysqloperation", name]);
 
-export async function awaitSuccess(name: string, deadlineMs = WHOLE_MS): Promise<MySQLOperation> {
+export async function waitForOperationSuccess(
+  name: string,
+  deadlineMs = HEALTHY_TIMEOUT_MS,
+): Promise<MySQLOperation> {
   const operation = await waitFor(`operation ${name} to finish`, { deadlineMs, everyMs: 500 }, async () => {
     const one = await readOperation(name);
     const { phase = "", conditions } = one.status ?? {};
@@ -22,23 +25,29 @@ export async function awaitSuccess(name: string, deadlineMs = WHOLE_MS): Promise
   return operation;
 }
 
-export const operationManifest = (name: string, spec: object): string =>
+export const buildOperationManifest = (name: string, spec: object): string =>
   JSON.stringify({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLOperation",
-    metadata: { name, namespace: NAMESPACE },
+    metadata: { name, namespace: E2E_NAMESPACE },
     spec: { cluster: "shop", ...spec },
   });
 
 /** Applies examples/operations/<name>.yaml, after deleting any earlier operation with the same name. */
-export async function applyOperation(name: string, change = (text: string): string => text): Promise<void> {
-  await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", `shop-${name}`, "--ignore-not-found"]);
-  const text = readFileSync(join(CHECKOUT, "examples", "operations", `${name}.yaml`), "utf8");
-  await applyManifests(change(text).replace("metadata: {", `metadata: { namespace: ${NAMESPACE},`));
+export async function applyExampleOperation(
+  name: string,
+  change = (text: string): string => text,
+): Promise<void> {
+  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", `shop-${name}`, "--ignore-not-found"]);
+  const text = readFileSync(join(CHECKOUT_ROOT, "examples", "operations", `${name}.yaml`), "utf8");
+  await applyManifests(change(text).replace("metadata: {", `metadata: { namespace: ${E2E_NAMESPACE},`));
 }
 
 /** Applies an example and waits for its success. */
-export async function runOperation(name: string, change?: (text: string) => string): Promise<MySQLOperation> {
-  await applyOperation(name, change);
-  return awaitSuccess(`shop-${name}`);
+export async function runExampleOperation(
+  name: string,
+  change?: (text: string) => string,
+): Promise<MySQLOperation> {
+  await applyExampleOperation(name, change);
+  return waitForOperationSuccess(`shop-${name}`);
 }

@@ -4,9 +4,9 @@ import { LABEL } from "../../api/kinds/labels";
 import { readCluster, type ClusterRef } from "../../testkit/cluster/read";
 import { waitFor } from "../../testkit/waits";
 import { kubectlJson } from "../../sandbox/kube";
-import { patchSpec } from "./members";
-import { WHOLE_MS } from "./shop";
-import { expectExplained } from "./starved";
+import { patchClusterSpec } from "./members";
+import { HEALTHY_TIMEOUT_MS } from "./shop";
+import { expectNoSpuriousElections } from "./starved";
 
 interface Pods {
   readonly items: readonly {
@@ -16,13 +16,13 @@ interface Pods {
 }
 
 /** A cluster's pods, container restart counts and Raft term at the time `at` (epoch ms). */
-export interface Snapshot {
+export interface ClusterPodSnapshot {
   readonly at: number;
   readonly pods: readonly object[];
   readonly term: number;
 }
 
-export async function snapshot(ref: ClusterRef): Promise<Snapshot> {
+export async function snapshotClusterPods(ref: ClusterRef): Promise<ClusterPodSnapshot> {
   const at = Date.now();
   const selector = `${LABEL.cluster}=${ref.name}`;
   const { items } = await kubectlJson<Pods>(["-n", ref.namespace, "get", "pods", "-l", selector]);
@@ -35,18 +35,22 @@ export async function snapshot(ref: ClusterRef): Promise<Snapshot> {
   return { at, pods, term: (await readCluster(ref))?.status?.term ?? NaN };
 }
 
-export async function expectUntouched(ref: ClusterRef, before: Snapshot): Promise<void> {
-  const now = await snapshot(ref);
+export async function expectNoRestartOrFailover(ref: ClusterRef, before: ClusterPodSnapshot): Promise<void> {
+  const now = await snapshotClusterPods(ref);
   expect(now.pods).toEqual(before.pods);
-  await expectExplained(now.term - before.term, ref, before.at);
+  await expectNoSpuriousElections(now.term - before.term, ref, before.at);
 }
 
 /** Changes the spec, and waits until the controller has seen it. */
-export async function controllerFollows(ref: ClusterRef): Promise<void> {
-  await patchSpec(ref, { config: { long_query_time: Math.ceil(Math.random() * 1_000) } });
-  await waitFor("the controller to see the spec", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
-    const { status, metadata } = (await readCluster(ref)) ?? {};
-    const isSeen = status?.observedGeneration === metadata?.generation;
-    return isSeen ? { value: undefined } : `generation ${status?.observedGeneration}`;
-  });
+export async function expectControllerReconciles(ref: ClusterRef): Promise<void> {
+  await patchClusterSpec(ref, { config: { long_query_time: Math.ceil(Math.random() * 1_000) } });
+  await waitFor(
+    "the controller to see the spec",
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    async () => {
+      const { status, metadata } = (await readCluster(ref)) ?? {};
+      const isSeen = status?.observedGeneration === metadata?.generation;
+      return isSeen ? { value: undefined } : `generation ${status?.observedGeneration}`;
+    },
+  );
 }

@@ -1,26 +1,26 @@
 /** Adds and removes a voter with `kubectl scale` under load. */
 import { expect } from "vitest";
-import { awaitHealthy, readEvents } from "../../testkit/cluster/read";
-import { claimsOf } from "./leftovers";
-import { awaitMembers, instancesOf, scale } from "./members";
-import { SHOP, scenario, underWriters, UNHURRIED, WHOLE_MS } from "./shop";
-import { noteGap } from "./silence";
+import { waitForHealthyCluster, readClusterEvents } from "../../testkit/cluster/read";
+import { listClusterClaims } from "./leftovers";
+import { waitForClusterMembers, listInstanceNames, scaleCluster } from "./members";
+import { SHOP_CLUSTER, clusterTest, runUnderWriteLoad, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS } from "./shop";
+import { checkWriteGap } from "./silence";
 
-scenario("scaling from 3 to 4 instances and back loses no row and retains the volume", () =>
-  underWriters(UNHURRIED, async (writers) => {
+clusterTest("scaling from 3 to 4 instances and back loses no row and retains the volume", () =>
+  runUnderWriteLoad(LIGHT_WRITE_LOAD, async (writers) => {
     const out = Date.now();
-    await scale(SHOP, 4);
-    await awaitMembers(SHOP, { members: instancesOf(SHOP, 4) });
-    await awaitHealthy(SHOP, { deadlineMs: WHOLE_MS, instances: 4 });
-    noteGap("scale 3 -> 4", writers, out);
+    await scaleCluster(SHOP_CLUSTER, 4);
+    await waitForClusterMembers(SHOP_CLUSTER, { members: listInstanceNames(SHOP_CLUSTER, 4) });
+    await waitForHealthyCluster(SHOP_CLUSTER, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 4 });
+    checkWriteGap("scale 3 -> 4", writers, out);
     const back = Date.now();
-    await scale(SHOP, 3);
-    await awaitMembers(SHOP, { members: instancesOf(SHOP, 3) });
-    noteGap("scale 4 -> 3", writers, back);
-    const told = (await readEvents(SHOP, back - 1_000)).map(({ message }) => message);
-    expect(told.filter((message) => message.startsWith("Removed "))).toEqual([
+    await scaleCluster(SHOP_CLUSTER, 3);
+    await waitForClusterMembers(SHOP_CLUSTER, { members: listInstanceNames(SHOP_CLUSTER, 3) });
+    checkWriteGap("scale 4 -> 3", writers, back);
+    const messages = (await readClusterEvents(SHOP_CLUSTER, back - 1_000)).map(({ message }) => message);
+    expect(messages.filter((message) => message.startsWith("Removed "))).toEqual([
       expect.stringMatching(/^Removed shop-3 from the cluster\./),
     ]);
-    expect(await claimsOf(SHOP)).toContain("persistentvolumeclaim/data-shop-3-0");
+    expect(await listClusterClaims(SHOP_CLUSTER)).toContain("persistentvolumeclaim/data-shop-3-0");
   }),
 );

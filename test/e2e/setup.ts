@@ -6,43 +6,43 @@ import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deleteNamespace, ensureNamespace } from "../../testkit/cluster/create";
-import { install } from "../../testkit/cluster/install";
-import { step } from "../../testkit/command/terminal";
+import { ensureInstalledInSandbox } from "../../testkit/cluster/install";
+import { runTimedStep } from "../../testkit/command/terminal";
 import { kubectl } from "../../sandbox/kube";
-import { exclusively, holder, holderAlive } from "../../sandbox/lock";
-import { failuresDir } from "./evidence";
-import { forgetGaps, writeGaps } from "./gaps";
-import { NAMESPACE } from "./shop";
+import { withFileLock, readLockHolder, isLockHolderAlive } from "../../sandbox/lock";
+import { FAILURE_DIAGNOSTICS_DIR } from "./evidence";
+import { clearWriteGaps, saveWriteGapResults } from "./gaps";
+import { E2E_NAMESPACE } from "./shop";
 
-const TURN_FILE = join(tmpdir(), "porpoise-e2e.lock");
+const LOCK_FILE = join(tmpdir(), "porpoise-e2e.lock");
 
 /** `name` is the project name from vitest.config.ts. */
 export default async function setup({ name }: { readonly name: string }): Promise<() => Promise<void>> {
-  const release = await takeTurn();
+  const release = await acquireRunLock();
   try {
-    await prepare();
+    await prepareSandbox();
   } catch (cause) {
     await release();
     throw cause;
   }
   return async () => {
-    writeGaps(name);
+    saveWriteGapResults(name);
     // After a failure the cluster stays for inspection; the next run deletes it.
-    if (!existsSync(failuresDir))
-      await kubectl(["delete", "namespace", NAMESPACE, "--ignore-not-found", "--wait=false"]);
+    if (!existsSync(FAILURE_DIAGNOSTICS_DIR))
+      await kubectl(["delete", "namespace", E2E_NAMESPACE, "--ignore-not-found", "--wait=false"]);
     await release();
   };
 }
 
 /** Concurrent runs would delete each other's clusters, so they take a lock. Returns its release function. */
-async function takeTurn(): Promise<() => Promise<void>> {
-  const held = holder(TURN_FILE);
+async function acquireRunLock(): Promise<() => Promise<void>> {
+  const held = readLockHolder(LOCK_FILE);
   // Another project of the same run holds the lock, as in `vitest run --project e2e --project e2e-long`.
-  if (held?.pid === process.pid && holderAlive(held)) return () => Promise.resolve();
+  if (held?.pid === process.pid && isLockHolderAlive(held)) return () => Promise.resolve();
   let end: () => void = () => undefined;
   let turn: Promise<void> = Promise.resolve();
   await new Promise<void>((taken) => {
-    turn = exclusively(TURN_FILE, () => {
+    turn = withFileLock(LOCK_FILE, () => {
       taken();
       return new Promise<void>((done) => (end = done));
     });
@@ -53,11 +53,11 @@ async function takeTurn(): Promise<() => Promise<void>> {
   };
 }
 
-async function prepare(): Promise<void> {
-  rmSync(failuresDir, { recursive: true, force: true });
-  forgetGaps();
-  await install(step);
+async function prepareSandbox(): Promise<void> {
+  rmSync(FAILURE_DIAGNOSTICS_DIR, { recursive: true, force: true });
+  clearWriteGaps();
+  await ensureInstalledInSandbox(runTimedStep);
   // An older cluster may run an older image.
-  await deleteNamespace(NAMESPACE);
-  await ensureNamespace(NAMESPACE);
+  await deleteNamespace(E2E_NAMESPACE);
+  await ensureNamespace(E2E_NAMESPACE);
 }

@@ -3,73 +3,82 @@
  * writers, inject a fault and verify the data.
  */
 import { expect, test } from "vitest";
-import { names } from "../../api/kinds/names";
-import { awaitHealthy, readCluster, readView, type ClusterRef } from "../../testkit/cluster/read";
-import { applyExample } from "../../testkit/cluster/create";
-import { leadershipOf, type Incident } from "../../testkit/faults/incident";
-import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
-import type { View } from "../../testkit/cluster/view";
+import { resourceNames } from "../../api/kinds/names";
+import {
+  waitForHealthyCluster,
+  readCluster,
+  readClusterSnapshot,
+  type ClusterRef,
+} from "../../testkit/cluster/read";
+import { applyExampleCluster } from "../../testkit/cluster/create";
+import { getPrimaryAndTerm, type FaultImpact } from "../../testkit/faults/incident";
+import {
+  isDataConsistent,
+  checkDataConsistency,
+  formatConsistencyReport,
+} from "../../testkit/clients/verdict";
+import type { ClusterStateSnapshot } from "../../testkit/cluster/view";
 import { waitFor } from "../../testkit/waits";
-import { Writers, type WritersOptions } from "../../testkit/clients/writers";
-import { dump } from "./evidence";
-import { recordGap } from "./gaps";
-import { expectExplained } from "./starved";
+import { WriteLoadGenerator, type WriteLoadOptions } from "../../testkit/clients/writers";
+import { saveFailureDiagnostics } from "./evidence";
+import { recordWriteGap } from "./gaps";
+import { expectNoSpuriousElections } from "./starved";
 
-export const NAMESPACE = "porpoise-e2e";
-export const SHOP: ClusterRef = { namespace: NAMESPACE, name: "shop" };
+export const E2E_NAMESPACE = "porpoise-e2e";
+export const SHOP_CLUSTER: ClusterRef = { namespace: E2E_NAMESPACE, name: "shop" };
 
 /**
  * Generous enough for two busy cores. The actual durations are recorded; this timeout only detects a hang.
  */
-export const WHOLE_MS = 180_000;
+export const HEALTHY_TIMEOUT_MS = 180_000;
 /** A failover that takes longer than this is broken, not slow. */
-export const OUTAGE_MAX_MS = 30_000;
+export const MAX_WRITE_OUTAGE_MS = 30_000;
 
 /**
  * The load for planned changes. With shorter pauses, replicas on two cores spend most of a test catching up.
  */
-export const UNHURRIED: WritersOptions = { pauseMs: 50 };
+export const LIGHT_WRITE_LOAD: WriteLoadOptions = { pauseMs: 50 };
 
-export const podOf = (instance: string, ref: ClusterRef = SHOP): string =>
-  `${ref.namespace}/${names.pod(instance)}`;
+export const getNamespacedPodName = (instance: string, ref: ClusterRef = SHOP_CLUSTER): string =>
+  `${ref.namespace}/${resourceNames.pod(instance)}`;
 
 /** Defines a test that saves the cluster's diagnostics if it fails. */
-export function scenario(name: string, run: () => Promise<void>, ref: ClusterRef = SHOP): void {
+export function clusterTest(name: string, run: () => Promise<void>, ref: ClusterRef = SHOP_CLUSTER): void {
   test(name, async () => {
     try {
       await run();
     } catch (cause) {
-      console.error(`diagnostics saved to ${await dump(name, ref, cause)}`);
+      console.error(`diagnostics saved to ${await saveFailureDiagnostics(name, ref, cause)}`);
       throw cause;
     }
   });
 }
 
 /** Waits until the shared cluster is healthy, creating it if necessary. */
-export async function wholeShop(): Promise<View> {
-  if (!(await readCluster(SHOP))) return makeShop("apply until healthy");
-  return awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
+export async function ensureHealthyCluster(): Promise<ClusterStateSnapshot> {
+  if (!(await readCluster(SHOP_CLUSTER))) return createSharedCluster("apply until healthy");
+  return waitForHealthyCluster(SHOP_CLUSTER, { deadlineMs: HEALTHY_TIMEOUT_MS });
 }
 
 /** Applies the example manifest and records the time until the cluster is healthy under `row`. */
-export async function makeShop(row: string): Promise<View> {
+export async function createSharedCluster(row: string): Promise<ClusterStateSnapshot> {
   const appliedAt = Date.now();
-  await applyExample(NAMESPACE);
-  const view = await awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
-  recordGap(row, Date.now() - appliedAt);
+  await applyExampleCluster(E2E_NAMESPACE);
+  const view = await waitForHealthyCluster(SHOP_CLUSTER, { deadlineMs: HEALTHY_TIMEOUT_MS });
+  recordWriteGap(row, Date.now() - appliedAt);
   return view;
 }
 
 /** Calls `runWithWriters` for the shared cluster, which must be healthy before and afterwards. */
-export async function underWriters(
-  options: WritersOptions,
-  run: (writers: Writers) => Promise<void>,
+export async function runUnderWriteLoad(
+  options: WriteLoadOptions,
+  run: (writers: WriteLoadGenerator) => Promise<void>,
 ): Promise<void> {
-  await wholeShop();
-  await writingTo({ ref: SHOP, copies: 3, settled: wholeShop }, run, options);
+  await ensureHealthyCluster();
+  await runWithWriters({ ref: SHOP_CLUSTER, copies: 3, settled: ensureHealthyCluster }, run, options);
 }
 
-interface Judged {
+interface WriteTarget {
   readonly ref: ClusterRef;
   /** The number of instances that hold the data. */
   readonly copies: number;
@@ -81,12 +90,12 @@ interface Judged {
  * Calls `run` while clients write, then checks that all instances are identical and have every acknowledged
  * row.
  */
-export async function writingTo(
-  { ref, copies, settled }: Judged,
-  run: (writers: Writers) => Promise<void>,
-  options: WritersOptions = {},
+export async function runWithWriters(
+  { ref, copies, settled }: WriteTarget,
+  run: (writers: WriteLoadGenerator) => Promise<void>,
+  options: WriteLoadOptions = {},
 ): Promise<void> {
-  const writers = await Writers.start(ref, options);
+  const writers = await WriteLoadGenerator.start(ref, options);
   try {
     await run(writers);
   } finally {
@@ -94,30 +103,33 @@ export async function writingTo(
   }
   await settled?.();
   const written = [{ run: writers.run, entries: writers.entries() }];
-  const judged = await verdict(ref, written, { instances: copies });
-  expect(isGood(judged), verdictText(judged)).toBe(true);
-  writers.forget();
+  const judged = await checkDataConsistency(ref, written, { instances: copies });
+  expect(isDataConsistent(judged), formatConsistencyReport(judged)).toBe(true);
+  writers.deleteLog();
 }
 
 /** Checks a failover, and records its write gap. */
-export async function expectFailover(row: string, incident: Incident): Promise<void> {
+export async function expectFailover(row: string, incident: FaultImpact): Promise<void> {
   const { before, after, outage, furtherElections, wholeAfterMs } = incident;
   expect(after.term).toBeGreaterThan(before.term);
   expect(outage, "clients wrote before and after").toBeDefined();
-  recordGap(row, outage?.ms ?? NaN);
-  expect(outage?.ms).toBeLessThan(OUTAGE_MAX_MS);
-  await expectExplained(furtherElections, SHOP, Date.now() - wholeAfterMs - 1_000);
+  recordWriteGap(row, outage?.ms ?? NaN);
+  expect(outage?.ms).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+  await expectNoSpuriousElections(furtherElections, SHOP_CLUSTER, Date.now() - wholeAfterMs - 1_000);
 }
 
 /** Waits until the cluster is healthy in a later term than `before`, or in any term if `sameTerm` is set. */
-export async function wholeAgain(before: View, { sameTerm }: { sameTerm: boolean }): Promise<View> {
-  const { term } = leadershipOf(before);
-  const deadlineMs = WHOLE_MS;
+export async function waitForClusterRecovery(
+  before: ClusterStateSnapshot,
+  { sameTerm }: { sameTerm: boolean },
+): Promise<ClusterStateSnapshot> {
+  const { term } = getPrimaryAndTerm(before);
+  const deadlineMs = HEALTHY_TIMEOUT_MS;
   return waitFor("the cluster to become healthy again", { deadlineMs, everyMs: 500 }, async () => {
-    const view = await awaitHealthy(SHOP, { deadlineMs });
-    const now = leadershipOf(view).term;
+    const view = await waitForHealthyCluster(SHOP_CLUSTER, { deadlineMs });
+    const now = getPrimaryAndTerm(view).term;
     return now > term || sameTerm ? { value: view } : `still term ${term}`;
   });
 }
 
-export const lookAt = (): Promise<View> => readView(SHOP);
+export const readSharedClusterView = (): Promise<ClusterStateSnapshot> => readClusterSnapshot(SHOP_CLUSTER);

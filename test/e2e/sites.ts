@@ -1,75 +1,96 @@
 /** Helpers for tests of replica clusters. */
 import { expect } from "vitest";
-import { names } from "../../api/kinds/names";
-import { cutPod, healPod } from "../../sandbox/faults";
-import { admin, kubectl } from "../../sandbox/kube";
-import { appAccess } from "../../testkit/clients/access";
-import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
-import { Writers, type WritersOptions } from "../../testkit/clients/writers";
+import { resourceNames } from "../../api/kinds/names";
+import { partitionPod, healPodPartitions } from "../../sandbox/faults";
+import { getKubectlTarget, kubectl } from "../../sandbox/kube";
+import { readApplicationCredentials } from "../../testkit/clients/access";
+import {
+  isDataConsistent,
+  checkDataConsistency,
+  formatConsistencyReport,
+} from "../../testkit/clients/verdict";
+import { WriteLoadGenerator, type WriteLoadOptions } from "../../testkit/clients/writers";
 import { applyCluster, deleteCluster, deleteNamespace } from "../../testkit/cluster/create";
-import { awaitHealthy, readCluster, serviceIp, type ClusterRef } from "../../testkit/cluster/read";
-import { pluginOf, type Type } from "../../testkit/plugin/program";
+import {
+  waitForHealthyCluster,
+  readCluster,
+  readServiceIp,
+  type ClusterRef,
+} from "../../testkit/cluster/read";
+import { createPluginCommandRunner, type PluginCommandRunner } from "../../testkit/plugin/program";
 import { waitFor } from "../../testkit/waits";
-import { patchSpec } from "./members";
-import { NAMESPACE, WHOLE_MS } from "./shop";
-import { noteGap } from "./silence";
+import { patchClusterSpec } from "./members";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./shop";
+import { checkWriteGap } from "./silence";
 
-export const replicaOf = ({ namespace, name }: ClusterRef) => ({ cluster: name, namespace });
-export const siteOf = async (ref: ClusterRef) => (await readCluster(ref))?.status?.replicaOf;
+export const buildSourceReference = ({ namespace, name }: ClusterRef) => ({ cluster: name, namespace });
+export const readReplicaClusterStatus = async (ref: ClusterRef) =>
+  (await readCluster(ref))?.status?.replicaOf;
 
 /** Waits until the replica cluster has caught up with its source. */
-export const awaitFollowing = (ref: ClusterRef, deadlineMs = WHOLE_MS): Promise<void> =>
+export const waitUntilReplicating = (ref: ClusterRef, deadlineMs = HEALTHY_TIMEOUT_MS): Promise<void> =>
   waitFor(`${ref.name} to replicate from its source`, { deadlineMs, everyMs: 500 }, async () => {
-    const now = await siteOf(ref);
+    const now = await readReplicaClusterStatus(ref);
     return now?.state === "Following"
       ? { value: undefined }
       : JSON.stringify(now ?? "status.replicaOf is not set");
   });
 
 /** The sites are in separate namespaces. East has three instances; west has two and a witness. */
-export const EAST: ClusterRef = { namespace: NAMESPACE, name: "east" };
-export const WEST: ClusterRef = { namespace: `${NAMESPACE}-west`, name: "west" };
-export const BOTH_SITES = [
-  [EAST, 3],
-  [WEST, 2],
+export const EAST_CLUSTER: ClusterRef = { namespace: E2E_NAMESPACE, name: "east" };
+export const WEST_CLUSTER: ClusterRef = { namespace: `${E2E_NAMESPACE}-west`, name: "west" };
+export const SITE_INSTANCE_COUNTS = [
+  [EAST_CLUSTER, 3],
+  [WEST_CLUSTER, 2],
 ] as const;
 
 /** Creates east, and west as its replica cluster. */
-export async function makeBothSites(): Promise<void> {
-  await applyCluster(EAST, { instances: 3, allowedNamespaces: [WEST.namespace] });
-  await awaitHealthy(EAST, { deadlineMs: 2 * WHOLE_MS });
-  const follower = { allowedNamespaces: [EAST.namespace], replicaOf: replicaOf(EAST) };
-  await applyCluster(WEST, { instances: 2, witness: {}, ...follower });
-  await awaitFollowing(WEST, 2 * WHOLE_MS);
+export async function createSiteClusters(): Promise<void> {
+  await applyCluster(EAST_CLUSTER, { instances: 3, allowedNamespaces: [WEST_CLUSTER.namespace] });
+  await waitForHealthyCluster(EAST_CLUSTER, { deadlineMs: 2 * HEALTHY_TIMEOUT_MS });
+  const follower = {
+    allowedNamespaces: [EAST_CLUSTER.namespace],
+    replicaOf: buildSourceReference(EAST_CLUSTER),
+  };
+  await applyCluster(WEST_CLUSTER, { instances: 2, witness: {}, ...follower });
+  await waitUntilReplicating(WEST_CLUSTER, 2 * HEALTHY_TIMEOUT_MS);
 }
 
-export async function removeBothSites(): Promise<void> {
-  await deleteCluster(WEST);
-  await deleteCluster(EAST);
-  await deleteNamespace(WEST.namespace);
+export async function deleteSiteClusters(): Promise<void> {
+  await deleteCluster(WEST_CLUSTER);
+  await deleteCluster(EAST_CLUSTER);
+  await deleteNamespace(WEST_CLUSTER.namespace);
 }
 
 /** Switches sites as a GitOps tool would. The switchover starts once both specs agree. */
-export async function moveManifests(to: ClusterRef, from: ClusterRef): Promise<void> {
-  await patchSpec(to, { replicaOf: null });
-  await patchSpec(from, { replicaOf: replicaOf(to) });
+export async function switchSitesByManifest(to: ClusterRef, from: ClusterRef): Promise<void> {
+  await patchClusterSpec(to, { replicaOf: null });
+  await patchClusterSpec(from, { replicaOf: buildSourceReference(to) });
 }
 
-let plugin: Promise<Type> | undefined;
+let plugin: Promise<PluginCommandRunner> | undefined;
 
 /**
  * Runs `kubectl porpoise COMMAND CLUSTER …` and returns stdout, all output (`said`) and whether it succeeded.
  */
-export async function typed({ namespace, name }: ClusterRef, verb: string, ...more: readonly string[]) {
-  const type = await (plugin ??= pluginOf(admin(), WHOLE_MS));
-  const { out, err, code } = await type(verb, name, "-n", namespace, ...more);
-  if (verb !== "link") console.log(`${verb} ${name} ${more.join(" ")}\n${err}${out}`);
+export async function tryPluginCommand(
+  { namespace, name }: ClusterRef,
+  command: string,
+  ...args: readonly string[]
+) {
+  const type = await (plugin ??= createPluginCommandRunner(getKubectlTarget(), HEALTHY_TIMEOUT_MS));
+  const { out, err, code } = await type(command, name, "-n", namespace, ...args);
+  if (command !== "link") console.log(`${command} ${name} ${args.join(" ")}\n${err}${out}`);
   return { out, said: `${err}${out}`, isDone: code === 0 };
 }
 
-export async function done(ref: ClusterRef, verb: string, ...more: readonly string[]): Promise<string> {
-  const { said, out, isDone } = await typed(ref, verb, ...more);
-  if (!isDone) throw new Error(`${verb} ${ref.name}: ${said}`);
+export async function runPluginCommand(
+  ref: ClusterRef,
+  command: string,
+  ...args: readonly string[]
+): Promise<string> {
+  const { said, out, isDone } = await tryPluginCommand(ref, command, ...args);
+  if (!isDone) throw new Error(`${command} ${ref.name}: ${said}`);
   return out;
 }
 
@@ -77,65 +98,71 @@ export async function done(ref: ClusterRef, verb: string, ...more: readonly stri
  * Calls `run` while eight clients write to whichever cluster is writable, then checks that every instance of
  * both clusters has all acknowledged rows.
  */
-export async function writingToBoth(
+export async function runWithWritersOnBothSites(
   both: readonly (readonly [ClusterRef, instances: number])[],
-  run: (writers: Writers) => Promise<void>,
-  { maxMs }: Pick<WritersOptions, "maxMs"> = {},
+  run: (writers: WriteLoadGenerator) => Promise<void>,
+  { maxMs }: Pick<WriteLoadOptions, "maxMs"> = {},
 ): Promise<void> {
   const refs = both.map(([ref]) => ref);
   const hosts = await Promise.all(
-    refs.map(({ namespace, name }) => serviceIp(namespace, names.primaryService(name))),
+    refs.map(({ namespace, name }) => readServiceIp(namespace, resourceNames.primaryService(name))),
   );
-  const ca = (await Promise.all(refs.map(async (ref) => (await appAccess(ref)).ca))).join("\n");
+  const ca = (await Promise.all(refs.map(async (ref) => (await readApplicationCredentials(ref)).ca))).join(
+    "\n",
+  );
   // The writers insert about 40 rows per second in total.
-  const writers = await Writers.start(refs[0], { pauseMs: 200, hosts, ca, maxMs });
+  const writers = await WriteLoadGenerator.start(refs[0], { pauseMs: 200, hosts, ca, maxMs });
   await run(writers).finally(() => writers.stop());
   const written = [{ run: writers.run, entries: writers.entries() }];
   for (const [ref, instances] of both) {
-    let told = "";
+    let summary = "";
     await waitFor(`${ref.name} to have every row`, { deadlineMs: 30_000, everyMs: 1_000 }, async () => {
-      const judged = await verdict(ref, written, { instances });
-      told = verdictText(judged);
-      return isGood(judged) ? { value: undefined } : told;
+      const judged = await checkDataConsistency(ref, written, { instances });
+      summary = formatConsistencyReport(judged);
+      return isDataConsistent(judged) ? { value: undefined } : summary;
     });
-    console.log(`${ref.name}: ${told}`);
+    console.log(`${ref.name}: ${summary}`);
   }
-  writers.forget();
+  writers.deleteLog();
 }
 
 /** Calls `act` to make `to` the writable cluster, and records the write gap under `row`. */
-export async function changeWriter(
+export async function switchWritableSite(
   row: string,
-  { from, to, writers }: { readonly from: ClusterRef; readonly to: ClusterRef; readonly writers: Writers },
-  act: () => Promise<unknown> = () => done(to, "promote"),
+  {
+    from,
+    to,
+    writers,
+  }: { readonly from: ClusterRef; readonly to: ClusterRef; readonly writers: WriteLoadGenerator },
+  act: () => Promise<unknown> = () => runPluginCommand(to, "promote"),
 ): Promise<void> {
-  await awaitFollowing(to);
+  await waitUntilReplicating(to);
   const at = Date.now();
   await act();
-  await awaitFollowing(from);
-  await writers.awaitOk(Date.now(), 30_000);
-  console.log(`${row}: ${noteGap(row, writers, at)} ms`);
+  await waitUntilReplicating(from);
+  await writers.waitForCommit(Date.now(), 30_000);
+  console.log(`${row}: ${checkWriteGap(row, writers, at)} ms`);
 }
 
-export function linkPodOf({ namespace, name }: ClusterRef): Promise<string> {
+export function findReplicationLinkPod({ namespace, name }: ClusterRef): Promise<string> {
   const labels = `porpoise.dev/cluster=${name},app.kubernetes.io/component=link`;
   return kubectl(["-n", namespace, "get", "pod", "-l", labels, "-o", "jsonpath={.items[0].metadata.name}"]);
 }
 
 /** Commits transactions that never reach the replica cluster, stops the source, and forces a promotion. */
-export async function lose(
+export async function forcePromotionWithDataLoss(
   writer: ClusterRef,
   follower: ClusterRef,
-  unseen: () => Promise<unknown>,
+  writeUnreplicated: () => Promise<unknown>,
 ): Promise<void> {
-  const pod = await linkPodOf(follower);
+  const pod = await findReplicationLinkPod(follower);
   const link = `${follower.namespace}/${pod}`;
-  await cutPod(link, { direction: "both" });
-  await unseen();
-  await done(writer, "stop");
+  await partitionPod(link, { direction: "both" });
+  await writeUnreplicated();
+  await runPluginCommand(writer, "stop");
   // The link pod's open connections would deliver the remaining transactions once the network heals.
   await kubectl(["-n", follower.namespace, "delete", "pod", pod, "--grace-period=0", "--force"]);
-  await healPod(link).catch(() => undefined);
-  expect((await typed(follower, "promote", "--forced")).said).toContain("Possible data loss");
-  await done(follower, "promote", "--forced", "--accept-data-loss");
+  await healPodPartitions(link).catch(() => undefined);
+  expect((await tryPluginCommand(follower, "promote", "--forced")).said).toContain("Possible data loss");
+  await runPluginCommand(follower, "promote", "--forced", "--accept-data-loss");
 }

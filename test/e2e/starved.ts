@@ -1,22 +1,26 @@
 /** An election without an injected fault is acceptable only if the test machine starved an agent of CPU. */
 import { expect } from "vitest";
-import { readPods, type ClusterRef } from "../../testkit/cluster/read";
+import { readInstancePods, type ClusterRef } from "../../testkit/cluster/read";
 import { kubectl } from "../../sandbox/kube";
 
 /** An agent that waits this long for a core twice loses its lease (docs/benchmarks.md). */
 const STARVED_MS = 250;
 
 /** Fails if there were elections but no agent was starved of CPU after `since` (epoch ms). */
-export async function expectExplained(elections: number, ref: ClusterRef, since: number): Promise<void> {
+export async function expectNoSpuriousElections(
+  elections: number,
+  ref: ClusterRef,
+  since: number,
+): Promise<void> {
   if (elections === 0) return;
   const why = `unexplained elections: ${elections}; longest time that an agent waited for CPU, in ms`;
-  expect(await longestWait(ref, since), why).toBeGreaterThan(STARVED_MS);
+  expect(await readLongestCpuWaitMs(ref, since), why).toBeGreaterThan(STARVED_MS);
 }
 
 /** Reads the scheduling delays that the agents log (agent/stalls.ts). */
-async function longestWait(ref: ClusterRef, since: number): Promise<number> {
+async function readLongestCpuWaitMs(ref: ClusterRef, since: number): Promise<number> {
   const from = `--since-time=${new Date(since).toISOString()}`;
-  const logs = (await readPods(ref)).map(({ name }) =>
+  const logs = (await readInstancePods(ref)).map(({ name }) =>
     kubectl(["-n", ref.namespace, "logs", name, "-c", "mysql", from]),
   );
   const text = (await Promise.all(logs)).join("\n");

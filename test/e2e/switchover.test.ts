@@ -1,23 +1,23 @@
 /** Tests a switchover requested with a MySQLOperation. */
 import { expect } from "vitest";
-import { leadershipOf } from "../../testkit/faults/incident";
-import { runOperation } from "./operations";
-import { scenario, underWriters, wholeShop } from "./shop";
-import { noteGap } from "./silence";
+import { getPrimaryAndTerm } from "../../testkit/faults/incident";
+import { runExampleOperation } from "./operations";
+import { clusterTest, runUnderWriteLoad, ensureHealthyCluster } from "./shop";
+import { checkWriteGap } from "./silence";
 
-scenario("a switchover operation changes the primary and records its requester and result", () =>
-  underWriters({}, async (writers) => {
-    const { primary } = leadershipOf(await wholeShop());
+clusterTest("a switchover operation changes the primary and records its requester and result", () =>
+  runUnderWriteLoad({}, async (writers) => {
+    const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
     const to = primary === "shop-0" ? "shop-1" : "shop-0";
     const at = Date.now();
-    const { metadata, status } = await runOperation("switchover", (text) =>
+    const { metadata, status } = await runExampleOperation("switchover", (text) =>
       text.replace("to: shop-0", `to: ${to}`),
     );
-    noteGap("MySQLOperation switchover", writers, at);
+    checkWriteGap("MySQLOperation switchover", writers, at);
     expect(status?.result).toMatch(
       new RegExp(`^Switched over from ${primary} to ${to} in term \\d+\\. Writes resumed \\d`),
     );
     expect(metadata.annotations?.["porpoise.dev/requested-by"]).toBeTruthy();
-    expect(leadershipOf(await wholeShop()).primary).toBe(to);
+    expect(getPrimaryAndTerm(await ensureHealthyCluster()).primary).toBe(to);
   }),
 );

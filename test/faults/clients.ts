@@ -3,28 +3,33 @@
  * linearizability.
  */
 import type { ResultSetHeader, RowDataPacket } from "mysql2/promise";
-import type { Random } from "../../testkit/random";
+import type { RandomNumberSource } from "../../testkit/random";
 import { sleep } from "../../testkit/waits";
-import type { Cluster } from "./cluster";
-import { hadNoEffect, ClientConnection, connectVia, type Connect } from "./endpoint";
-import type { Operation } from "./history";
-import type { Server } from "./loads";
-import { errorText } from "../../testkit/errors";
+import type { FaultTestCluster } from "./cluster";
+import {
+  statementHadNoEffect,
+  LazyClientConnection,
+  createPrimaryConnector,
+  type PrimaryConnector,
+} from "./endpoint";
+import type { HistoryOperation } from "./history";
+import type { LoadTargetServer } from "./loads";
+import { formatThrownValue } from "../../testkit/errors";
 
-export const TABLES = [
+export const CLIENT_SCHEMA_SQL = [
   "CREATE TABLE IF NOT EXISTS app.ids (incident INT, writer INT, seq INT, server INT, PRIMARY KEY (incident, writer, seq))",
   "CREATE TABLE IF NOT EXISTS app.registers (k INT PRIMARY KEY, v VARCHAR(40) NOT NULL)",
   "CREATE TABLE IF NOT EXISTS app.lists (k INT PRIMARY KEY, v TEXT NOT NULL)",
 ];
 
 /** An incident's keys start at its number times this value, so no two incidents share a key. */
-export const KEYS = 1_000;
+export const KEYS_PER_INCIDENT = 1_000;
 const REGISTERS = 2;
 /** A longer list would make every later check slower. */
-const APPENDS_MAX = 80;
-const EASY_MS = 100;
+const MAX_APPENDS_PER_LIST = 80;
+const SLOW_PAUSE_MS = 100;
 /** With Group Replication, commits cost three times as much and outages are long. */
-const GROUP_MS = 40;
+const GROUP_PAUSE_MS = 40;
 /** Models an application with a short statement timeout. */
 const STATEMENT_MS = 2_000;
 
@@ -34,22 +39,22 @@ const nowNs = (): number => Math.round(performance.now() * 1_000_000);
 abstract class Client {
   /** The number of occurrences of each error message. */
   readonly errors = new Map<string, number>();
-  protected readonly toPrimary: ClientConnection;
+  protected readonly toPrimary: LazyClientConnection;
   private running = true;
   private retryMs = 10;
   private readonly done: Promise<void>;
 
   constructor(
-    connect: Connect,
+    connect: PrimaryConnector,
     private pauseMs: number,
   ) {
-    this.toPrimary = new ClientConnection(connect);
+    this.toPrimary = new LazyClientConnection(connect);
     // Defer the loop, because subclass fields are initialised after this constructor returns.
     this.done = Promise.resolve().then(() => this.loop());
   }
 
   /** Sets the pause between statements and after errors. */
-  pace(ms: number): void {
+  setPause(ms: number): void {
     this.pauseMs = this.retryMs = ms;
   }
 
@@ -59,15 +64,15 @@ abstract class Client {
     this.toPrimary.drop();
   }
 
-  protected abstract once(): Promise<void>;
+  protected abstract runStatement(): Promise<void>;
 
   private async loop(): Promise<void> {
     while (this.running) {
       try {
-        await this.once();
+        await this.runStatement();
         await sleep(this.pauseMs);
       } catch (error) {
-        const text = errorText(error);
+        const text = formatThrownValue(error);
         this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
         this.toPrimary.drop();
         await sleep(this.retryMs);
@@ -77,7 +82,7 @@ abstract class Client {
 }
 
 /** Inserts each ID once. */
-export class Writer extends Client {
+export class UniqueIdWriter extends Client {
   /** The sequence numbers of the acknowledged inserts. */
   readonly acknowledged: number[] = [];
   /** The monotonic time of each acknowledgement, in milliseconds. */
@@ -86,86 +91,94 @@ export class Writer extends Client {
   private seq = 0;
 
   constructor(
-    private readonly of: { readonly incident: number; readonly writer: number; readonly connect: Connect },
+    private readonly options: {
+      readonly incident: number;
+      readonly writer: number;
+      readonly connect: PrimaryConnector;
+    },
   ) {
-    super(of.connect, 8);
+    super(options.connect, 8);
   }
 
-  protected async once(): Promise<void> {
+  protected async runStatement(): Promise<void> {
     const connection = await this.toPrimary.open();
     const seq = ++this.seq;
     const sql = "INSERT INTO app.ids VALUES (?, ?, ?, @@server_id)";
     try {
-      await connection.query({ sql, values: [this.of.incident, this.of.writer, seq], timeout: STATEMENT_MS });
+      await connection.query({
+        sql,
+        values: [this.options.incident, this.options.writer, seq],
+        timeout: STATEMENT_MS,
+      });
       this.acknowledged.push(seq);
       this.times.push(performance.now());
     } catch (error) {
-      if (!hadNoEffect(error)) this.unknown++;
+      if (!statementHadNoEffect(error)) this.unknown++;
       throw error;
     }
   }
 }
 
-export interface Recorder {
+export interface HistoryClientOptions {
   readonly incident: number;
   readonly client: number;
-  readonly connect: Connect;
-  readonly random: Random;
-  readonly history: Operation[];
+  readonly connect: PrimaryConnector;
+  readonly random: RandomNumberSource;
+  readonly history: HistoryOperation[];
 }
 
-type Asked = Pick<Operation, "object" | "key" | "kind" | "value" | "expected">;
-type Told = Pick<Operation, "value" | "found">;
+type OperationRequest = Pick<HistoryOperation, "object" | "key" | "kind" | "value" | "expected">;
+type OperationResult = Pick<HistoryOperation, "value" | "found">;
 
 /** A client that records each statement with its start time, end time and result. */
-abstract class Recording extends Client {
-  constructor(protected readonly by: Recorder) {
-    super(by.connect, 15);
+abstract class HistoryClient extends Client {
+  constructor(protected readonly options: HistoryClientOptions) {
+    super(options.connect, 15);
   }
 
   /** Runs a statement and appends it to the history, unless it is known to have had no effect. */
   protected async record(
-    asked: Asked,
+    request: OperationRequest,
     sql: string,
     values: readonly unknown[],
-    tell: (answer: unknown) => Told,
+    toResult: (response: unknown) => OperationResult,
   ): Promise<void> {
     const connection = await this.toPrimary.open();
-    const base = { found: false, ...asked, client: this.by.client, call: nowNs() };
+    const base = { found: false, ...request, client: this.options.client, call: nowNs() };
     try {
-      const [answer] = await connection.query({ sql, values: [...values], timeout: STATEMENT_MS });
-      this.by.history.push({ ...base, ...tell(answer), unknown: false, return: nowNs() });
+      const [response] = await connection.query({ sql, values: [...values], timeout: STATEMENT_MS });
+      this.options.history.push({ ...base, ...toResult(response), unknown: false, return: nowNs() });
     } catch (error) {
-      if (!hadNoEffect(error)) this.by.history.push({ ...base, unknown: true, return: 0 });
+      if (!statementHadNoEffect(error)) this.options.history.push({ ...base, unknown: true, return: 0 });
       throw error;
     }
   }
 
-  protected fresh(): string {
-    return `${this.by.client}.${++this.count}`;
+  protected nextUniqueValue(): string {
+    return `${this.options.client}.${++this.count}`;
   }
   private count = 0;
 }
 
-const firstValue = (answer: unknown): string => String((answer as RowDataPacket[])[0]?.["v"] ?? "");
+const firstValue = (response: unknown): string => String((response as RowDataPacket[])[0]?.["v"] ?? "");
 
 /** Reads, writes and compare-and-swaps a few registers. An unwritten register contains "". */
-export class RegisterClient extends Recording {
+export class RegisterClient extends HistoryClient {
   private last = "";
 
-  protected async once(): Promise<void> {
-    const { random, incident } = this.by;
-    const key = incident * KEYS + Math.floor(random() * REGISTERS);
+  protected async runStatement(): Promise<void> {
+    const { random, incident } = this.options;
+    const key = incident * KEYS_PER_INCIDENT + Math.floor(random() * REGISTERS);
     const object = "register";
     const choice = random();
     if (choice < 0.5) {
-      const asked: Asked = { object, key, kind: "read", value: "", expected: "" };
-      return this.record(asked, "SELECT v FROM app.registers WHERE k = ?", [key], (answer) => {
-        this.last = firstValue(answer);
+      const request: OperationRequest = { object, key, kind: "read", value: "", expected: "" };
+      return this.record(request, "SELECT v FROM app.registers WHERE k = ?", [key], (response) => {
+        this.last = firstValue(response);
         return { value: this.last, found: false };
       });
     }
-    const value = this.fresh();
+    const value = this.nextUniqueValue();
     if (choice < 0.85 || this.last === "") {
       const sql = "INSERT INTO app.registers VALUES (?, ?) ON DUPLICATE KEY UPDATE v = VALUES(v)";
       return this.record({ object, key, kind: "write", value, expected: "" }, sql, [key, value], () => ({
@@ -179,26 +192,29 @@ export class RegisterClient extends Recording {
       { object, key, kind: "cas", value, expected },
       sql,
       [value, key, expected],
-      (answer) => ({
+      (response) => ({
         value,
-        found: (answer as ResultSetHeader).affectedRows === 1,
+        found: (response as ResultSetHeader).affectedRows === 1,
       }),
     );
   }
 }
 
 /** Appends to a list and reads the entire list. */
-export class ListClient extends Recording {
+export class ListClient extends HistoryClient {
   private appended = 0;
 
-  protected async once(): Promise<void> {
-    const { random, incident, client } = this.by;
-    const key = incident * KEYS + 100 + Math.floor(this.appended / APPENDS_MAX);
+  protected async runStatement(): Promise<void> {
+    const { random, incident, client } = this.options;
+    const key = incident * KEYS_PER_INCIDENT + 100 + Math.floor(this.appended / MAX_APPENDS_PER_LIST);
     const object = "list";
     if (random() < 0.5) {
-      const asked: Asked = { object, key, kind: "read", value: "", expected: "" };
-      const tell = (answer: unknown): Told => ({ value: firstValue(answer), found: false });
-      return this.record(asked, "SELECT v FROM app.lists WHERE k = ?", [key], tell);
+      const request: OperationRequest = { object, key, kind: "read", value: "", expected: "" };
+      const toResult = (response: unknown): OperationResult => ({
+        value: firstValue(response),
+        found: false,
+      });
+      return this.record(request, "SELECT v FROM app.lists WHERE k = ?", [key], toResult);
     }
     this.appended++;
     const value = `${client}:${this.appended}`;
@@ -211,11 +227,11 @@ export class ListClient extends Recording {
 }
 
 /** Starts three register clients and two list clients. */
-export function recorders(
-  by: Omit<Recorder, "client" | "connect">,
-  connect: (client: number) => Connect,
-): readonly Recording[] {
-  const of = (client: number): Recorder => ({ ...by, client, connect: connect(client) });
+export function startHistoryClients(
+  by: Omit<HistoryClientOptions, "client" | "connect">,
+  connect: (client: number) => PrimaryConnector,
+): readonly HistoryClient[] {
+  const of = (client: number): HistoryClientOptions => ({ ...by, client, connect: connect(client) });
   return [
     ...[1, 2, 3].map((client) => new RegisterClient(of(client))),
     ...[4, 5].map((client) => new ListClient(of(client))),
@@ -223,37 +239,40 @@ export function recorders(
 }
 
 /** Reads every object once more: otherwise a write that was lost at the end would go unnoticed. */
-export async function lastReads(
-  history: Operation[],
+export async function appendFinalReads(
+  history: HistoryOperation[],
   incident: number,
-  primary: Pick<Server, "sql">,
+  primary: Pick<LoadTargetServer, "sql">,
 ): Promise<void> {
   const objects = { register: "registers", list: "lists" } as const;
   for (const object of ["register", "list"] as const) {
     const call = Math.round(performance.now() * 1_000_000);
-    const range = `k >= ${incident * KEYS} AND k < ${(incident + 1) * KEYS}`;
+    const range = `k >= ${incident * KEYS_PER_INCIDENT} AND k < ${(incident + 1) * KEYS_PER_INCIDENT}`;
     const rows = await primary.sql(`SELECT k, v FROM app.${objects[object]} WHERE ${range}`);
     const held = new Map(rows.map((row) => [Number(row["k"]), String(row["v"])]));
     const keys = new Set(history.filter((operation) => operation.object === object).map(({ key }) => key));
     for (const key of keys) {
       const read = { object, key, kind: "read", value: held.get(key) ?? "", expected: "" } as const;
-      const told = { client: 0, found: false, unknown: false, call };
-      history.push({ ...read, ...told, return: Math.round(performance.now() * 1_000_000) });
+      const metadata = { client: 0, found: false, unknown: false, call };
+      history.push({ ...read, ...metadata, return: Math.round(performance.now() * 1_000_000) });
     }
   }
 }
 
 /** All clients of an incident. */
 export class IncidentClients {
-  readonly history: Operation[] = [];
-  readonly writers: readonly Writer[];
-  private readonly recording: readonly Recording[];
+  readonly history: HistoryOperation[] = [];
+  readonly writers: readonly UniqueIdWriter[];
+  private readonly recording: readonly HistoryClient[];
 
-  constructor(cluster: Cluster, incident: number, random: Random) {
-    const connect = (at: number): Connect => connectVia(cluster, at % 2 === 0 ? "agents" : "published");
-    this.writers = [0, 1, 2, 3].map((writer) => new Writer({ incident, writer, connect: connect(writer) }));
-    this.recording = recorders({ incident, random, history: this.history }, connect);
-    if (cluster.isGroup) this.pace(GROUP_MS);
+  constructor(cluster: FaultTestCluster, incident: number, random: RandomNumberSource) {
+    const connect = (at: number): PrimaryConnector =>
+      createPrimaryConnector(cluster, at % 2 === 0 ? "agents" : "published");
+    this.writers = [0, 1, 2, 3].map(
+      (writer) => new UniqueIdWriter({ incident, writer, connect: connect(writer) }),
+    );
+    this.recording = startHistoryClients({ incident, random, history: this.history }, connect);
+    if (cluster.isGroup) this.setPause(GROUP_PAUSE_MS);
   }
 
   get acknowledged(): number {
@@ -272,12 +291,12 @@ export class IncidentClients {
     return all;
   }
 
-  easeOff(): void {
-    this.pace(EASY_MS);
+  slowDown(): void {
+    this.setPause(SLOW_PAUSE_MS);
   }
 
-  private pace(ms: number): void {
-    for (const client of [...this.writers, ...this.recording]) client.pace(ms);
+  private setPause(ms: number): void {
+    for (const client of [...this.writers, ...this.recording]) client.setPause(ms);
   }
 
   async stop(): Promise<void> {

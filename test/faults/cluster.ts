@@ -1,28 +1,28 @@
 /** A cluster of emulated pods without Kubernetes. The harness sends the intent in place of the controller. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ADMIN_PORT } from "../../api/wire/agent";
-import type { Intent } from "../../api/wire/intent";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import { onlineOptions } from "../../api/plan/effectiveOptions";
+import { selectDynamicOptions } from "../../api/plan/effectiveOptions";
 import { POD_ENV } from "../../api/wire/paths";
-import { LOCAL_ENV } from "../../agent/env";
+import { AGENT_OVERRIDE_ENV } from "../../agent/env";
 import { silentLog } from "../../agent/log";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { createPeerClient } from "../../agent/peers/client";
-import { readSliceFile } from "../../agent/publish";
-import { agentName } from "../../capabilities/tls/names";
-import { ACCOUNTS } from "../../testkit/process/cluster";
-import { mysqlPackage, type MysqlPackage } from "../../testkit/process/mysqlPackage";
-import { testAuthority, writeCertificates } from "../../testkit/certificates";
+import { readEndpointSliceFile } from "../../agent/publish";
+import { getAgentCertificateName } from "../../capabilities/tls/names";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
+import { prepareMysqlPackage, type MysqlPackage } from "../../testkit/process/mysqlPackage";
+import { createTestCa, writeCertificates } from "../../testkit/certificates";
 import { waitUntil } from "./command";
-import { Member, PORTS, type Disk } from "./member";
-import { cableOf, connect, disconnect } from "./network";
-import { isOfGroup, TOPOLOGIES, type TopologyName } from "./topologies";
+import { FaultTestMember, MEMBER_POD_PORTS, type DataVolumeBacking } from "./member";
+import { getMemberLink, createVethLink, deleteVethLink } from "./network";
+import { usesGroupReplication, TOPOLOGY_INTENTS, type TopologyName } from "./topologies";
 
 /** Settings shared by every cluster of a run. */
-export interface SharedSettings {
+export interface FaultHarnessSettings {
   /** The run's working directory. */
   readonly directory: string;
   readonly shimLibrary: string;
@@ -34,7 +34,7 @@ export interface SharedSettings {
    */
   readonly bundles: string;
   readonly dataMegabytes: number;
-  readonly disk: Disk;
+  readonly disk: DataVolumeBacking;
   /** The product's default is 1,000. A busy machine needs more. */
   readonly electionTimeoutMs: number;
   /** Defaults to raft. */
@@ -45,7 +45,7 @@ export interface SharedSettings {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-export interface Shape {
+export interface FaultClusterShape {
   /** The number of voters with data. */
   readonly members: number;
   /** Adds one voter without data. */
@@ -53,7 +53,7 @@ export interface Shape {
 }
 
 /** After the faults, all members must respond in the same poll, even on a busy machine. */
-const ANSWER_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 /** User-supplied MySQL options, small enough for five servers to fit on one machine. */
 const USER_CONFIG = {
@@ -66,32 +66,36 @@ const USER_CONFIG = {
   auto_generate_certs: "OFF",
 };
 
-export class Cluster {
+export class FaultTestCluster {
   readonly name = "shop";
-  readonly members: Member[] = [];
+  readonly members: FaultTestMember[] = [];
   /** A message for each unexpected exit of a pod's PID 1. */
   readonly unexpectedEnds: string[] = [];
-  intent!: Intent;
-  private turn = 0;
+  intent!: ClusterIntent;
+  private nextEndpoint = 0;
   private certificates!: CertificateSource;
-  private readonly installation: MysqlPackage = mysqlPackage();
+  private readonly installation: MysqlPackage = prepareMysqlPackage();
 
   private constructor(
-    private readonly shared: SharedSettings,
+    private readonly shared: FaultHarnessSettings,
     readonly number: number,
-    readonly shape: Shape,
+    readonly shape: FaultClusterShape,
     readonly directory: string,
   ) {}
 
   /** Creates the members without starting them. */
-  static async create(shared: SharedSettings, number: number, shape: Shape): Promise<Cluster> {
+  static async create(
+    shared: FaultHarnessSettings,
+    number: number,
+    shape: FaultClusterShape,
+  ): Promise<FaultTestCluster> {
     const directory = join(shared.directory, `c${number}`);
     mkdirSync(directory);
-    const cluster = new Cluster(shared, number, shape, directory);
+    const cluster = new FaultTestCluster(shared, number, shape, directory);
     const count = shape.members + (shape.witness ? 1 : 0);
-    const cables = Array.from({ length: count }, (_, ordinal) => cableOf(number, ordinal));
+    const cables = Array.from({ length: count }, (_, ordinal) => getMemberLink(number, ordinal));
     await cluster.writeSecrets(cables.map(({ ip }) => ip));
-    for (const ordinal of cables.keys()) cluster.members.push(await cluster.make(ordinal, count));
+    for (const ordinal of cables.keys()) cluster.members.push(await cluster.createMember(ordinal, count));
     cluster.intent = {
       epoch: 1_000,
       generation: 0,
@@ -101,7 +105,7 @@ export class Cluster {
       initialised: false,
       timing: { heartbeatMs: shared.heartbeatMs ?? 150, electionTimeoutMs: shared.electionTimeoutMs },
       autoFailover: true,
-      ...TOPOLOGIES[shared.topology ?? "raft"],
+      ...TOPOLOGY_INTENTS[shared.topology ?? "raft"],
       maxLagMs: 10_000,
       usePrimary: "fallback",
       onlineConfig: {},
@@ -113,20 +117,20 @@ export class Cluster {
   async start(): Promise<void> {
     for (const member of this.members) member.start();
     await this.putIntent({});
-    await this.whole(300_000); // Initialising three data directories is slow on a busy machine.
+    await this.waitUntilHealthy(300_000); // Initialising three data directories is slow on a busy machine.
     await this.putIntent({ initialised: true });
   }
 
-  private async make(ordinal: number, count: number): Promise<Member> {
+  private async createMember(ordinal: number, count: number): Promise<FaultTestMember> {
     const { shared, directory, shape, number } = this;
     const name = `${this.name}-${ordinal}`;
     const own = join(directory, name);
     mkdirSync(own);
-    const cable = cableOf(number, ordinal);
-    await connect(cable);
+    const cable = getMemberLink(number, ordinal);
+    await createVethLink(cable);
     const witness = shape.witness && ordinal === count - 1;
     const env = this.environment(ordinal, own, count);
-    return Member.create({
+    return FaultTestMember.create({
       name,
       witness,
       cable,
@@ -143,34 +147,34 @@ export class Cluster {
     });
   }
 
-  member(name: string): Member {
+  member(name: string): FaultTestMember {
     const found = this.members.find((each) => each.name === name);
     if (!found) throw new Error(`no member ${name}`);
     return found;
   }
 
   get isGroup(): boolean {
-    return isOfGroup(this.shared.topology);
+    return usesGroupReplication(this.shared.topology);
   }
 
   /** The members that run mysqld. */
-  get data(): Member[] {
+  get data(): FaultTestMember[] {
     return this.members.filter(({ witness }) => !witness);
   }
 
   /** Sends the intent to every agent, as the controller does. Throws if an agent does not accept it. */
-  async putIntent(change: Partial<Intent>): Promise<void> {
+  async putIntent(change: Partial<ClusterIntent>): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
     for (const member of this.members)
-      await waitUntil(`${member.name} to accept the intent`, () => this.tell(member));
+      await waitUntil(`${member.name} to accept the intent`, () => this.sendIntent(member));
   }
 
   /** Returns false if the agent does not accept the intent. */
-  private async tell({ host }: Member): Promise<boolean> {
-    const names = [agentName(this.name)];
-    const client = createPeerClient({ port: PORTS.agent, certificates: this.certificates, names });
+  private async sendIntent({ host }: FaultTestMember): Promise<boolean> {
+    const names = [getAgentCertificateName(this.name)];
+    const client = createPeerClient({ port: MEMBER_POD_PORTS.agent, certificates: this.certificates, names });
     // Every intent includes the dynamic options from my.cnf.
-    const onlineConfig = { ...onlineOptions(USER_CONFIG), ...this.intent.onlineConfig };
+    const onlineConfig = { ...selectDynamicOptions(USER_CONFIG), ...this.intent.onlineConfig };
     const body = JSON.stringify({ ...this.intent, onlineConfig });
     try {
       const request = { method: "PUT", path: "/v1/intent", body, timeoutMs: 2_000 } as const;
@@ -183,9 +187,9 @@ export class Cluster {
   }
 
   /** Requests a switchover. Returns the HTTP status code, or 0 if there is no response. */
-  async transfer(from: Member, to?: string, { spare = false } = {}): Promise<number> {
-    const names = [agentName(this.name)];
-    const client = createPeerClient({ port: PORTS.agent, certificates: this.certificates, names });
+  async transfer(from: FaultTestMember, to?: string, { spare = false } = {}): Promise<number> {
+    const names = [getAgentCertificateName(this.name)];
+    const client = createPeerClient({ port: MEMBER_POD_PORTS.agent, certificates: this.certificates, names });
     const body = JSON.stringify({ to, reason: "requested by a test", spare });
     try {
       const request = { method: "POST", path: "/v1/transfer", body, timeoutMs: 2_000 } as const;
@@ -208,7 +212,7 @@ export class Cluster {
   }
 
   /** Returns the ready primary, if there is one. */
-  async primary(): Promise<Member | undefined> {
+  async primary(): Promise<FaultTestMember | undefined> {
     const found = (await this.statuses())
       .filter((status) => status?.role === "primary" && status.ready)
       .sort((a, b) => (b?.term ?? 0) - (a?.term ?? 0))[0];
@@ -218,13 +222,13 @@ export class Cluster {
   /**
    * Waits until all members are ready and agree on the term. On timeout, throws with each member's status.
    */
-  async whole(limitMs = 90_000): Promise<{ primary: Member; term: number }> {
+  async waitUntilHealthy(limitMs = 90_000): Promise<{ primary: FaultTestMember; term: number }> {
     let seen: (MemberStatus | undefined)[] = [];
-    const missing = (): string =>
-      this.members.map(({ name }, at) => `${name}: ${describe(seen[at])}`).join("; ");
+    const describeMembers = (): string =>
+      this.members.map(({ name }, at) => `${name}: ${describeStatus(seen[at])}`).join("; ");
     const holds = async (): Promise<boolean> => {
-      seen = await this.statuses(ANSWER_MS);
-      await this.tellNewcomers(seen);
+      seen = await this.statuses(RESPONSE_TIMEOUT_MS);
+      await this.sendIntentToNewMembers(seen);
       const primaries = seen.filter((status) => status?.role === "primary");
       const term = primaries[0]?.term ?? -1;
       const voters = primaries[0]?.configuration?.voters.length;
@@ -233,11 +237,11 @@ export class Cluster {
         primaries.length === 1 &&
         agree &&
         voters === this.members.length &&
-        (await this.published(primaries[0])) &&
-        (await this.answers())
+        (await this.isPrimaryPublished(primaries[0])) &&
+        (await this.allServersRespond())
       );
     };
-    await waitUntil(() => `the cluster to become healthy: ${missing()}`, holds, {
+    await waitUntil(() => `the cluster to become healthy: ${describeMembers()}`, holds, {
       limitMs,
       everyMs: this.isGroup ? 250 : 50,
     });
@@ -249,9 +253,9 @@ export class Cluster {
    * Runs `work` on the primary once the cluster is healthy. Tries up to three times, because on a busy
    * machine the primary may change without a fault, and then throws the last error.
    */
-  async onPrimary<T>(work: (primary: Member) => Promise<T>, limitMs = 90_000): Promise<T> {
+  async onPrimary<T>(work: (primary: FaultTestMember) => Promise<T>, limitMs = 90_000): Promise<T> {
     for (let tries = 1; ; tries++) {
-      const { primary } = await this.whole(limitMs);
+      const { primary } = await this.waitUntilHealthy(limitMs);
       try {
         return await work(primary);
       } catch (cause) {
@@ -261,22 +265,22 @@ export class Cluster {
   }
 
   /** Sends the intent to members with a new volume, as the controller does. */
-  private async tellNewcomers(seen: readonly (MemberStatus | undefined)[]): Promise<void> {
+  private async sendIntentToNewMembers(seen: readonly (MemberStatus | undefined)[]): Promise<void> {
     const { generation } = this.intent;
     const behind = this.members.filter((_, at) => (seen[at]?.generation ?? generation) < generation);
-    await Promise.all(behind.map((member) => this.tell(member)));
+    await Promise.all(behind.map((member) => this.sendIntent(member)));
   }
 
   /** Queries every mysqld directly, regardless of what its agent reports. */
-  private async answers(): Promise<boolean> {
-    const asked = this.data.map((member) => member.sql("SELECT 1", ANSWER_MS));
-    return Promise.all(asked).then(
+  private async allServersRespond(): Promise<boolean> {
+    const queries = this.data.map((member) => member.sql("SELECT 1", RESPONSE_TIMEOUT_MS));
+    return Promise.all(queries).then(
       () => true,
       () => false,
     );
   }
 
-  private async published(primary: MemberStatus | undefined): Promise<boolean> {
+  private async isPrimaryPublished(primary: MemberStatus | undefined): Promise<boolean> {
     const wanted = this.intent.writers === "all" ? this.members.map(({ name }) => name) : [primary?.name];
     return (await this.endpoints()).map(({ instance }) => instance).join() === wanted.join();
   }
@@ -284,46 +288,48 @@ export class Cluster {
   /** Returns the endpoint that a client of `<c>-primary` would reach, in round-robin order. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
     const all = await this.endpoints();
-    return all[this.turn++ % all.length];
+    return all[this.nextEndpoint++ % all.length];
   }
 
   private async endpoints(): Promise<readonly PublishedEndpoint[]> {
-    return (await readSliceFile(this.board, "primary").catch(() => undefined))?.endpoints ?? [];
+    return (
+      (await readEndpointSliceFile(this.publishDirectory, "primary").catch(() => undefined))?.endpoints ?? []
+    );
   }
 
-  get board(): string {
+  get publishDirectory(): string {
     return join(this.directory, "board");
   }
 
   /** Published events, newest last. */
   events(): string[] {
     try {
-      return readFileSync(join(this.board, "events.jsonl"), "utf8").trimEnd().split("\n");
+      return readFileSync(join(this.publishDirectory, "events.jsonl"), "utf8").trimEnd().split("\n");
     } catch {
       return [];
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.end()));
-    for (const { cable } of this.members) await disconnect(cable);
+    await Promise.all(this.members.map((member) => member.destroy()));
+    for (const { cable } of this.members) await deleteVethLink(cable);
     this.certificates.close();
     rmSync(this.directory, { recursive: true, force: true });
   }
 
   private async writeSecrets(hosts: readonly string[]): Promise<void> {
     const at = (...parts: string[]): string => join(this.directory, ...parts);
-    const authority = await testAuthority("shop CA");
+    const authority = await createTestCa("shop CA");
     await writeCertificates(at("tls"), await authority.issue(["shop"], hosts), authority.certificate);
-    const agents = await authority.issue([agentName(this.name)], hosts);
+    const agents = await authority.issue([getAgentCertificateName(this.name)], hosts);
     await writeCertificates(at("agent-tls"), agents, authority.certificate);
     this.certificates = await watchCertificates(at("agent-tls"), silentLog);
-    for (const [account, keys] of Object.entries(ACCOUNTS)) {
+    for (const [account, keys] of Object.entries(TEST_MYSQL_ACCOUNTS)) {
       mkdirSync(at("secrets", account), { recursive: true });
       for (const [key, value] of Object.entries(keys)) writeFileSync(at("secrets", account, key), value);
     }
-    const entrance = this.isGroup && { admin_port: ADMIN_PORT };
-    const lines = Object.entries({ ...USER_CONFIG, ...entrance, ...this.installation.config });
+    const adminPort = this.isGroup && { admin_port: MYSQL_ADMIN_PORT };
+    const lines = Object.entries({ ...USER_CONFIG, ...adminPort, ...this.installation.config });
     mkdirSync(at("config"));
     writeFileSync(
       at("config", "my.cnf"),
@@ -334,30 +340,30 @@ export class Cluster {
   private environment(ordinal: number, own: string, count: number): Record<string, string> {
     const at = (...parts: string[]): string => join(this.directory, ...parts);
     const ordinals = Array.from({ length: count }, (_, each) => each);
-    const hosts = ordinals.map((each) => [`${this.name}-${each}`, cableOf(this.number, each).ip]);
+    const hosts = ordinals.map((each) => [`${this.name}-${each}`, getMemberLink(this.number, each).ip]);
     return {
       ...this.shared.env,
       ...(this.isGroup && { [POD_ENV.topology]: "group" }),
       [POD_ENV.cluster]: this.name,
       [POD_ENV.namespace]: "test",
       [POD_ENV.instance]: `${this.name}-${ordinal}`,
-      [POD_ENV.podIp]: cableOf(this.number, ordinal).ip,
+      [POD_ENV.podIp]: getMemberLink(this.number, ordinal).ip,
       [POD_ENV.serverId]: String(101 + ordinal),
-      [LOCAL_ENV.data]: join(own, "data"),
-      [LOCAL_ENV.run]: join(own, "run"),
-      [LOCAL_ENV.supervisorSocket]: join(own, "run/supervisor.sock"),
-      [LOCAL_ENV.config]: at("config"),
-      [LOCAL_ENV.tls]: at("tls"),
-      [LOCAL_ENV.agentTls]: at("agent-tls"),
-      [LOCAL_ENV.secrets]: at("secrets"),
-      [LOCAL_ENV.hosts]: JSON.stringify(Object.fromEntries(hosts)),
-      [LOCAL_ENV.publishDir]: this.board,
-      [LOCAL_ENV.mysqld]: JSON.stringify([this.installation.command]),
+      [AGENT_OVERRIDE_ENV.data]: join(own, "data"),
+      [AGENT_OVERRIDE_ENV.run]: join(own, "run"),
+      [AGENT_OVERRIDE_ENV.supervisorSocket]: join(own, "run/supervisor.sock"),
+      [AGENT_OVERRIDE_ENV.config]: at("config"),
+      [AGENT_OVERRIDE_ENV.tls]: at("tls"),
+      [AGENT_OVERRIDE_ENV.agentTls]: at("agent-tls"),
+      [AGENT_OVERRIDE_ENV.secrets]: at("secrets"),
+      [AGENT_OVERRIDE_ENV.hosts]: JSON.stringify(Object.fromEntries(hosts)),
+      [AGENT_OVERRIDE_ENV.publishDir]: this.publishDirectory,
+      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.installation.command]),
     };
   }
 }
 
-function describe(status: MemberStatus | undefined): string {
+function describeStatus(status: MemberStatus | undefined): string {
   if (!status) return "not responding";
   const { role, term, ready, phase, configuration } = status;
   return `${role} of term ${term}, ${ready ? "ready" : "not ready"}, ${configuration?.voters.length ?? 0} voters: ${phase}`;

@@ -6,7 +6,7 @@ import { sleep } from "../../testkit/waits";
 const execute = promisify(execFile);
 
 /** Runs a command with a 30 s timeout and returns its stdout. On failure, throws with its stderr. */
-export async function command(program: string, args: readonly string[]): Promise<string> {
+export async function runHostCommand(program: string, args: readonly string[]): Promise<string> {
   try {
     return (await execute(program, [...args], { timeout: 30_000 })).stdout;
   } catch (cause) {

@@ -1,42 +1,42 @@
 /** The faults that the harness injects. A fault is in effect when its promise resolves. */
 import { sleep } from "../../testkit/waits";
-import type { Random } from "../../testkit/random";
+import type { RandomNumberSource } from "../../testkit/random";
 import { MYSQL_PORT } from "../../api/wire/agent";
-import { BinlogClient, createBinlogAccount } from "../../testkit/clients/binlogClient";
-import type { Cluster } from "./cluster";
+import { BinlogClient, buildBinlogAccountStatements } from "../../testkit/clients/binlogClient";
+import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "./command";
-import type { Member } from "./member";
-import type { ProcessKind } from "../../sandbox/faults";
+import type { FaultTestMember } from "./member";
+import type { MysqlPodProcess } from "../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../../testkit/faults/names";
-import { cut, heal, plug, unplug } from "./network";
+import { partitionFromPeers, healPartition, setLinkUp, setLinkDown } from "./network";
 
 /** The target and duration of a fault. */
 export interface FaultContext {
-  readonly cluster: Cluster;
-  readonly victim: Member;
-  readonly others: readonly Member[];
+  readonly cluster: FaultTestCluster;
+  readonly victim: FaultTestMember;
+  readonly others: readonly FaultTestMember[];
   /** The time until the fault is undone. */
   readonly lastsMs: number;
-  readonly random: Random;
+  readonly random: RandomNumberSource;
 }
 
 /** Called once, `lastsMs` after the fault started. */
-export type Undo = () => Promise<void> | void;
-export type Fault = (context: FaultContext) => Promise<Undo> | Undo;
+export type UndoFault = () => Promise<void> | void;
+export type InjectClusterFault = (context: FaultContext) => Promise<UndoFault> | UndoFault;
 
 /** The undo function of a fault that is instantaneous or clears automatically. */
-export const nothing: Undo = () => undefined;
+export const NO_UNDO_NEEDED: UndoFault = () => undefined;
 
-const signal =
-  (kind: ProcessKind, name: NodeJS.Signals): Fault =>
+const signalProcess =
+  (kind: MysqlPodProcess, name: NodeJS.Signals): InjectClusterFault =>
   ({ victim }) => {
     victim.signal(kind, name);
-    return nothing;
+    return NO_UNDO_NEEDED;
   };
 
 /** Suspends a process. The undo function resumes it unless it has been replaced. */
-const stop =
-  (kind: ProcessKind): Fault =>
+const suspendProcess =
+  (kind: MysqlPodProcess): InjectClusterFault =>
   ({ victim }) => {
     const pid = victim.pid(kind);
     victim.signal(kind, "SIGSTOP");
@@ -45,16 +45,16 @@ const stop =
     };
   };
 
-const killPods = (members: readonly Member[]): Undo => {
+const killPods = (members: readonly FaultTestMember[]): UndoFault => {
   const gone = members.map((member) => member.kill());
   return async () => {
     await Promise.all(gone);
-    for (const member of members) if (!member.runs) member.start();
+    for (const member of members) if (!member.isRunning) member.start();
   };
 };
 
 /** Unflushed data counts as lost, although the host's page cache still has it. */
-const cutPower = (members: readonly Member[]): Undo => {
+const cutPower = (members: readonly FaultTestMember[]): UndoFault => {
   const start = killPods(members);
   return () => {
     for (const member of members) member.reboot();
@@ -63,110 +63,117 @@ const cutPower = (members: readonly Member[]): Undo => {
 };
 
 /** Purges the binary logs that the victim needs while it is down, which forces it to clone. */
-const purgeWhileAway: Fault = ({ cluster, victim }) => {
+const purgeLogsWhileDown: InjectClusterFault = ({ cluster, victim }) => {
   const gone = victim.kill();
   return async () => {
     await gone;
     for (const other of cluster.data.filter((member) => member !== victim))
       await purgeLogs(other).catch(() => undefined);
-    if (!victim.runs) victim.start();
+    if (!victim.isRunning) victim.start();
   };
 };
 
 /** Destroys the volume with the pod, so that a new member starts under the same name. */
-const wipe: Fault = ({ victim }) => {
+const wipe: InjectClusterFault = ({ victim }) => {
   const gone = victim.kill();
   return async () => {
     await gone;
     await victim.wipe();
-    if (!victim.runs) victim.start();
+    if (!victim.isRunning) victim.start();
   };
 };
 
 /** Purges all binary logs except the last and those that a replica is reading. Throws if mysqld is down. */
-async function purgeLogs(member: Member): Promise<void> {
+async function purgeLogs(member: FaultTestMember): Promise<void> {
   await member.sql("FLUSH BINARY LOGS", 3_000);
   const logs = await member.sql("SHOW BINARY LOGS", 3_000);
   await member.sql(`PURGE BINARY LOGS TO '${String(logs.at(-1)?.["Log_name"])}'`, 3_000);
 }
 
-const cables = (members: readonly Member[]) => members.map(({ cable }) => cable);
+const cables = (members: readonly FaultTestMember[]) => members.map(({ cable }) => cable);
 
 /** Puts the victim and a random number of other members on one side, and the rest on the other. */
-function sides({ cluster, victim, others, random }: FaultContext): [Member[], Member[]] {
+function choosePartitionSides({
+  cluster,
+  victim,
+  others,
+  random,
+}: FaultContext): [FaultTestMember[], FaultTestMember[]] {
   const count = Math.floor(random() * (cluster.members.length - 1));
   const shuffled = [...others].sort(() => random() - 0.5);
   return [[victim, ...shuffled.slice(0, count)], shuffled.slice(count)];
 }
 
-async function split([one, other]: [Member[], Member[]]): Promise<Undo> {
+async function split([one, other]: [FaultTestMember[], FaultTestMember[]]): Promise<UndoFault> {
   await Promise.all([
-    ...one.map((member) => cut(member.cable, cables(other))),
-    ...other.map((member) => cut(member.cable, cables(one))),
+    ...one.map((member) => partitionFromPeers(member.cable, cables(other))),
+    ...other.map((member) => partitionFromPeers(member.cable, cables(one))),
   ]);
-  return async () => void (await Promise.all([...one, ...other].map((member) => heal(member.cable))));
+  return async () =>
+    void (await Promise.all([...one, ...other].map((member) => healPartition(member.cable))));
 }
 
-async function flap({ victim, others, random, lastsMs }: FaultContext): Promise<Undo> {
+async function flap({ victim, others, random, lastsMs }: FaultContext): Promise<UndoFault> {
   const endsAt = performance.now() + lastsMs;
   while (performance.now() < endsAt) {
-    await cut(victim.cable, cables(others));
+    await partitionFromPeers(victim.cable, cables(others));
     await sleep(100 + random() * 900);
-    await heal(victim.cable);
+    await healPartition(victim.cable);
     await sleep(50 + random() * 400);
   }
-  return nothing;
+  return NO_UNDO_NEEDED;
 }
 
 /** Leaves a little free space, so that the first writes succeed and a later one fails partway. */
-async function fillVolume({ victim, random }: FaultContext): Promise<Undo> {
+async function fillVolume({ victim, random }: FaultContext): Promise<UndoFault> {
   await victim.fillVolume(4_096 + Math.floor(random() * 100_000));
-  return () => victim.emptyVolume();
+  return () => victim.restoreFreeSpace();
 }
 
-const slowFsync = (members: readonly Member[], { random }: FaultContext): Undo => {
+const slowFsync = (members: readonly FaultTestMember[], { random }: FaultContext): UndoFault => {
   const ms = 30 + random() * 400;
   for (const { shim } of members) shim.slowFsync(ms);
   return () => members.forEach(({ shim }) => shim.slowFsync(0));
 };
 
 /** Moves the wall clock forwards or backwards by seconds to hours. */
-function jump({ victim, random }: FaultContext): Undo {
+function jumpClock({ victim, random }: FaultContext): UndoFault {
   const ms = 10 ** (3 + random() * 4) * (random() < 0.5 ? -1 : 1);
   victim.shim.moveClock(ms);
   return () => victim.shim.moveClock(0);
 }
 
-function freezeAndUnplug({ victim }: FaultContext): Promise<Undo> {
+function freezeAndUnplug({ victim }: FaultContext): Promise<UndoFault> {
   victim.freeze();
-  return unplug(victim.cable).then(() => async () => {
-    await plug(victim.cable);
+  return setLinkDown(victim.cable).then(() => async () => {
+    await setLinkUp(victim.cable);
     victim.thaw();
   });
 }
 
 /** Sends SIGTERM to PID 1, as the kubelet does, and restarts the pod after it exits. */
-function deletePod({ victim }: FaultContext): Undo {
+function deletePod({ victim }: FaultContext): UndoFault {
   victim.signal("supervisor", "SIGTERM");
   // Start waiting now, because another fault of the incident may restart the pod.
-  const gone = victim.gone();
+  const gone = victim.waitForExit();
   gone.catch(() => undefined); // Reported where it is awaited.
   return async () => {
     await gone;
-    if (!victim.runs) victim.start();
+    if (!victim.isRunning) victim.start();
   };
 }
 
 /** Requests a switchover, so that a second fault can interrupt it. */
-async function transfer({ cluster, victim }: FaultContext): Promise<Undo> {
+async function transfer({ cluster, victim }: FaultContext): Promise<UndoFault> {
   const primary = await cluster.primary();
-  if (primary === undefined) return nothing;
+  if (primary === undefined) return NO_UNDO_NEEDED;
   const before = await cluster.highestTerm();
-  if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200) return nothing;
+  if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200)
+    return NO_UNDO_NEEDED;
   // The cluster still appears healthy while it prepares the switchover, which a second fault may prevent.
   const isOver = async (): Promise<boolean> => (await cluster.highestTerm()) > before;
   await waitUntil("a new term", isOver, { limitMs: 5_000 }).catch(() => undefined);
-  return nothing;
+  return NO_UNDO_NEEDED;
 }
 
 /**
@@ -179,12 +186,12 @@ async function isolateWithExternalAcknowledger({
   victim,
   others,
   random,
-}: FaultContext): Promise<Undo> {
-  const isolate = (): Promise<Undo> => split([[victim], [...others]]);
+}: FaultContext): Promise<UndoFault> {
+  const isolate = (): Promise<UndoFault> => split([[victim], [...others]]);
   if (cluster.isGroup) return isolate();
   const user = `external${Math.floor(random() * 1e9)}`;
   const primary = (await cluster.primary()) ?? victim;
-  for (const statement of createBinlogAccount(user)) await primary.sql(statement);
+  for (const statement of buildBinlogAccountStatements(user)) await primary.sql(statement);
   const replica = new BinlogClient({ host: victim.host, port: MYSQL_PORT, user, semiSync: true });
   await waitUntil("the external replica to connect", () => replica.streams.length > 0);
   // If the replica is never stopped, the verdict shows what that loses.
@@ -198,14 +205,14 @@ async function isolateWithExternalAcknowledger({
   };
 }
 
-export const FAULTS = {
-  "mysqld-sigkill": signal("mysqld", "SIGKILL"),
-  "mysqld-sigterm": signal("mysqld", "SIGTERM"),
-  "mysqld-sigstop": stop("mysqld"),
-  "agent-sigkill": signal("agent", "SIGKILL"),
-  "agent-sigterm": signal("agent", "SIGTERM"),
-  "agent-sigstop": stop("agent"),
-  "supervisor-sigstop": stop("supervisor"),
+export const CLUSTER_FAULTS = {
+  "mysqld-sigkill": signalProcess("mysqld", "SIGKILL"),
+  "mysqld-sigterm": signalProcess("mysqld", "SIGTERM"),
+  "mysqld-sigstop": suspendProcess("mysqld"),
+  "agent-sigkill": signalProcess("agent", "SIGKILL"),
+  "agent-sigterm": signalProcess("agent", "SIGTERM"),
+  "agent-sigstop": suspendProcess("agent"),
+  "supervisor-sigstop": suspendProcess("supervisor"),
   "pod-killed": ({ victim }) => killPods([victim]),
   "pod-deleted": deletePod,
   "pod-frozen": ({ victim }) => {
@@ -214,57 +221,57 @@ export const FAULTS = {
   },
   "node-lost": freezeAndUnplug,
   "cable-pulled": async ({ victim }) => {
-    await unplug(victim.cable);
-    return () => plug(victim.cable);
+    await setLinkDown(victim.cable);
+    return () => setLinkUp(victim.cable);
   },
   isolated: async ({ victim, others }) => split([[victim], [...others]]),
   deaf: async ({ victim, others }) => {
-    await cut(victim.cable, cables(others), "in");
-    return () => heal(victim.cable);
+    await partitionFromPeers(victim.cable, cables(others), "in");
+    return () => healPartition(victim.cable);
   },
   mute: async ({ victim, others }) => {
-    await cut(victim.cable, cables(others), "out");
-    return () => heal(victim.cable);
+    await partitionFromPeers(victim.cable, cables(others), "out");
+    return () => healPartition(victim.cable);
   },
   "pair-cut": async ({ victim, others, random }) => {
     const other = others[Math.floor(random() * others.length)] ?? victim;
-    await cut(victim.cable, [other.cable]);
-    return () => heal(victim.cable);
+    await partitionFromPeers(victim.cable, [other.cable]);
+    return () => healPartition(victim.cable);
   },
-  split: (context) => split(sides(context)),
+  split: (context) => split(choosePartitionSides(context)),
   flapping: flap,
   "disk-full": fillVolume,
   "fsync-slow": (context) => slowFsync([context.victim], context),
   "fsync-slow-everywhere": (context) => slowFsync(context.cluster.members, context),
-  "clock-jump": jump,
-  "purged-while-away": purgeWhileAway,
+  "clock-jump": jumpClock,
+  "purged-while-away": purgeLogsWhileDown,
   "volume-lost": wipe,
   "all-killed": ({ cluster }) => killPods(cluster.members),
   "majority-killed": ({ cluster, victim, others }) =>
     killPods([victim, ...others].slice(0, Math.floor(cluster.members.length / 2) + 1)),
   "all-mysqlds-killed": ({ cluster }) => {
     for (const member of cluster.data) member.signal("mysqld", "SIGKILL");
-    return nothing;
+    return NO_UNDO_NEEDED;
   },
   transfer,
   "power-lost": ({ victim }) => cutPower([victim]),
   "power-lost-everywhere": ({ cluster }) => cutPower(cluster.members),
   "external-acknowledger": isolateWithExternalAcknowledger,
-} as const satisfies Partial<Record<AnyFaultName, Fault>>;
+} as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;
 
-export type FaultName = keyof typeof FAULTS;
+export type ClusterFaultName = keyof typeof CLUSTER_FAULTS;
 
 /**
  * These are never drawn at random, so that seeds published before they existed still give the same faults.
  */
-export const ONLY_BY_NAME: ReadonlySet<FaultName> = new Set([
+export const EXPLICIT_ONLY_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
   "power-lost",
   "power-lost-everywhere",
   "external-acknowledger",
 ]);
 
 /** Faults that cannot be injected into a witness. */
-export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
+export const FAULTS_REQUIRING_MYSQLD: ReadonlySet<ClusterFaultName> = new Set([
   "external-acknowledger",
   "mysqld-sigkill",
   "mysqld-sigterm",
@@ -274,7 +281,7 @@ export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
 ]);
 
 /** Faults that cannot be injected into a single-member cluster. */
-export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
+export const FAULTS_REQUIRING_PEERS: ReadonlySet<ClusterFaultName> = new Set([
   "external-acknowledger",
   "isolated",
   "deaf",
@@ -288,7 +295,7 @@ export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
 ]);
 
 /** Faults that must not cause a failover when they are injected into a follower. */
-export const SPARE_THE_LEADER: ReadonlySet<FaultName> = new Set([
+export const TOLERATED_FOLLOWER_FAULTS: ReadonlySet<ClusterFaultName> = new Set([
   "external-acknowledger",
   "power-lost",
   "mysqld-sigkill",

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { CACHE } from "../../testkit/process/mysqlPackage";
+import { TEST_CACHE_DIRECTORY } from "../../testkit/process/mysqlPackage";
 
 /** The field names match those in checker/main.go. */
-export interface Operation {
+export interface HistoryOperation {
   readonly client: number;
   readonly object: "register" | "list";
   readonly key: number;
@@ -22,7 +22,7 @@ export interface Operation {
   readonly return: number;
 }
 
-export interface Judgement {
+export interface LinearizabilityResult {
   readonly result: "ok" | "illegal" | "unknown";
   readonly operations: number;
   readonly unknown: number;
@@ -34,15 +34,15 @@ export interface Judgement {
 const SOURCES = join(__dirname, "checker");
 
 /** Builds the checker unless it is cached, and returns its path. */
-export async function buildChecker(): Promise<string> {
+export async function buildLinearizabilityChecker(): Promise<string> {
   const sources = readdirSync(SOURCES).filter((name) => /\.(go|mod|sum)$/.test(name));
   const text = sources.map((name) => readFileSync(join(SOURCES, name), "utf8")).join("\0");
   const program = join(
-    CACHE,
+    TEST_CACHE_DIRECTORY,
     `history-checker-${createHash("sha256").update(text).digest("hex").slice(0, 12)}`,
   );
   if (existsSync(program)) return program;
-  mkdirSync(CACHE, { recursive: true });
+  mkdirSync(TEST_CACHE_DIRECTORY, { recursive: true });
   const partial = `${program}.${process.pid}`;
   const { code, errors } = await run("go", ["build", "-o", partial, "."], { cwd: SOURCES });
   if (code !== 0) throw new Error(`go build in ${SOURCES}: ${errors}`);
@@ -53,19 +53,23 @@ export async function buildChecker(): Promise<string> {
 /**
  * Checks whether a single copy of the data, executing operations sequentially, could produce this history.
  */
-export async function checkHistory(
+export async function checkLinearizability(
   program: string,
-  history: readonly Operation[],
+  history: readonly HistoryOperation[],
   /** The directory for visualisations of violations. */
-  pictures?: string,
-): Promise<Judgement> {
+  diagramDirectory?: string,
+): Promise<LinearizabilityResult> {
   const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
-  const { code, output, errors } = await run(program, pictures === undefined ? [] : [pictures], { input });
+  const { code, output, errors } = await run(
+    program,
+    diagramDirectory === undefined ? [] : [diagramDirectory],
+    { input },
+  );
   if (code !== 0) throw new Error(`the linearizability checker failed: ${errors || output}`);
-  return JSON.parse(output) as Judgement;
+  return JSON.parse(output) as LinearizabilityResult;
 }
 
-interface Ran {
+interface ProcessResult {
   readonly code: number | null;
   readonly output: string;
   readonly errors: string;
@@ -75,7 +79,7 @@ function run(
   program: string,
   args: readonly string[],
   { input = "", cwd }: { input?: string; cwd?: string },
-): Promise<Ran> {
+): Promise<ProcessResult> {
   return new Promise((done, failed) => {
     const child = spawn(program, [...args], { cwd, stdio: ["pipe", "pipe", "pipe"] });
     let [output, errors] = ["", ""];

@@ -4,22 +4,28 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { random as seeded } from "../../testkit/random";
+import { createSeededRandom as seeded } from "../../testkit/random";
 import { sleep } from "../../testkit/waits";
-import { IncidentClients, lastReads } from "./clients";
-import type { Cluster } from "./cluster";
+import { IncidentClients, appendFinalReads } from "./clients";
+import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "./command";
-import { FAULTS, nothing, SPARE_THE_LEADER, type Undo } from "./faults";
-import { checkHistory, type Judgement } from "./history";
-import { GONE, LOADS, type Load } from "./loads";
-import type { Member } from "./member";
-import { named, withoutLost } from "./lost";
-import { fits, pick, type IncidentPlan, type Moment, type PlannedFault } from "./plan";
-import { copiesOf, judge, type Acknowledged } from "./verdict";
-import { Watch } from "./watch";
-import { errorText } from "../../testkit/errors";
+import { CLUSTER_FAULTS, NO_UNDO_NEEDED, TOLERATED_FOLLOWER_FAULTS, type UndoFault } from "./faults";
+import { checkLinearizability, type LinearizabilityResult } from "./history";
+import { LOST_TRANSACTION_SUFFIX, BACKGROUND_LOADS, type BackgroundLoad } from "./loads";
+import type { FaultTestMember } from "./member";
+import { countDiscardedTransactions, excludeLostWrites } from "./lost";
+import {
+  faultAppliesToMember,
+  pickRandomElement,
+  type FaultIncidentPlan,
+  type SecondFaultTrigger,
+  type PlannedFault,
+} from "./plan";
+import { readMemberSnapshots, checkDataConsistency, type AcknowledgedWrites } from "./verdict";
+import { LeadershipMonitor } from "./watch";
+import { formatThrownValue } from "../../testkit/errors";
 
-export interface IncidentOptions {
+export interface FaultIncidentOptions {
   readonly checker: string;
   readonly largeMegabytes: number;
   readonly idleConnections: number;
@@ -28,11 +34,11 @@ export interface IncidentOptions {
   /** The directory for the checker's visualisations of non-linearizable histories. */
   readonly pictures: string;
   /** IDs acknowledged in earlier incidents, which must still be present. */
-  readonly earlier: readonly Acknowledged[];
+  readonly earlier: readonly AcknowledgedWrites[];
 }
 
-export interface Incident {
-  readonly plan: IncidentPlan;
+export interface FaultIncidentResult {
+  readonly plan: FaultIncidentPlan;
   /** The members into which faults were injected. */
   readonly victims: readonly string[];
   /** False if the second fault's trigger did not occur in time. */
@@ -46,90 +52,96 @@ export interface Incident {
   readonly falseFailover: boolean;
   /** The time from the first fault until the cluster was healthy. */
   readonly backMs: number;
-  readonly acknowledged: readonly Acknowledged[];
+  readonly acknowledged: readonly AcknowledgedWrites[];
   /** The number of acknowledged rows lost in a topology that permits data loss. */
   readonly lost: number;
-  readonly history: Judgement;
+  readonly history: LinearizabilityResult;
   /** The failed checks. Empty if the incident passed. */
   readonly wrong: readonly string[];
 }
 
 /** An incident failed before its data could be verified. */
-export class Unfinished extends Error {}
+export class UnfinishedIncidentError extends Error {}
 
 /**
  * How long clients keep writing at full rate after the faults. A Group Replication member rejoins only when
  * it has caught up completely.
  */
-const FULL_PACE_MS = { raft: 20_000, group: 2_000 };
+const FULL_RATE_MS = { raft: 20_000, group: 2_000 };
 
 /** Group Replication keeps a primary whose disk is full, and mysqld checks for free space once a minute. */
-const writesOnLimit = ({ first, second }: IncidentPlan, { isGroup }: Cluster): { limitMs?: number } =>
+const getWriteResumeTimeout = (
+  { first, second }: FaultIncidentPlan,
+  { isGroup }: FaultTestCluster,
+): { limitMs?: number } =>
   isGroup && [first.fault, second?.fault].includes("disk-full") ? { limitMs: 120_000 } : {};
 
 /** A clone starts only after the member has come back. Group Replication detects failures slowly. */
-const momentMs = (moment: Moment, { isGroup }: Cluster): number =>
-  (moment === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
+const getTriggerTimeoutMs = (trigger: SecondFaultTrigger, { isGroup }: FaultTestCluster): number =>
+  (trigger === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
 
 /** Runs a stage of an incident; an error names the stage. */
-async function stage<T>(name: string, work: Promise<T>): Promise<T> {
+async function runStage<T>(name: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (cause) {
-    throw new Unfinished(`${name}: ${errorText(cause)}`, { cause });
+    throw new UnfinishedIncidentError(`${name}: ${formatThrownValue(cause)}`, { cause });
   }
 }
 
 /** Runs the plan on a healthy cluster. Throws UnfinishedIncidentError if a stage fails. */
-export async function runIncident(
-  cluster: Cluster,
-  plan: IncidentPlan,
-  options: IncidentOptions,
-): Promise<Incident> {
-  const { primary: leader, term: termBefore } = await stage(
+export async function runFaultIncident(
+  cluster: FaultTestCluster,
+  plan: FaultIncidentPlan,
+  options: FaultIncidentOptions,
+): Promise<FaultIncidentResult> {
+  const { primary: leader, term: termBefore } = await runStage(
     "before the fault",
-    cluster.whole(options.wholeMs),
+    cluster.waitUntilHealthy(options.wholeMs),
   );
-  const namedBefore = named(cluster);
-  const watch = new Watch(cluster);
+  const namedBefore = countDiscardedTransactions(cluster);
+  const watch = new LeadershipMonitor(cluster);
   const clients = new IncidentClients(cluster, plan.number, seeded(plan.seed));
-  let load: Load | undefined;
+  let load: BackgroundLoad | undefined;
   try {
     const wrote = (): boolean => clients.writers.every(({ acknowledged }) => acknowledged.length > 2);
     const errors = (): string => `the writers to commit; client errors: ${JSON.stringify(clients.errors())}`;
-    await stage("before the fault", waitUntil(errors, wrote));
+    await runStage("before the fault", waitUntil(errors, wrote));
     const { largeMegabytes, idleConnections } = options;
     const replicas = cluster.data.filter((member) => member !== leader);
     const servers = { leader, replicas, table: "app.ids" };
     const setting = { ...servers, incident: plan.number, largeMegabytes, idleConnections };
-    load = await stage(`the load ${plan.load}`, LOADS[plan.load](setting));
+    load = await runStage(`the load ${plan.load}`, BACKGROUND_LOADS[plan.load](setting));
     const before = { leader, term: termBefore };
-    const injected = await stage("injecting the faults", injectAll(cluster, plan, before, load.spread));
-    await stage("releasing the load", load.release());
-    const { term } = await stage("after the faults", awaitWhole(clients, cluster, options.wholeMs));
+    const injected = await runStage("injecting the faults", injectAll(cluster, plan, before, load.spread));
+    await runStage("releasing the load", load.release());
+    const { term } = await runStage("after the faults", waitForRecovery(clients, cluster, options.wholeMs));
     const backMs = Math.round(performance.now() - injected.at);
     const written = clients.acknowledged;
-    const writesOn = (): boolean => clients.acknowledged > written + 4;
-    await stage("after the faults", waitUntil(errors, writesOn, writesOnLimit(plan, cluster)));
+    const writesResumed = (): boolean => clients.acknowledged > written + 4;
+    await runStage(
+      "after the faults",
+      waitUntil(errors, writesResumed, getWriteResumeTimeout(plan, cluster)),
+    );
     await clients.stop();
     await watch.stop();
     const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
-    const judged = await stage(
+    const verified = await runStage(
       "verifying the data",
-      examine({ cluster, plan, options, clients, load, namedBefore }),
+      verifyIncident({ cluster, plan, options, clients, load, namedBefore }),
     );
-    wrong.push(...judged.wrong);
+    wrong.push(...verified.wrong);
     return {
       plan,
       victims: injected.victims,
       met: injected.met,
-      outageMs: longestSilence(clients.times(), injected.at),
+      outageMs: findLongestWriteGap(clients.times(), injected.at),
       term,
-      falseFailover: term !== termBefore && sparesTheLeader(plan) && !injected.victims.includes(leader.name),
+      falseFailover: term !== termBefore && mustKeepLeader(plan) && !injected.victims.includes(leader.name),
       backMs,
-      acknowledged: judged.acknowledged,
-      lost: judged.lost,
-      history: judged.history,
+      acknowledged: verified.acknowledged,
+      lost: verified.lost,
+      history: verified.history,
       wrong,
     };
   } finally {
@@ -142,21 +154,21 @@ export async function runIncident(
  * A replica is ready once it has caught up. With five mysqlds and all clients on two cores, it may apply no
  * faster than the clients write, so the clients slow down after a while.
  */
-async function awaitWhole(
+async function waitForRecovery(
   clients: IncidentClients,
-  cluster: Cluster,
+  cluster: FaultTestCluster,
   limitMs: number,
 ): Promise<{ term: number }> {
-  const timer = setTimeout(() => clients.easeOff(), FULL_PACE_MS[cluster.isGroup ? "group" : "raft"]);
+  const timer = setTimeout(() => clients.slowDown(), FULL_RATE_MS[cluster.isGroup ? "group" : "raft"]);
   try {
-    return await cluster.whole(limitMs);
+    return await cluster.waitUntilHealthy(limitMs);
   } finally {
     clearTimeout(timer);
   }
 }
 
-const sparesTheLeader = ({ first, second }: IncidentPlan): boolean =>
-  second === undefined && first.on === "follower" && SPARE_THE_LEADER.has(first.fault);
+const mustKeepLeader = ({ first, second }: FaultIncidentPlan): boolean =>
+  second === undefined && first.on === "follower" && TOLERATED_FOLLOWER_FAULTS.has(first.fault);
 
 interface InjectedFaults {
   /** The monotonic time of the first fault, in milliseconds. */
@@ -167,14 +179,14 @@ interface InjectedFaults {
 
 /** The leader when the faults begin. */
 interface Leadership {
-  readonly leader: Member;
+  readonly leader: FaultTestMember;
   readonly term: number;
 }
 
 /** `spread` multiplies the first fault's delay, for loads that take long. */
 async function injectAll(
-  cluster: Cluster,
-  { first, second }: IncidentPlan,
+  cluster: FaultTestCluster,
+  { first, second }: FaultIncidentPlan,
   { leader, term }: Leadership,
   spread = 1,
 ): Promise<InjectedFaults> {
@@ -186,10 +198,10 @@ async function injectAll(
   victims.push(one.victim.name);
   const other = async (): Promise<void> => {
     if (!second) return;
-    met = await awaitMoment(cluster, second.moment, leader);
+    met = await waitForTrigger(cluster, second.moment, leader);
     await sleep(second.delayMs);
-    const leads = (await cluster.primary()) ?? (await candidate(cluster)) ?? leader;
-    const two = inject(cluster, second, { leader: leads, term });
+    const currentLeader = (await cluster.primary()) ?? (await findCandidate(cluster)) ?? leader;
+    const two = inject(cluster, second, { leader: currentLeader, term });
     victims.push(two.victim.name);
     await two.undone;
   };
@@ -201,21 +213,22 @@ async function injectAll(
 }
 
 function inject(
-  cluster: Cluster,
+  cluster: FaultTestCluster,
   planned: PlannedFault,
   { leader, term }: Leadership,
-): { victim: Member; undone: Promise<void> } {
+): { victim: FaultTestMember; undone: Promise<void> } {
   const random = seeded(planned.seed);
-  const able = cluster.members.filter((member) => fits(planned.fault, member));
-  const followers = able.filter((member) => member !== leader);
-  const victim = planned.on === "leader" || followers.length === 0 ? leader : pick(followers, random);
+  const eligible = cluster.members.filter((member) => faultAppliesToMember(planned.fault, member));
+  const followers = eligible.filter((member) => member !== leader);
+  const victim =
+    planned.on === "leader" || followers.length === 0 ? leader : pickRandomElement(followers, random);
   const others = cluster.members.filter((member) => member !== victim);
   const { lastsMs, deposes = false } = planned;
   const undone = (async () => {
-    const undo: Undo = await FAULTS[planned.fault]({ cluster, victim, others, lastsMs, random });
+    const undo: UndoFault = await CLUSTER_FAULTS[planned.fault]({ cluster, victim, others, lastsMs, random });
     const over: Promise<void>[] = [];
-    if (undo !== nothing) over.push(sleep(lastsMs));
-    if (deposes) over.push(newerPrimary(cluster, term));
+    if (undo !== NO_UNDO_NEEDED) over.push(sleep(lastsMs));
+    if (deposes) over.push(waitForNewerPrimary(cluster, term));
     // Always undo the fault, so that the members can respond even if no failover happened.
     await Promise.all(over).finally(undo);
   })();
@@ -223,21 +236,27 @@ function inject(
 }
 
 /** Resolves when a primary of a newer term serves. */
-async function newerPrimary(cluster: Cluster, than: number): Promise<void> {
+async function waitForNewerPrimary(cluster: FaultTestCluster, oldTerm: number): Promise<void> {
   const serves = (status: MemberStatus | undefined): boolean =>
-    status?.role === "primary" && status.ready && status.term > than;
-  await waitUntil(`a primary of a term after ${than}`, async () => (await cluster.statuses()).some(serves));
+    status?.role === "primary" && status.ready && status.term > oldTerm;
+  await waitUntil(`a primary of a term after ${oldTerm}`, async () =>
+    (await cluster.statuses()).some(serves),
+  );
 }
 
 /** Returns false if the trigger does not occur in time. */
-async function awaitMoment(cluster: Cluster, moment: Moment, leader: Member): Promise<boolean> {
-  if (moment === "at once") return true;
+async function waitForTrigger(
+  cluster: FaultTestCluster,
+  trigger: SecondFaultTrigger,
+  leader: FaultTestMember,
+): Promise<boolean> {
+  if (trigger === "at once") return true;
   const term = await cluster.highestTerm();
-  const is = (status: MemberStatus | undefined): boolean =>
-    status !== undefined && isMoment(status, moment, term);
-  const look = async (): Promise<boolean> => (await cluster.statuses()).some(is);
-  return waitUntil(`${moment} after ${leader.name}`, look, {
-    limitMs: momentMs(moment, cluster),
+  const matches = (status: MemberStatus | undefined): boolean =>
+    status !== undefined && matchesTrigger(status, trigger, term);
+  const poll = async (): Promise<boolean> => (await cluster.statuses()).some(matches);
+  return waitUntil(`${trigger} after ${leader.name}`, poll, {
+    limitMs: getTriggerTimeoutMs(trigger, cluster),
     everyMs: cluster.isGroup ? 50 : 5,
   }).then(
     () => true,
@@ -255,8 +274,8 @@ const PHASES = {
   candidate: /^elected in term|requesting votes to become primary|stands for election/,
 };
 
-function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
-  switch (moment) {
+function matchesTrigger(status: MemberStatus, trigger: SecondFaultTrigger, term: number): boolean {
+  switch (trigger) {
     case "at once":
       return true;
     case "election":
@@ -271,7 +290,7 @@ function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
 }
 
 /** Returns the member that is a candidate or has just won an election. */
-async function candidate(cluster: Cluster): Promise<Member | undefined> {
+async function findCandidate(cluster: FaultTestCluster): Promise<FaultTestMember | undefined> {
   const found = (await cluster.statuses()).find(
     (status) => status !== undefined && PHASES.candidate.test(status.phase),
   );
@@ -279,32 +298,42 @@ async function candidate(cluster: Cluster): Promise<Member | undefined> {
 }
 
 /** Measures from the last acknowledged write before `since`. */
-export function longestSilence(times: readonly number[], since: number): number | undefined {
+export function findLongestWriteGap(times: readonly number[], since: number): number | undefined {
   const from = Math.max(0, times.filter((at) => at <= since).length - 1);
   const gaps = times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at));
   return gaps.length === 0 ? undefined : Math.round(Math.max(...gaps));
 }
 
-interface Examined {
-  readonly cluster: Cluster;
-  readonly plan: IncidentPlan;
-  readonly options: IncidentOptions;
+interface VerificationInput {
+  readonly cluster: FaultTestCluster;
+  readonly plan: FaultIncidentPlan;
+  readonly options: FaultIncidentOptions;
   readonly clients: IncidentClients;
-  readonly load: Load;
+  readonly load: BackgroundLoad;
   /** The number of transactions that events had reported as discarded before the incident. */
   readonly namedBefore: number;
 }
 
 /** Performs the final reads, then checks the data and the history. */
-async function examine({ cluster, plan, options, clients, load, namedBefore }: Examined): Promise<{
+async function verifyIncident({
+  cluster,
+  plan,
+  options,
+  clients,
+  load,
+  namedBefore,
+}: VerificationInput): Promise<{
   wrong: string[];
   lost: number;
-  acknowledged: readonly Acknowledged[];
-  history: Judgement;
+  acknowledged: readonly AcknowledgedWrites[];
+  history: LinearizabilityResult;
 }> {
   const found = await cluster.onPrimary((primary) => load.inspect(primary), options.wholeMs);
-  const wrong = found.filter((one) => !(cluster.intent.lossy && one.endsWith(GONE)));
-  await cluster.onPrimary((primary) => lastReads(clients.history, plan.number, primary), options.wholeMs);
+  const wrong = found.filter((one) => !(cluster.intent.lossy && one.endsWith(LOST_TRANSACTION_SUFFIX)));
+  await cluster.onPrimary(
+    (primary) => appendFinalReads(clients.history, plan.number, primary),
+    options.wholeMs,
+  );
   const acknowledged = clients.writers.map(({ acknowledged: seqs }, writer) => ({
     incident: plan.number,
     writer,
@@ -313,16 +342,17 @@ async function examine({ cluster, plan, options, clients, load, namedBefore }: E
   const all = [...options.earlier, ...acknowledged];
   const since = Math.min(...all.map(({ incident }) => incident));
   const [copies, history] = await Promise.all([
-    cluster.onPrimary((primary) => copiesOf(cluster, primary, since), options.wholeMs),
-    checkHistory(options.checker, clients.history, options.pictures),
+    cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.wholeMs),
+    checkLinearizability(options.checker, clients.history, options.pictures),
   ]);
-  const { rest, lost: ids } = cluster.intent.lossy ? withoutLost(copies, all) : { rest: all, lost: 0 };
+  const { rest, lost: ids } = cluster.intent.lossy ? excludeLostWrites(copies, all) : { rest: all, lost: 0 };
   const lost = ids + found.length - wrong.length;
-  const told = cluster.intent.lossy ? named(cluster) - namedBefore : 0;
-  if (lost > told) wrong.push(`more acknowledged commits were lost (${lost}) than events reported (${told})`);
-  wrong.push(...judge(copies, rest));
+  const reported = cluster.intent.lossy ? countDiscardedTransactions(cluster) - namedBefore : 0;
+  if (lost > reported)
+    wrong.push(`more acknowledged commits were lost (${lost}) than events reported (${reported})`);
+  wrong.push(...checkDataConsistency(copies, rest));
   // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
-  if (history.result !== "ok" && told === 0) {
+  if (history.result !== "ok" && reported === 0) {
     const lines = clients.history.map((operation) => `${JSON.stringify(operation)}\n`);
     writeFileSync(join(options.pictures, "history.jsonl"), lines.join(""));
     wrong.push(

@@ -7,17 +7,17 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-const INSIDE = "PORPOISE_FAULTS_DIR";
+const RUN_DIRECTORY_VARIABLE = "PORPOISE_FAULTS_DIR";
 const PREFIX = "porpoise-faults-";
 
 /** Returns the run's directory inside the namespaces, and undefined outside them. */
-export const insideDirectory = (): string | undefined => process.env[INSIDE];
+export const getIsolatedRunDirectory = (): string | undefined => process.env[RUN_DIRECTORY_VARIABLE];
 
 /**
  * Runs the command in new namespaces; resolves to its exit code, and removes its directory. The shell is PID
  * 1 there and reaps orphaned processes.
  */
-export async function runInside(
+export async function runInNamespaces(
   command: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<number> {
@@ -28,7 +28,7 @@ export async function runInside(
   const shell = ["sh", "-c", '"$@"; exit $?', "sh", ...command];
   const child = spawn("unshare", [...namespaces, ...shell], {
     // Temporary files, too, are removed with the directory.
-    env: { ...process.env, ...env, [INSIDE]: directory, TMPDIR: directory },
+    env: { ...process.env, ...env, [RUN_DIRECTORY_VARIABLE]: directory, TMPDIR: directory },
     stdio: "inherit",
   });
   // Ctrl-C reaches the terminal's entire process group, so the inner harness exits and reports why.
@@ -48,11 +48,11 @@ export async function runInside(
 function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir()).filter((each) => each.startsWith(PREFIX))) {
     const directory = join(tmpdir(), name);
-    if (!isAlive(pidIn(directory))) rmSync(directory, { recursive: true, force: true });
+    if (!isAlive(readPid(directory))) rmSync(directory, { recursive: true, force: true });
   }
 }
 
-function pidIn(directory: string): number {
+function readPid(directory: string): number {
   try {
     return Number(readFileSync(join(directory, "pid"), "utf8"));
   } catch {

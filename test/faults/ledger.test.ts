@@ -2,12 +2,18 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { entryOf, lineOf, parseLedger, publish, unfinishedOf } from "./ledger";
-import type { IncidentPlan } from "./plan";
+import {
+  buildFaultLedgerEntry,
+  formatFaultLedgerLine,
+  parseFaultLedger,
+  appendToFaultLedger,
+  buildUnfinishedLedgerEntry,
+} from "./ledger";
+import type { FaultIncidentPlan } from "./plan";
 
-const of = { run: "N=2 SEED=1 MEMBERS=3,5", n: 7, commit: "abc", cluster: "2+witness" };
+const origin = { run: "N=2 SEED=1 MEMBERS=3,5", n: 7, commit: "abc", cluster: "2+witness" };
 const planned = { on: "leader", delayMs: 1, lastsMs: 1, seed: 1 } as const;
-const plan: IncidentPlan = {
+const plan: FaultIncidentPlan = {
   number: 1,
   seed: 1,
   load: "ddl",
@@ -31,7 +37,7 @@ const bad = {
 };
 
 test("a fault ledger line records how to reproduce the incident and its result", () => {
-  expect(lineOf(entryOf(incident, of))).toBe(
+  expect(formatFaultLedgerLine(buildFaultLedgerEntry(incident, origin))).toBe(
     '"N=2 SEED=1 MEMBERS=3,5",7,abc,2+witness,1,mysqld-sigkill@leader under ddl,1,300,2000,0,40,\n',
   );
 });
@@ -39,9 +45,12 @@ test("a fault ledger line records how to reproduce the incident and its result",
 test("the fault ledger sums runs, with one row per single fault regardless of load", () => {
   const directory = mkdtempSync(join(tmpdir(), "ledger-"));
   try {
-    publish([entryOf(incident, of)], directory);
-    publish([entryOf(bad, { ...of, n: 8 })], directory);
-    const total = publish([unfinishedOf(plan, { ...of, n: 9 }, "no primary, after 120 s")], directory);
+    appendToFaultLedger([buildFaultLedgerEntry(incident, origin)], directory);
+    appendToFaultLedger([buildFaultLedgerEntry(bad, { ...origin, n: 8 })], directory);
+    const total = appendToFaultLedger(
+      [buildUnfinishedLedgerEntry(plan, { ...origin, n: 9 }, "no primary, after 120 s")],
+      directory,
+    );
     expect(total).toMatchObject({ incidents: 3, faults: 4, operations: 80, bad: 2, commits: ["abc"] });
     expect(total.rows.map(({ row, n, p50 }) => [row, n, p50])).toEqual([
       ["all: outage", 1, 300],
@@ -50,8 +59,8 @@ test("the fault ledger sums runs, with one row per single fault regardless of lo
       ["mysqld-sigkill@leader: whole after", 1, 2_000],
       ["two faults: whole after", 1, 2_000],
     ]);
-    const [first, second, unfinished] = parseLedger(readFileSync(join(directory, "faults.csv"), "utf8"));
-    expect(first).toMatchObject({ ...of, outageMs: 300, wrong: "", faults: 1 });
+    const [first, second, unfinished] = parseFaultLedger(readFileSync(join(directory, "faults.csv"), "utf8"));
+    expect(first).toMatchObject({ ...origin, outageMs: 300, wrong: "", faults: 1 });
     expect(second).toMatchObject({ outageMs: undefined, wrong: "2 acknowledged ids  gone", faults: 2 });
     expect(unfinished).toMatchObject({
       n: 9,

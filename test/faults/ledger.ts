@@ -5,12 +5,16 @@
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { FIGURES, machine, type Row } from "../../testkit/command/result";
-import type { Incident } from "./incident";
-import type { IncidentPlan } from "./plan";
-import { nameOf, rowsOf, type Outcome } from "./report";
+import {
+  PUBLISHED_RESULTS_DIRECTORY,
+  describeHostMachine,
+  type BenchmarkResultRow,
+} from "../../testkit/command/result";
+import type { FaultIncidentResult } from "./incident";
+import type { FaultIncidentPlan } from "./plan";
+import { describeIncidentFaults, summariseIncidentTimings, type IncidentTimings } from "./report";
 
-export interface Entry extends Outcome {
+export interface FaultLedgerEntry extends IncidentTimings {
   /** The `make faults` variables that reproduce the run. `n` is the incident's number in that run. */
   readonly run: string;
   readonly n: number;
@@ -28,20 +32,23 @@ export interface Entry extends Outcome {
   readonly wrong: string;
 }
 
-type Of = Pick<Entry, "run" | "n" | "commit" | "cluster">;
+type IncidentOrigin = Pick<FaultLedgerEntry, "run" | "n" | "commit" | "cluster">;
 
-const HEAD =
+const CSV_HEADER =
   "run,n,commit,cluster,faults,what,met,outage_ms,whole_after_ms,false_failover,operations,wrong" as const;
 
-type Told = Pick<Incident, "plan" | "met" | "outageMs" | "falseFailover" | "wrong"> & {
+type IncidentSummary = Pick<FaultIncidentResult, "plan" | "met" | "outageMs" | "falseFailover" | "wrong"> & {
   readonly backMs: number | undefined;
-  readonly history: Pick<Incident["history"], "operations">;
+  readonly history: Pick<FaultIncidentResult["history"], "operations">;
 };
 
-export function entryOf({ plan, met, outageMs, backMs, falseFailover, history, wrong }: Told, of: Of): Entry {
+export function buildFaultLedgerEntry(
+  { plan, met, outageMs, backMs, falseFailover, history, wrong }: IncidentSummary,
+  origin: IncidentOrigin,
+): FaultLedgerEntry {
   return {
-    ...of,
-    name: nameOf({ plan }),
+    ...origin,
+    name: describeIncidentFaults({ plan }),
     faults: plan.second ? 2 : 1,
     met,
     outageMs,
@@ -53,45 +60,52 @@ export function entryOf({ plan, met, outageMs, backMs, falseFailover, history, w
 }
 
 /** Builds the entry for an incident that could not be verified, which counts as failed. */
-export function unfinishedOf(plan: IncidentPlan, of: Of, reason: string): Entry {
+export function buildUnfinishedLedgerEntry(
+  plan: FaultIncidentPlan,
+  origin: IncidentOrigin,
+  reason: string,
+): FaultLedgerEntry {
   const nothing = {
     outageMs: undefined,
     backMs: undefined,
     falseFailover: false,
     history: { operations: 0 },
   };
-  return entryOf({ plan, met: false, ...nothing, wrong: [`no verdict: ${reason.slice(0, 200)}`] }, of);
+  return buildFaultLedgerEntry(
+    { plan, met: false, ...nothing, wrong: [`no verdict: ${reason.slice(0, 200)}`] },
+    origin,
+  );
 }
 
-const plain = (text: string): string => text.replaceAll(/[",\n]/g, " ");
+const stripCsvSyntax = (text: string): string => text.replaceAll(/[",\n]/g, " ");
 /** Preserves the commas in values such as `MEMBERS=3,5`. */
-const quoted = (text: string): string => (text.includes(",") ? `"${text}"` : text);
-const cellsOf = (line: string): string[] =>
+const quoteCell = (text: string): string => (text.includes(",") ? `"${text}"` : text);
+const parseCells = (line: string): string[] =>
   [...line.matchAll(/(?:^|,)(?:"([^"]*)"|([^,]*))/g)].map(([, inQuotes, bare = ""]) => inQuotes ?? bare);
 
 /** Returns a CSV line, including its newline. */
-export function lineOf(entry: Entry): string {
+export function formatFaultLedgerLine(entry: FaultLedgerEntry): string {
   const { run, n, commit, cluster, faults, name, met, outageMs, backMs, falseFailover } = entry;
-  const what = [quoted(run), n, commit, cluster, faults, plain(name), Number(met)];
-  const came = [
+  const what = [quoteCell(run), n, commit, cluster, faults, stripCsvSyntax(name), Number(met)];
+  const results = [
     outageMs ?? "",
     backMs === undefined ? "" : Math.round(backMs),
     Number(falseFailover),
     entry.operations,
   ];
-  return `${[...what, ...came, plain(entry.wrong)].join(",")}\n`;
+  return `${[...what, ...results, stripCsvSyntax(entry.wrong)].join(",")}\n`;
 }
 
 /** @throws Error if the header or a line is malformed. */
-export function parseLedger(text: string): Entry[] {
+export function parseFaultLedger(text: string): FaultLedgerEntry[] {
   const [head, ...lines] = text.trim().split("\n");
-  if (head !== HEAD) throw new Error(`unexpected header in the fault ledger: ${head}`);
+  if (head !== CSV_HEADER) throw new Error(`unexpected header in the fault ledger: ${head}`);
   return lines.map((line) => {
     const [run, n, commit, cluster, faults, name, met, outage, back, falseFailover, operations, wrong] =
-      cellsOf(line);
+      parseCells(line);
     if (wrong === undefined) throw new Error(`truncated line in the fault ledger: ${line}`);
     return {
-      ...({ run, n: Number(n), commit, cluster, faults: Number(faults), name } as Entry),
+      ...({ run, n: Number(n), commit, cluster, faults: Number(faults), name } as FaultLedgerEntry),
       met: met === "1",
       outageMs: outage === "" ? undefined : Number(outage),
       backMs: back === "" ? undefined : Number(back),
@@ -102,7 +116,7 @@ export function parseLedger(text: string): Entry[] {
   });
 }
 
-export interface Total {
+export interface FaultLedgerTotals {
   readonly machine: string;
   readonly commits: readonly string[];
   readonly incidents: number;
@@ -111,11 +125,11 @@ export interface Total {
   /** The number of failed incidents. */
   readonly bad: number;
   readonly falseFailovers: number;
-  readonly rows: readonly Row[];
+  readonly rows: readonly BenchmarkResultRow[];
 }
 
-export function totalOf(entries: readonly Entry[], onMachine: string): Total {
-  const sum = (value: (entry: Entry) => number): number =>
+export function sumFaultLedger(entries: readonly FaultLedgerEntry[], onMachine: string): FaultLedgerTotals {
+  const sum = (value: (entry: FaultLedgerEntry) => number): number =>
     entries.reduce((before, entry) => before + value(entry), 0);
   return {
     machine: onMachine,
@@ -125,16 +139,19 @@ export function totalOf(entries: readonly Entry[], onMachine: string): Total {
     operations: sum(({ operations }) => operations),
     bad: sum(({ wrong }) => (wrong === "" ? 0 : 1)),
     falseFailovers: sum(({ falseFailover }) => (falseFailover ? 1 : 0)),
-    rows: rowsOf(entries),
+    rows: summariseIncidentTimings(entries),
   };
 }
 
 /** Appends the entries to faults.csv in `directory`, and rewrites faults.json. */
-export function publish(entries: readonly Entry[], directory = FIGURES): Total {
+export function appendToFaultLedger(
+  entries: readonly FaultLedgerEntry[],
+  directory = PUBLISHED_RESULTS_DIRECTORY,
+): FaultLedgerTotals {
   const path = join(directory, "faults.csv");
-  if (!existsSync(path)) writeFileSync(path, `${HEAD}\n`);
-  appendFileSync(path, entries.map(lineOf).join(""));
-  const total = totalOf(parseLedger(readFileSync(path, "utf8")), machine());
+  if (!existsSync(path)) writeFileSync(path, `${CSV_HEADER}\n`);
+  appendFileSync(path, entries.map(formatFaultLedgerLine).join(""));
+  const total = sumFaultLedger(parseFaultLedger(readFileSync(path, "utf8")), describeHostMachine());
   writeFileSync(join(directory, "faults.json"), `${JSON.stringify(total, null, 2)}\n`);
   return total;
 }

@@ -2,7 +2,7 @@
  * Additional workloads that run during a fault. Each starts before the fault and is verified after recovery.
  */
 import type { Connection } from "mysql2/promise";
-import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
+import { countGtids, parseGtidSet } from "../../api/mysql/gtid";
 import { waitUntil } from "./command";
 import { sleep } from "../../testkit/waits";
 
@@ -12,16 +12,16 @@ const CONNECT_MS = 5_000;
 const BACKLOG = 1_000;
 
 /** A mysqld, wherever it runs. */
-export interface Server {
+export interface LoadTargetServer {
   /** Connects as the application, with TLS unless `tls` is false. */
   connect(timeoutMs: number, tls?: boolean): Promise<Connection>;
   /** Runs a statement with all privileges. */
   sql(statement: string): Promise<readonly Readonly<Record<string, unknown>>[]>;
 }
 
-export interface Setting {
-  readonly leader: Server;
-  readonly replicas: readonly Server[];
+export interface BackgroundLoadOptions {
+  readonly leader: LoadTargetServer;
+  readonly replicas: readonly LoadTargetServer[];
   /** A table to which clients write continuously. */
   readonly table: string;
   readonly incident: number;
@@ -29,31 +29,31 @@ export interface Setting {
   readonly idleConnections: number;
 }
 
-export interface Load {
+export interface BackgroundLoad {
   /** Multiplies the first fault's delay, so that it can occur at any point of a long load. Defaults to 1. */
   readonly spread?: number;
   /** Stops the load. Called after the faults are undone and before waiting for recovery. */
   release(): Promise<void>;
   /** Verifies the load's effects on the final primary, cleans up and returns the failed checks. */
-  inspect(primary: Server): Promise<string[]>;
+  inspect(primary: LoadTargetServer): Promise<string[]>;
 }
 
-export const LOAD_TABLES = [
+export const LOAD_SCHEMA_SQL = [
   "CREATE TABLE IF NOT EXISTS app.loads (incident INT, part INT, v LONGTEXT, PRIMARY KEY (incident, part))",
   "CREATE TABLE IF NOT EXISTS app.altered (id INT PRIMARY KEY, v VARCHAR(200))",
 ];
 
 /** The suffix of an `inspect` failure that represents exactly one lost transaction. */
-export const GONE = "was acknowledged but is missing";
+export const LOST_TRANSACTION_SUFFIX = "was acknowledged but is missing";
 
-const QUIET: Load = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
+const NO_LOAD: BackgroundLoad = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
 
 /** The server's response to a statement so far. */
 interface Outcome {
   told: "ok" | "error" | "nothing";
 }
 
-function outcomeOf(work: Promise<unknown>): Outcome {
+function trackOutcome(work: Promise<unknown>): Outcome {
   const outcome: Outcome = { told: "nothing" };
   work.then(
     () => (outcome.told = "ok"),
@@ -62,14 +62,14 @@ function outcomeOf(work: Promise<unknown>): Outcome {
   return outcome;
 }
 
-async function count(primary: Server, incident: number): Promise<number> {
+async function countLoadRows(primary: LoadTargetServer, incident: number): Promise<number> {
   const rows = await primary.sql(`SELECT COUNT(*) n FROM app.loads WHERE incident = ${incident}`);
   return Number(rows[0]?.["n"]);
 }
 
 /** Builds up an apply backlog by locking a table that each replica's applier needs. */
-async function backlog({ leader, replicas, table }: Setting): Promise<Load> {
-  if (replicas.length === 0) return QUIET;
+async function backlog({ leader, replicas, table }: BackgroundLoadOptions): Promise<BackgroundLoad> {
+  if (replicas.length === 0) return NO_LOAD;
   const readers = await Promise.all(
     replicas.map(async (replica) => {
       const reader = await replica.connect(CONNECT_MS);
@@ -78,23 +78,23 @@ async function backlog({ leader, replicas, table }: Setting): Promise<Load> {
     }),
   );
   const release = (): Promise<void> => Promise.resolve(readers.forEach((reader) => reader.destroy()));
-  const before = await executedOn(leader);
-  const isLong = async (): Promise<boolean> => (await executedOn(leader)) - before >= BACKLOG;
+  const before = await countExecutedTransactions(leader);
+  const isLong = async (): Promise<boolean> => (await countExecutedTransactions(leader)) - before >= BACKLOG;
   const long = waitUntil(`a backlog of ${BACKLOG} transactions`, isLong, { limitMs: 60_000, everyMs: 100 });
   await long.catch(async (cause: unknown) => {
     await release();
     throw cause;
   });
-  return { ...QUIET, release };
+  return { ...NO_LOAD, release };
 }
 
-async function executedOn(server: Server): Promise<number> {
+async function countExecutedTransactions(server: LoadTargetServer): Promise<number> {
   const [row] = await server.sql("SELECT @@global.gtid_executed executed");
-  return countGtid(parseGtidSet(String(row?.["executed"]).replace(/\s/g, "")));
+  return countGtids(parseGtidSet(String(row?.["executed"]).replace(/\s/g, "")));
 }
 
 /** Leaves a transaction open and commits it after the fault. If the commit succeeds, the row must exist. */
-async function longTransaction({ leader, incident }: Setting): Promise<Load> {
+async function startLongTransaction({ leader, incident }: BackgroundLoadOptions): Promise<BackgroundLoad> {
   const session = await leader.connect(CONNECT_MS);
   await session.query("START TRANSACTION");
   await session.query("INSERT INTO app.loads VALUES (?, 0, 'long')", [incident]);
@@ -102,24 +102,28 @@ async function longTransaction({ leader, incident }: Setting): Promise<Load> {
   return {
     async release() {
       const commit = session.query({ sql: "COMMIT", timeout: 3_000 });
-      outcome = outcomeOf(commit);
+      outcome = trackOutcome(commit);
       await commit.catch(() => undefined);
       session.destroy();
     },
     async inspect(primary) {
-      const lost = outcome.told === "ok" && (await count(primary, incident)) !== 1;
-      return lost ? [`a long transaction ${GONE}`] : [];
+      const lost = outcome.told === "ok" && (await countLoadRows(primary, incident)) !== 1;
+      return lost ? [`a long transaction ${LOST_TRANSACTION_SUFFIX}`] : [];
     },
   };
 }
 
 /** Runs a transaction of many megabytes during the fault. It must be applied completely or not at all. */
-async function largeTransaction({ leader, incident, largeMegabytes }: Setting): Promise<Load> {
+async function startLargeTransaction({
+  leader,
+  incident,
+  largeMegabytes,
+}: BackgroundLoadOptions): Promise<BackgroundLoad> {
   const session = await leader.connect(CONNECT_MS);
   await session.query(`SET SESSION cte_max_recursion_depth = ${largeMegabytes + 10}`);
   const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${largeMegabytes})`;
   const values = `SELECT ${incident}, i, REPEAT(CHAR(64 + i % 26), 1000000) FROM n`;
-  const outcome = outcomeOf(session.query(`INSERT INTO app.loads ${rows} ${values}`));
+  const outcome = trackOutcome(session.query(`INSERT INTO app.loads ${rows} ${values}`));
   return {
     spread: Math.max(1, largeMegabytes / 16),
     async release() {
@@ -127,8 +131,8 @@ async function largeTransaction({ leader, incident, largeMegabytes }: Setting): 
       session.destroy();
     },
     async inspect(primary) {
-      const found = await count(primary, incident);
-      if (outcome.told === "ok" && found === 0) return [`a large transaction ${GONE}`];
+      const found = await countLoadRows(primary, incident);
+      if (outcome.told === "ok" && found === 0) return [`a large transaction ${LOST_TRANSACTION_SUFFIX}`];
       return found === 0 || found === largeMegabytes
         ? []
         : [`a large transaction was partially applied: ${found} of ${largeMegabytes} rows`];
@@ -137,7 +141,7 @@ async function largeTransaction({ leader, incident, largeMegabytes }: Setting): 
 }
 
 /** Repeatedly alters a table with ALGORITHM=COPY. */
-async function ddl({ leader, incident }: Setting): Promise<Load> {
+async function ddl({ leader, incident }: BackgroundLoadOptions): Promise<BackgroundLoad> {
   const session = await leader.connect(CONNECT_MS);
   await session.query({ sql: "REPLACE INTO app.altered VALUES (1, ?)", values: [`of ${incident}`] });
   let running = true;
@@ -149,7 +153,7 @@ async function ddl({ leader, incident }: Setting): Promise<Load> {
     }
   })().catch(() => undefined);
   return {
-    ...QUIET,
+    ...NO_LOAD,
     async release() {
       running = false;
       await Promise.race([loop, sleep(3_000)]); // A statement whose session is destroyed may never return.
@@ -161,7 +165,7 @@ async function ddl({ leader, incident }: Setting): Promise<Load> {
 /**
  * Prepares an XA transaction. Once acknowledged, it must survive a failover and commit on the new primary.
  */
-async function xa({ leader, incident }: Setting): Promise<Load> {
+async function xa({ leader, incident }: BackgroundLoadOptions): Promise<BackgroundLoad> {
   const id = `xa-${incident}`;
   const session = await leader.connect(CONNECT_MS);
   for (const statement of [
@@ -171,7 +175,7 @@ async function xa({ leader, incident }: Setting): Promise<Load> {
   ])
     await session.query(statement);
   const prepare = session.query({ sql: `XA PREPARE '${id}'`, timeout: 3_000 });
-  const outcome = outcomeOf(prepare);
+  const outcome = trackOutcome(prepare);
   await Promise.race([prepare.catch(() => undefined), sleep(10)]);
   return {
     async release() {
@@ -183,21 +187,26 @@ async function xa({ leader, incident }: Setting): Promise<Load> {
 }
 
 async function finishXa(
-  primary: Server,
+  primary: LoadTargetServer,
   { id, incident, acknowledged }: { id: string; incident: number; acknowledged: boolean },
 ): Promise<string[]> {
   const found = (await primary.sql("XA RECOVER")).some((row) => row["data"] === id);
   if (!found) {
     // An earlier inspection may have committed it before the primary changed.
-    const isGone = acknowledged && (await count(primary, incident)) === 0;
-    return isGone ? [`prepared transaction ${id} ${GONE}`] : [];
+    const isGone = acknowledged && (await countLoadRows(primary, incident)) === 0;
+    return isGone ? [`prepared transaction ${id} ${LOST_TRANSACTION_SUFFIX}`] : [];
   }
   await primary.sql(`XA COMMIT '${id}'`);
-  return (await count(primary, incident)) === 1 ? [] : [`the row of ${id} is missing after its commit`];
+  return (await countLoadRows(primary, incident)) === 1
+    ? []
+    : [`the row of ${id} is missing after its commit`];
 }
 
 /** Holds idle connections open. */
-async function idleConnections({ leader, idleConnections: wanted }: Setting): Promise<Load> {
+async function idleConnections({
+  leader,
+  idleConnections: wanted,
+}: BackgroundLoadOptions): Promise<BackgroundLoad> {
   // Connect with TLS first. The server then caches the password hash, so later logins need no RSA key.
   const held: Connection[] = [await leader.connect(CONNECT_MS)];
   while (held.length < wanted) {
@@ -206,17 +215,17 @@ async function idleConnections({ leader, idleConnections: wanted }: Setting): Pr
     );
     held.push(...(await Promise.all(batch)));
   }
-  return { ...QUIET, release: () => Promise.resolve(held.forEach((connection) => connection.destroy())) };
+  return { ...NO_LOAD, release: () => Promise.resolve(held.forEach((connection) => connection.destroy())) };
 }
 
-export const LOADS = {
-  none: () => Promise.resolve(QUIET),
+export const BACKGROUND_LOADS = {
+  none: () => Promise.resolve(NO_LOAD),
   backlog,
-  "long-transaction": longTransaction,
-  "large-transaction": largeTransaction,
+  "long-transaction": startLongTransaction,
+  "large-transaction": startLargeTransaction,
   ddl,
   xa,
   "idle-connections": idleConnections,
-} as const satisfies Record<string, (setting: Setting) => Promise<Load>>;
+} as const satisfies Record<string, (setting: BackgroundLoadOptions) => Promise<BackgroundLoad>>;
 
-export type LoadName = keyof typeof LOADS;
+export type BackgroundLoadName = keyof typeof BACKGROUND_LOADS;

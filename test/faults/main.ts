@@ -5,38 +5,40 @@
  * out/faults-failure/. The arguments `ci` and `ci group` select the faults that `make test` runs.
  */
 import { join } from "node:path";
-import { choice, setting } from "../../testkit/command/setting";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
 import { POD_ENV } from "../../api/wire/paths";
-import { fail } from "../../testkit/command/terminal";
-import { bundleOne } from "../../images/bundle";
-import { compileHolder } from "../../images/holder";
-import { NODE } from "../../images/node";
-import { runInside, insideDirectory } from "./isolate";
-import { createBridge } from "./network";
-import { ciRuns, readRuns } from "./runs";
-import { runAll } from "./run";
+import { reportCommandFailure } from "../../testkit/command/terminal";
+import { bundleEntryPoint } from "../../images/bundle";
+import { compileHolderLibrary } from "../../images/holder";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { runInNamespaces, getIsolatedRunDirectory } from "./isolate";
+import { createNetworkBridge } from "./network";
+import { buildCiFaultCampaign, readFaultCampaign } from "./runs";
+import { runFaultCampaign } from "./run";
 import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { buildShim } from "./shim";
-import { buildChecker } from "./history";
-import type { SharedSettings } from "./cluster";
-import { isOfGroup, TOPOLOGIES } from "./topologies";
-import type { Disk } from "./member";
+import { buildPreloadShim } from "./shim";
+import { buildLinearizabilityChecker } from "./history";
+import type { FaultHarnessSettings } from "./cluster";
+import { usesGroupReplication, TOPOLOGY_INTENTS } from "./topologies";
+import type { DataVolumeBacking } from "./member";
 
 const ROOT = join(__dirname, "..", "..");
 /** The checkout whose agents are tested. Defaults to this checkout. */
 const SOURCE = process.env["SOURCE"] || ROOT;
 
 async function main(): Promise<void> {
-  const directory = insideDirectory();
+  const directory = getIsolatedRunDirectory();
   const isCi = process.argv.includes("ci");
-  const topology = process.argv.includes("group") ? "group" : choice("TOPOLOGY", "raft", TOPOLOGIES);
-  const isGroup = isOfGroup(topology);
-  const runs = isCi ? ciRuns({ isGroup }) : readRuns(process.env);
+  const topology = process.argv.includes("group")
+    ? "group"
+    : readChoiceFromEnv("TOPOLOGY", "raft", TOPOLOGY_INTENTS);
+  const isGroup = usesGroupReplication(topology);
+  const runs = isCi ? buildCiFaultCampaign({ isGroup }) : readFaultCampaign(process.env);
   if (directory === undefined) {
     // Building the checker needs the host's network.
-    await buildChecker();
+    await buildLinearizabilityChecker();
     await installMysqlPackage();
-    process.exitCode = await runInside([
+    process.exitCode = await runInNamespaces([
       process.execPath,
       "--import",
       "tsx",
@@ -45,22 +47,22 @@ async function main(): Promise<void> {
     ]);
     return;
   }
-  await createBridge();
-  const shared: SharedSettings = {
+  await createNetworkBridge();
+  const shared: FaultHarnessSettings = {
     directory,
-    shimLibrary: await buildShim(directory),
-    node: NODE,
+    shimLibrary: await buildPreloadShim(directory),
+    node: POD_NODEJS_BINARY,
     bundles: directory,
-    dataMegabytes: setting("DATA_MB", 1_000),
-    disk: choice<Disk>("DISK", "memory", { memory: true, loop: true }),
-    electionTimeoutMs: setting("ELECTION_MS", 1_000),
+    dataMegabytes: readPositiveNumberFromEnv("DATA_MB", 1_000),
+    disk: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", { memory: true, loop: true }),
+    electionTimeoutMs: readPositiveNumberFromEnv("ELECTION_MS", 1_000),
     env: {
-      [POD_ENV.durability]: choice("DURABILITY", "process", { process: 1, disk: 1 }),
+      [POD_ENV.durability]: readChoiceFromEnv("DURABILITY", "process", { process: 1, disk: 1 }),
     },
     topology,
   };
-  await bundle(directory);
-  const good = await runAll(shared, runs, await buildChecker());
+  await buildBundles(directory);
+  const good = await runFaultCampaign(shared, runs, await buildLinearizabilityChecker());
   // Exiting destroys the namespaces and every process in them.
   process.exit(good ? 0 : 1);
 }
@@ -68,14 +70,14 @@ async function main(): Promise<void> {
 /**
  * Builds the bundles like images/bundle.ts, but in the run's directory, because other builds may use dist/.
  */
-async function bundle(directory: string): Promise<void> {
+async function buildBundles(directory: string): Promise<void> {
   const entries = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts" };
   for (const [name, source] of Object.entries(entries))
-    await bundleOne(SOURCE, source, join(directory, `${name}.js`));
-  await compileHolder(SOURCE, directory); // Some releases ship this as a separate file.
+    await bundleEntryPoint(SOURCE, source, join(directory, `${name}.js`));
+  await compileHolderLibrary(SOURCE, directory); // Some releases ship this as a separate file.
 }
 
 main().catch((cause: unknown) => {
-  fail(cause, []);
+  reportCommandFailure(cause, []);
   process.exit(1);
 });

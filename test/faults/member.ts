@@ -16,29 +16,29 @@ import { rm } from "node:fs/promises";
 import * as http from "node:http";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
-import { AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
+import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import type { ProcessKind } from "../../sandbox/faults";
-import { ACCOUNTS } from "../../testkit/process/cluster";
-import { command, waitUntil } from "./command";
-import type { Cable } from "./network";
-import { childrenOf, descendants, send, wordsOf } from "./processes";
-import { Shim } from "./shim";
+import type { MysqlPodProcess } from "../../sandbox/faults";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
+import { runHostCommand, waitUntil } from "./command";
+import type { VethLink } from "./network";
+import { listChildPids, listDescendantPids, trySendSignal, readProcessArguments } from "./processes";
+import { PreloadShimControl } from "./shim";
 
-export type Row = Record<string, unknown>;
+export type SqlResultRow = Record<string, unknown>;
 
-export type Disk = "memory" | "loop";
+export type DataVolumeBacking = "memory" | "loop";
 
-export interface MemberOptions {
+export interface FaultTestMemberOptions {
   readonly name: string;
   readonly witness: boolean;
-  readonly cable: Cable;
+  readonly cable: VethLink;
   /** Contains the member's data (a separate file system), run directory and log. */
   readonly directory: string;
   readonly shimLibrary: string;
   readonly dataMegabytes: number;
   /** Whether the data volume is backed by memory or by a file on the host's disk. */
-  readonly disk: Disk;
+  readonly disk: DataVolumeBacking;
   /** The image's Node.js binary and the supervisor bundle. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -47,27 +47,27 @@ export interface MemberOptions {
 }
 
 const FILLER = ".fill";
-const ENDING: Readonly<Record<ProcessKind, string>> = {
+const COMMAND_SUFFIXES: Readonly<Record<MysqlPodProcess, string>> = {
   mysqld: "/usr/sbin/mysqld",
   agent: "/agent.js",
   supervisor: "/supervisor.js",
 };
 
-export class Member {
+export class FaultTestMember {
   readonly name: string;
   readonly witness: boolean;
-  readonly cable: Cable;
+  readonly cable: VethLink;
   readonly data: string;
   readonly run: string;
   readonly log: string;
-  readonly shim: Shim;
+  readonly shim: PreloadShimControl;
   /** The file that overrides the kernel's boot ID. Until it exists, the member sees the host's ID. */
   private readonly bootId: string;
   private wrapper: ChildProcess | undefined;
   private frozen: number[] = [];
-  private ending = false;
+  private isExitExpected = false;
 
-  private constructor(private readonly options: MemberOptions) {
+  private constructor(private readonly options: FaultTestMemberOptions) {
     this.name = options.name;
     this.witness = options.witness;
     this.cable = options.cable;
@@ -76,20 +76,20 @@ export class Member {
     this.log = join(options.directory, "log");
     this.bootId = join(options.directory, "boot_id");
     for (const directory of [this.data, this.run]) mkdirSync(directory, { recursive: true });
-    this.shim = new Shim(options.shimLibrary, join(options.directory, "shim"));
+    this.shim = new PreloadShimControl(options.shimLibrary, join(options.directory, "shim"));
   }
 
   /** Creates the member with its own file system, which returns a real ENOSPC when full. */
-  static async create(options: MemberOptions): Promise<Member> {
-    const member = new Member(options);
+  static async create(options: FaultTestMemberOptions): Promise<FaultTestMember> {
+    const member = new FaultTestMember(options);
     const size = `${options.dataMegabytes}M`;
     if (options.disk === "memory")
-      await command("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.data]);
+      await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.data]);
     else {
       const image = join(options.directory, "disk.img");
-      await command("truncate", ["-s", size, image]);
-      await command("mkfs.ext4", ["-q", "-F", image]);
-      await command("mount", ["-o", "loop", image, member.data]);
+      await runHostCommand("truncate", ["-s", size, image]);
+      await runHostCommand("mkfs.ext4", ["-q", "-F", image]);
+      await runHostCommand("mount", ["-o", "loop", image, member.data]);
       await rm(join(member.data, "lost+found"), { recursive: true });
     }
     return member;
@@ -105,18 +105,22 @@ export class Member {
     const out = openSync(this.log, "a");
     const net = [`--net=/run/netns/${this.cable.netns}`];
     const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
-    const child = spawn("nsenter", [...net, ...namespaces, ...this.kernel(), ...options.command], {
-      env: { PATH: process.env["PATH"], ...options.env, ...this.shim.env },
-      stdio: ["ignore", out, out],
-    });
+    const child = spawn(
+      "nsenter",
+      [...net, ...namespaces, ...this.buildBootIdWrapper(), ...options.command],
+      {
+        env: { PATH: process.env["PATH"], ...options.env, ...this.shim.env },
+        stdio: ["ignore", out, out],
+      },
+    );
     closeSync(out);
     this.wrapper = child;
-    this.ending = false;
+    this.isExitExpected = false;
     child.once("exit", (code, signal) => {
       if (this.wrapper !== child) return;
       this.wrapper = undefined;
       this.frozen = [];
-      if (!this.ending) options.onUnexpectedEnd(signal ?? `code ${code}`);
+      if (!this.isExitExpected) options.onUnexpectedEnd(signal ?? `code ${code}`);
     });
   }
 
@@ -125,52 +129,56 @@ export class Member {
     writeFileSync(this.bootId, `${randomUUID()}\n`);
   }
 
-  private kernel(): string[] {
+  private buildBootIdWrapper(): string[] {
     const shown = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"';
     return existsSync(this.bootId) ? ["sh", "-c", shown, this.bootId] : [];
   }
 
-  get runs(): boolean {
+  get isRunning(): boolean {
     return this.wrapper !== undefined;
   }
 
   /** Returns the pod's PIDs in the harness's namespace, PID 1 first, or none if the pod is not running. */
   pids(): number[] {
     const wrapper = this.wrapper?.pid;
-    return wrapper === undefined ? [] : childrenOf(wrapper).flatMap((pid) => [pid, ...descendants(pid)]);
+    return wrapper === undefined
+      ? []
+      : listChildPids(wrapper).flatMap((pid) => [pid, ...listDescendantPids(pid)]);
   }
 
-  pid(kind: ProcessKind): number | undefined {
-    return this.pids().find((pid) => wordsOf(pid).some((word) => word.endsWith(ENDING[kind])));
+  pid(kind: MysqlPodProcess): number | undefined {
+    return this.pids().find((pid) =>
+      readProcessArguments(pid).some((word) => word.endsWith(COMMAND_SUFFIXES[kind])),
+    );
   }
 
   /** Returns false if the process does not exist. A caller that terminates PID 1 must restart the pod. */
-  signal(kind: ProcessKind, signal: NodeJS.Signals): boolean {
+  signal(kind: MysqlPodProcess, signal: NodeJS.Signals): boolean {
     const pid = this.pid(kind);
-    if (kind === "supervisor" && (signal === "SIGKILL" || signal === "SIGTERM")) this.ending = true;
-    return pid !== undefined && send(pid, signal);
+    if (kind === "supervisor" && (signal === "SIGKILL" || signal === "SIGTERM")) this.isExitExpected = true;
+    return pid !== undefined && trySendSignal(pid, signal);
   }
 
   /** Suspends every process of the pod. */
   freeze(): void {
     this.frozen = this.pids();
-    for (const pid of this.frozen) send(pid, "SIGSTOP");
+    for (const pid of this.frozen) trySendSignal(pid, "SIGSTOP");
   }
 
   thaw(): void {
-    for (const pid of this.frozen) send(pid, "SIGCONT");
+    for (const pid of this.frozen) trySendSignal(pid, "SIGCONT");
     this.frozen = [];
   }
 
   /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */
   async kill(): Promise<void> {
-    if (!this.runs) return;
+    if (!this.isRunning) return;
     this.signal("supervisor", "SIGKILL");
-    await this.gone();
+    await this.waitForExit();
   }
 
-  async gone(limitMs = 60_000): Promise<void> {
-    await waitUntil(`${this.name} to exit`, () => !this.runs, { limitMs, everyMs: 10 });
+  async waitForExit(limitMs = 60_000): Promise<void> {
+    await waitUntil(`${this.name} to exit`, () => !this.isRunning, { limitMs, everyMs: 10 });
   }
 
   /** Returns the agent's status. Throws if the agent does not respond in time. */
@@ -186,14 +194,14 @@ export class Member {
   }
 
   /** Runs a statement over the socket with the agent's account, which works in any server state. */
-  async sql(statement: string, timeoutMs = 60_000): Promise<Row[]> {
-    const { username: user, password } = ACCOUNTS.system;
+  async sql(statement: string, timeoutMs = 60_000): Promise<SqlResultRow[]> {
+    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
     const socketPath = join(this.run, "mysqld.sock");
     const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
     connection.on("error", () => undefined);
     try {
       const [rows] = await connection.query({ sql: statement, timeout: timeoutMs });
-      return Array.isArray(rows) ? (rows as Row[]) : [];
+      return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
     } finally {
       connection.destroy();
     }
@@ -201,7 +209,7 @@ export class Member {
 
   /** Connects as the application over TCP, with TLS by default. */
   async connect(connectTimeout = 500, tls = true): Promise<Connection> {
-    const { username: user, password, database } = ACCOUNTS.app;
+    const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
     const where = { host: this.host, port: MYSQL_PORT, connectTimeout };
     const ssl = tls ? { ssl: { rejectUnauthorized: false } } : {};
     const connection = await createConnection({ ...where, ...ssl, user, password, database });
@@ -225,7 +233,7 @@ export class Member {
     }
   }
 
-  async emptyVolume(): Promise<void> {
+  async restoreFreeSpace(): Promise<void> {
     if (this.options.disk === "loop") await rm(join(this.data, FILLER), { force: true });
     else await this.resize(`${this.options.dataMegabytes}M`);
   }
@@ -233,11 +241,11 @@ export class Member {
   private async allocate(leaveBytes: number): Promise<void> {
     const { bavail, bsize } = statfsSync(this.data);
     const bytes = Number(bavail) * Number(bsize) - leaveBytes;
-    if (bytes > 0) await command("fallocate", ["-l", String(bytes), join(this.data, FILLER)]);
+    if (bytes > 0) await runHostCommand("fallocate", ["-l", String(bytes), join(this.data, FILLER)]);
   }
 
   private async resize(size: string): Promise<void> {
-    await command("mount", ["-o", `remount,size=${size}`, this.data]);
+    await runHostCommand("mount", ["-o", `remount,size=${size}`, this.data]);
   }
 
   /** Deletes all data, as if the volume had been replaced. */
@@ -254,20 +262,20 @@ export class Member {
   }
 
   /** Releases the member's resources at the end of a run. */
-  async end(): Promise<void> {
+  async destroy(): Promise<void> {
     this.thaw();
     await this.kill();
-    await command("umount", ["-l", this.data]);
+    await runHostCommand("umount", ["-l", this.data]);
     this.shim.close();
   }
 }
 
 /** Each member has its own network namespace, so it uses the same ports as a real pod. */
-export const PORTS = { agent: AGENT_PORT, health: HEALTH_PORT, mysql: MYSQL_PORT };
+export const MEMBER_POD_PORTS = { agent: AGENT_PORT, health: AGENT_HEALTH_PORT, mysql: MYSQL_PORT };
 
 function get(host: string, path: string, timeout: number): Promise<{ status: number; body: string }> {
   return new Promise((resolve, reject) => {
-    const request = http.get({ host, port: HEALTH_PORT, path, agent: false }, (response) => {
+    const request = http.get({ host, port: AGENT_HEALTH_PORT, path, agent: false }, (response) => {
       let body = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (body += chunk));

@@ -2,14 +2,14 @@
  * A cluster's network: one bridge, a network namespace per member, and the clients on the bridge itself.
  * Everything is inside the harness's namespace (isolate.ts), so names and addresses cannot conflict.
  */
-import { command } from "./command";
+import { runHostCommand } from "./command";
 
 const BRIDGE = "faults0";
 const SUBNET = "10.97.0";
 /** The harness's own address at the bridge. */
-export const CLIENTS = `${SUBNET}.254`;
+export const HARNESS_BRIDGE_IP = `${SUBNET}.254`;
 
-export interface Cable {
+export interface VethLink {
   readonly netns: string;
   /** The interface on the bridge side. */
   readonly link: string;
@@ -17,79 +17,79 @@ export interface Cable {
 }
 
 /** Derives a member's link from its cluster number and ordinal, so that a run does not reuse addresses. */
-export function cableOf(cluster: number, ordinal: number): Cable {
+export function getMemberLink(cluster: number, ordinal: number): VethLink {
   const number = cluster * 10 + ordinal;
   return { netns: `m${number}`, link: `v${number}`, ip: `${SUBNET}.${1 + (number % 250)}` };
 }
 
 /** Call once per run. */
-export async function createBridge(): Promise<void> {
+export async function createNetworkBridge(): Promise<void> {
   // `ip netns` stores its names here. A private mount removes them when the harness exits.
-  await command("mkdir", ["-p", "/run/netns"]);
-  await command("mount", ["-t", "tmpfs", "none", "/run/netns"]);
-  await command("ip", ["link", "set", "lo", "up"]);
-  await command("ip", ["link", "add", BRIDGE, "type", "bridge"]);
-  await command("ip", ["addr", "add", `${CLIENTS}/24`, "dev", BRIDGE]);
-  await command("ip", ["link", "set", BRIDGE, "up"]);
+  await runHostCommand("mkdir", ["-p", "/run/netns"]);
+  await runHostCommand("mount", ["-t", "tmpfs", "none", "/run/netns"]);
+  await runHostCommand("ip", ["link", "set", "lo", "up"]);
+  await runHostCommand("ip", ["link", "add", BRIDGE, "type", "bridge"]);
+  await runHostCommand("ip", ["addr", "add", `${HARNESS_BRIDGE_IP}/24`, "dev", BRIDGE]);
+  await runHostCommand("ip", ["link", "set", BRIDGE, "up"]);
 }
 
 /** Creates the member's network namespace and attaches it to the bridge. */
-export async function connect({ netns, link, ip }: Cable): Promise<void> {
-  await command("ip", ["netns", "add", netns]);
-  await command("ip", ["link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", netns]);
-  await command("ip", ["link", "set", link, "master", BRIDGE, "up"]);
-  await command("ip", ["-n", netns, "link", "set", "lo", "up"]);
-  await command("ip", ["-n", netns, "addr", "add", `${ip}/24`, "dev", "eth0"]);
-  await command("ip", ["-n", netns, "link", "set", "eth0", "up"]);
+export async function createVethLink({ netns, link, ip }: VethLink): Promise<void> {
+  await runHostCommand("ip", ["netns", "add", netns]);
+  await runHostCommand("ip", ["link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", netns]);
+  await runHostCommand("ip", ["link", "set", link, "master", BRIDGE, "up"]);
+  await runHostCommand("ip", ["-n", netns, "link", "set", "lo", "up"]);
+  await runHostCommand("ip", ["-n", netns, "addr", "add", `${ip}/24`, "dev", "eth0"]);
+  await runHostCommand("ip", ["-n", netns, "link", "set", "eth0", "up"]);
 }
 
 /** Removes the link and its namespace. */
-export async function disconnect({ netns, link }: Cable): Promise<void> {
-  await command("ip", ["link", "del", link]);
-  await command("ip", ["netns", "del", netns]);
+export async function deleteVethLink({ netns, link }: VethLink): Promise<void> {
+  await runHostCommand("ip", ["link", "del", link]);
+  await runHostCommand("ip", ["netns", "del", netns]);
 }
 
 /** Limits the bandwidth in each direction. Excess traffic is queued for up to 100 ms. */
-export async function slow({ netns, link }: Cable, megabits: number): Promise<void> {
-  const line = ["root", "tbf", "rate", `${megabits}mbit`, "burst", "128kb", "latency", "100ms"];
-  await command("tc", ["qdisc", "replace", "dev", link, ...line]);
-  await command("tc", ["-n", netns, "qdisc", "replace", "dev", "eth0", ...line]);
+export async function limitLinkBandwidth({ netns, link }: VethLink, megabits: number): Promise<void> {
+  const qdisc = ["root", "tbf", "rate", `${megabits}mbit`, "burst", "128kb", "latency", "100ms"];
+  await runHostCommand("tc", ["qdisc", "replace", "dev", link, ...qdisc]);
+  await runHostCommand("tc", ["-n", netns, "qdisc", "replace", "dev", "eth0", ...qdisc]);
 }
 
-export async function unslow({ netns, link }: Cable): Promise<void> {
-  await command("tc", ["qdisc", "del", "dev", link, "root"]);
-  await command("tc", ["-n", netns, "qdisc", "del", "dev", "eth0", "root"]);
+export async function removeBandwidthLimit({ netns, link }: VethLink): Promise<void> {
+  await runHostCommand("tc", ["qdisc", "del", "dev", link, "root"]);
+  await runHostCommand("tc", ["-n", netns, "qdisc", "del", "dev", "eth0", "root"]);
 }
 
 /** Takes the link down without closing connections. Clients also lose access to the member. */
-export const unplug = async ({ link }: Cable): Promise<void> =>
-  void (await command("ip", ["link", "set", link, "down"]));
+export const setLinkDown = async ({ link }: VethLink): Promise<void> =>
+  void (await runHostCommand("ip", ["link", "set", link, "down"]));
 
-export const plug = async ({ link }: Cable): Promise<void> =>
-  void (await command("ip", ["link", "set", link, "up"]));
+export const setLinkUp = async ({ link }: VethLink): Promise<void> =>
+  void (await runHostCommand("ip", ["link", "set", link, "up"]));
 
 /** The traffic to drop, from the member's point of view. */
-export type Direction = "both" | "in" | "out";
+export type PartitionDirection = "both" | "in" | "out";
 
 /** Drops traffic between the member and its peers, including on open connections. Clients are unaffected. */
-export async function cut(
-  { netns }: Cable,
-  peers: readonly Cable[],
-  direction: Direction = "both",
+export async function partitionFromPeers(
+  { netns }: VethLink,
+  peers: readonly VethLink[],
+  direction: PartitionDirection = "both",
 ): Promise<void> {
   const rules = peers.flatMap(({ ip }) => [
     ...(direction === "out" ? [] : [`-A INPUT -s ${ip} -j DROP`]),
     ...(direction === "in" ? [] : [`-A OUTPUT -d ${ip} -j DROP`]),
   ]);
-  await restore(netns, rules);
+  await replaceFirewallRules(netns, rules);
 }
 
 /** Removes all of the member's drop rules. */
-export const heal = ({ netns }: Cable): Promise<void> => restore(netns, []);
+export const healPartition = ({ netns }: VethLink): Promise<void> => replaceFirewallRules(netns, []);
 
 /** Replaces all rules atomically, so that a partition affects all connections simultaneously. */
-async function restore(netns: string, rules: readonly string[]): Promise<void> {
+async function replaceFirewallRules(netns: string, rules: readonly string[]): Promise<void> {
   const table = ["*filter", ":INPUT ACCEPT", ":FORWARD ACCEPT", ":OUTPUT ACCEPT", ...rules, "COMMIT", ""];
   const script = `printf '%s' "$1" | iptables-restore -w`;
-  await command("ip", ["netns", "exec", netns, "sh", "-c", script, "sh", table.join("\n")]);
+  await runHostCommand("ip", ["netns", "exec", netns, "sh", "-c", script, "sh", table.join("\n")]);
 }

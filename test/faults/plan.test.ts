@@ -1,29 +1,37 @@
 import { expect, test } from "vitest";
-import { FAULTS, NEEDS_DATA, NEEDS_PEERS, ONLY_BY_NAME, SPARE_THE_LEADER } from "./faults";
-import { LOADS } from "./loads";
-import { fits, plan } from "./plan";
-import { ciRuns, readRuns } from "./runs";
+import {
+  CLUSTER_FAULTS,
+  FAULTS_REQUIRING_MYSQLD,
+  FAULTS_REQUIRING_PEERS,
+  EXPLICIT_ONLY_FAULTS,
+  TOLERATED_FOLLOWER_FAULTS,
+} from "./faults";
+import { BACKGROUND_LOADS } from "./loads";
+import { faultAppliesToMember, planFaultIncidents } from "./plan";
+import { buildCiFaultCampaign, readFaultCampaign } from "./runs";
 
 test("fault plans are determined by the seed, and a shorter plan is a prefix of a longer one", () => {
-  const once = plan({ seed: 7, count: 30, members: 3 });
-  expect(plan({ seed: 7, count: 30, members: 3 })).toEqual(once);
-  expect(plan({ seed: 8, count: 30, members: 3 })).not.toEqual(once);
-  expect(plan({ seed: 7, count: 60, members: 3 }).slice(0, 30)).toEqual(once);
+  const once = planFaultIncidents({ seed: 7, count: 30, members: 3 });
+  expect(planFaultIncidents({ seed: 7, count: 30, members: 3 })).toEqual(once);
+  expect(planFaultIncidents({ seed: 8, count: 30, members: 3 })).not.toEqual(once);
+  expect(planFaultIncidents({ seed: 7, count: 60, members: 3 }).slice(0, 30)).toEqual(once);
 });
 
 test("1,000 incidents cover every fault, load, trigger and role", () => {
-  const all = plan({ seed: 1, count: 1_000, members: 5 });
-  const strokes = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
-  const drawn = (Object.keys(FAULTS) as (keyof typeof FAULTS)[]).filter((name) => !ONLY_BY_NAME.has(name));
-  expect(new Set(strokes.map(({ fault }) => fault))).toEqual(new Set([...drawn, "external-acknowledger"]));
-  expect(new Set(all.map(({ load }) => load))).toEqual(new Set(Object.keys(LOADS)));
-  expect(new Set(strokes.map(({ on }) => on))).toEqual(new Set(["leader", "follower"]));
+  const all = planFaultIncidents({ seed: 1, count: 1_000, members: 5 });
+  const faults = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
+  const drawn = (Object.keys(CLUSTER_FAULTS) as (keyof typeof CLUSTER_FAULTS)[]).filter(
+    (name) => !EXPLICIT_ONLY_FAULTS.has(name),
+  );
+  expect(new Set(faults.map(({ fault }) => fault))).toEqual(new Set([...drawn, "external-acknowledger"]));
+  expect(new Set(all.map(({ load }) => load))).toEqual(new Set(Object.keys(BACKGROUND_LOADS)));
+  expect(new Set(faults.map(({ on }) => on))).toEqual(new Set(["leader", "follower"]));
   const moments = all.flatMap(({ second }) => second?.moment ?? []);
   expect(new Set(moments)).toEqual(new Set(["at once", "election", "drain", "rewind", "clone"]));
 });
 
 test("the first fault of an incident causes the trigger of the second", () => {
-  const waiting = plan({ seed: 1, count: 500, members: 3 }).flatMap(({ first, second }) =>
+  const waiting = planFaultIncidents({ seed: 1, count: 500, members: 3 }).flatMap(({ first, second }) =>
     second === undefined ? [] : [`${second.moment} after ${first.fault}@${first.on}`],
   );
   expect(waiting).toContain("clone after volume-lost@follower");
@@ -32,40 +40,42 @@ test("the first fault of an incident causes the trigger of the second", () => {
 });
 
 test("the CI plan injects each fault once into one cluster, and keeps leader faults until a failover", () => {
-  const { runs } = ciRuns();
+  const { runs } = buildCiFaultCampaign();
   expect(runs.map(({ shape }) => shape)).toEqual([{ members: 3, witness: false }]);
-  const strokes = runs.flatMap(({ incidents }) => incidents.map(({ first }) => first));
-  expect(new Set(strokes.map(({ fault }) => fault)).size).toBe(strokes.length);
-  const deposing = strokes.filter(({ deposes }) => deposes);
-  expect(deposing).toEqual(strokes.filter(({ fault, on }) => on === "leader" && SPARE_THE_LEADER.has(fault)));
+  const faults = runs.flatMap(({ incidents }) => incidents.map(({ first }) => first));
+  expect(new Set(faults.map(({ fault }) => fault)).size).toBe(faults.length);
+  const deposing = faults.filter(({ deposes }) => deposes);
+  expect(deposing).toEqual(
+    faults.filter(({ fault, on }) => on === "leader" && TOLERATED_FOLLOWER_FAULTS.has(fault)),
+  );
   expect(deposing.length).toBeGreaterThan(0);
 });
 
 test("a single-member cluster gets no fault that requires peers", () => {
-  const strokes = plan({ seed: 1, count: 500, members: 1 }).flatMap(({ first, second }) => [
+  const faults = planFaultIncidents({ seed: 1, count: 500, members: 1 }).flatMap(({ first, second }) => [
     first,
     second ?? first,
   ]);
-  expect(strokes.filter(({ fault }) => NEEDS_PEERS.has(fault))).toEqual([]);
+  expect(faults.filter(({ fault }) => FAULTS_REQUIRING_PEERS.has(fault))).toEqual([]);
 });
 
 test("faults that require mysqld do not apply to a witness", () => {
-  for (const fault of NEEDS_DATA) {
-    expect(fits(fault, { witness: true })).toBe(false);
-    expect(fits(fault, { witness: false })).toBe(true);
+  for (const fault of FAULTS_REQUIRING_MYSQLD) {
+    expect(faultAppliesToMember(fault, { witness: true })).toBe(false);
+    expect(faultAppliesToMember(fault, { witness: false })).toBe(true);
   }
-  expect(fits("pod-killed", { witness: true })).toBe(true);
+  expect(faultAppliesToMember("pod-killed", { witness: true })).toBe(true);
 });
 
 test("divides a run among the requested cluster shapes, each with its own plan", () => {
-  const { runs } = readRuns({ N: "130", SEED: "5", MEMBERS: "3,2+witness" });
+  const { runs } = readFaultCampaign({ N: "130", SEED: "5", MEMBERS: "3,2+witness" });
   expect(runs.map(({ shape, incidents }) => [shape.members, shape.witness, incidents.length])).toEqual([
     [3, false, 44],
     [2, true, 43],
     [3, false, 43],
   ]);
   expect(runs[0]?.incidents.slice(0, 5)).not.toEqual(runs[2]?.incidents.slice(0, 5));
-  const rest = readRuns({ N: "130", SEED: "5", MEMBERS: "3,2+witness", FROM: "50" }).runs;
+  const rest = readFaultCampaign({ N: "130", SEED: "5", MEMBERS: "3,2+witness", FROM: "50" }).runs;
   expect(rest.map(({ first, incidents }) => [first, incidents.length])).toEqual([
     [50, 38],
     [88, 43],
@@ -78,5 +88,5 @@ test.each([
   [{ MEMBERS: "4" }, /MEMBERS must be one of 1, 2, 3, 5/],
   [{ FAULT: "rain" }, /FAULT must be one of mysqld-sigkill/],
 ])("rejects %j and names the invalid variable", (env, reason) => {
-  expect(() => readRuns(env)).toThrow(reason);
+  expect(() => readFaultCampaign(env)).toThrow(reason);
 });

@@ -1,17 +1,23 @@
 /** Derives a run's faults, their targets and their timing from its seed. Pure. */
-import { random as seeded, type Random } from "../../testkit/random";
-import { FAULTS, NEEDS_DATA, NEEDS_PEERS, ONLY_BY_NAME, type FaultName } from "./faults";
-import { LOADS, type LoadName } from "./loads";
+import { createSeededRandom as seeded, type RandomNumberSource } from "../../testkit/random";
+import {
+  CLUSTER_FAULTS,
+  FAULTS_REQUIRING_MYSQLD,
+  FAULTS_REQUIRING_PEERS,
+  EXPLICIT_ONLY_FAULTS,
+  type ClusterFaultName,
+} from "./faults";
+import { BACKGROUND_LOADS, type BackgroundLoadName } from "./loads";
 
 /** The target's role at the time of the fault. */
-export type Role = "leader" | "follower";
+export type FaultTargetRole = "leader" | "follower";
 
 /** The event that an incident's second fault waits for. After a timeout, the fault is injected anyway. */
-export type Moment = "at once" | "election" | "drain" | "rewind" | "clone";
+export type SecondFaultTrigger = "at once" | "election" | "drain" | "rewind" | "clone";
 
 export interface PlannedFault {
-  readonly fault: FaultName;
-  readonly on: Role;
+  readonly fault: ClusterFaultName;
+  readonly on: FaultTargetRole;
   /** The delay after the trigger. */
   readonly delayMs: number;
   /** The time until the fault is undone. */
@@ -23,33 +29,33 @@ export interface PlannedFault {
 }
 
 export interface SecondFault extends PlannedFault {
-  readonly moment: Moment;
+  readonly moment: SecondFaultTrigger;
 }
 
-export interface IncidentPlan {
+export interface FaultIncidentPlan {
   readonly number: number;
   /** Seeds the clients' random choices. */
   readonly seed: number;
-  readonly load: LoadName;
+  readonly load: BackgroundLoadName;
   readonly first: PlannedFault;
   readonly second?: SecondFault;
 }
 
-export interface PlanOptions {
+export interface FaultPlanOptions {
   readonly seed: number;
   readonly count: number;
   /** The number of members, including the witness. */
   readonly members: number;
   /** Restricts the run to one fault. Defaults to all faults that the cluster's size allows. */
-  readonly only?: FaultName;
+  readonly only?: ClusterFaultName;
   /**
    * Gives every incident one of these loads. By default, about a third of the incidents have a random load.
    */
-  readonly loads?: readonly LoadName[];
+  readonly loads?: readonly BackgroundLoadName[];
 }
 
 /** Relative frequencies. Faults that are not listed have a weight of 1. */
-const WEIGHTS: Partial<Record<FaultName, number>> = {
+const WEIGHTS: Partial<Record<ClusterFaultName, number>> = {
   "mysqld-sigkill": 4,
   "pod-killed": 3,
   "pod-frozen": 2,
@@ -65,7 +71,7 @@ const WEIGHTS: Partial<Record<FaultName, number>> = {
  */
 const EXTERNAL_ACKNOWLEDGER_EVERY = 20;
 
-const withExternalAcknowledger = ({ number, seed, first }: IncidentPlan): IncidentPlan => ({
+const withExternalAcknowledger = ({ number, seed, first }: FaultIncidentPlan): FaultIncidentPlan => ({
   number,
   seed,
   load: "none",
@@ -73,19 +79,29 @@ const withExternalAcknowledger = ({ number, seed, first }: IncidentPlan): Incide
 });
 
 /** Plans a run. The same options give the same list, and a shorter list is a prefix of a longer one. */
-export function plan({ seed, count, members, only, loads }: PlanOptions): IncidentPlan[] {
+export function planFaultIncidents({
+  seed,
+  count,
+  members,
+  only,
+  loads,
+}: FaultPlanOptions): FaultIncidentPlan[] {
   const random = seeded(seed);
-  const allowed = (Object.keys(FAULTS) as FaultName[]).filter(
-    (name) => !ONLY_BY_NAME.has(name) && (members > 1 || !NEEDS_PEERS.has(name)),
+  const allowed = (Object.keys(CLUSTER_FAULTS) as ClusterFaultName[]).filter(
+    (name) => !EXPLICIT_ONLY_FAULTS.has(name) && (members > 1 || !FAULTS_REQUIRING_PEERS.has(name)),
   );
   const faults = only === undefined ? allowed : [only];
-  const busy = (Object.keys(LOADS) as LoadName[]).filter((name) => name !== "none");
+  const busy = (Object.keys(BACKGROUND_LOADS) as BackgroundLoadName[]).filter((name) => name !== "none");
   return Array.from({ length: count }, (_, at) => {
-    const load = loads ? pick(loads, random) : random() < 0.3 ? pick(busy, random) : "none";
+    const load = loads
+      ? pickRandomElement(loads, random)
+      : random() < 0.3
+        ? pickRandomElement(busy, random)
+        : "none";
     const any = drawFault(faults, random);
     const second = random() < 0.3 && only === undefined ? drawSecondFault(faults, random) : undefined;
-    const first = second === undefined ? any : causing(second.moment, any, faults);
-    const drawn = { number: at + 1, seed: whole(random), load, first, second };
+    const first = second === undefined ? any : chooseTriggeringFault(second.moment, any, faults);
+    const drawn = { number: at + 1, seed: drawSeed(random), load, first, second };
     const isReplaced =
       only === undefined &&
       loads === undefined &&
@@ -97,7 +113,10 @@ export function plan({ seed, count, members, only, loads }: PlanOptions): Incide
 
 /** The first faults that cause each trigger. Most faults cause neither a rewind nor a clone. */
 const CAUSES: Readonly<
-  Record<Exclude<Moment, "at once">, { readonly faults: readonly FaultName[]; readonly on: Role }>
+  Record<
+    Exclude<SecondFaultTrigger, "at once">,
+    { readonly faults: readonly ClusterFaultName[]; readonly on: FaultTargetRole }
+  >
 > = {
   election: { faults: ["mysqld-sigkill", "pod-killed", "isolated", "node-lost"], on: "leader" },
   drain: { faults: ["mysqld-sigkill", "pod-killed", "transfer"], on: "leader" },
@@ -105,31 +124,42 @@ const CAUSES: Readonly<
   clone: { faults: ["volume-lost", "purged-while-away"], on: "follower" },
 };
 
-function causing(moment: Moment, first: PlannedFault, allowed: readonly FaultName[]): PlannedFault {
+function chooseTriggeringFault(
+  moment: SecondFaultTrigger,
+  first: PlannedFault,
+  allowed: readonly ClusterFaultName[],
+): PlannedFault {
   if (moment === "at once") return first;
   const { faults, on } = CAUSES[moment];
-  const able = faults.filter((name) => allowed.includes(name));
-  return able.length === 0 ? first : { ...first, fault: pick(able, seeded(first.seed)), on };
+  const candidates = faults.filter((name) => allowed.includes(name));
+  return candidates.length === 0
+    ? first
+    : { ...first, fault: pickRandomElement(candidates, seeded(first.seed)), on };
 }
 
-function drawFault(faults: readonly FaultName[], random: Random): PlannedFault {
-  const fault = weighted(faults, random);
+function drawFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): PlannedFault {
+  const fault = pickWeightedFault(faults, random);
   // Faults on the leader reveal the most bugs.
   const on = random() < 0.65 ? "leader" : "follower";
   const lastsMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
-  return { fault, on, delayMs: between(0, 800, random), lastsMs, seed: whole(random) };
+  return { fault, on, delayMs: between(0, 800, random), lastsMs, seed: drawSeed(random) };
 }
 
-function drawSecondFault(faults: readonly FaultName[], random: Random): SecondFault {
-  const moment = pick(["at once", "election", "drain", "rewind", "clone"] as const, random);
+function drawSecondFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): SecondFault {
+  const moment = pickRandomElement(["at once", "election", "drain", "rewind", "clone"] as const, random);
   const short = random() < 0.6;
   return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), moment };
 }
 
-export const fits = (fault: FaultName, member: { readonly witness: boolean }): boolean =>
-  !member.witness || !NEEDS_DATA.has(fault);
+export const faultAppliesToMember = (
+  fault: ClusterFaultName,
+  member: { readonly witness: boolean },
+): boolean => !member.witness || !FAULTS_REQUIRING_MYSQLD.has(fault);
 
-function weighted(faults: readonly FaultName[], random: Random): FaultName {
+function pickWeightedFault(
+  faults: readonly ClusterFaultName[],
+  random: RandomNumberSource,
+): ClusterFaultName {
   const total = faults.reduce((sum, name) => sum + (WEIGHTS[name] ?? 1), 0);
   let left = random() * total;
   for (const name of faults) {
@@ -139,25 +169,33 @@ function weighted(faults: readonly FaultName[], random: Random): FaultName {
   return faults[0] ?? "mysqld-sigkill";
 }
 
-export function pick<T>(from: readonly T[], random: Random): T {
+export function pickRandomElement<T>(from: readonly T[], random: RandomNumberSource): T {
   const found = from[Math.floor(random() * from.length)];
   if (found === undefined) throw new Error("nothing to choose from");
   return found;
 }
 
-const between = (low: number, high: number, random: Random): number =>
+const between = (low: number, high: number, random: RandomNumberSource): number =>
   Math.round(low + random() * (high - low));
-const whole = (random: Random): number => Math.floor(random() * 2 ** 31);
+const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);
 
 /** Group Replication expels a member after five seconds, so faults must last both less and more than that. */
-const longer = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
+const tripleDuration = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
 
 /**
  * A group that loses its majority together with a volume needs manual recovery. A lost volume is therefore
  * combined with a second fault only once the replacement is cloning.
  */
-export function inGroup({ first, second, ...plan }: IncidentPlan): IncidentPlan {
-  const isForPerson =
+export function adaptPlanToGroupReplication({
+  first,
+  second,
+  ...plan
+}: FaultIncidentPlan): FaultIncidentPlan {
+  const needsManualRecovery =
     second?.fault === "volume-lost" || (first.fault === "volume-lost" && second?.moment !== "clone");
-  return { ...plan, first: longer(first), second: second && !isForPerson ? longer(second) : undefined };
+  return {
+    ...plan,
+    first: tripleDuration(first),
+    second: second && !needsManualRecovery ? tripleDuration(second) : undefined,
+  };
 }

@@ -1,7 +1,7 @@
 /** Finds processes in nested PID namespaces through /proc, and signals them. */
 import { readdirSync, readFileSync } from "node:fs";
 
-export function childrenOf(pid: number): number[] {
+export function listChildPids(pid: number): number[] {
   try {
     return readdirSync(`/proc/${pid}/task`).flatMap((task) =>
       readFileSync(`/proc/${pid}/task/${task}/children`, "utf8")
@@ -14,10 +14,10 @@ export function childrenOf(pid: number): number[] {
   }
 }
 
-export const descendants = (pid: number): number[] =>
-  childrenOf(pid).flatMap((child) => [child, ...descendants(child)]);
+export const listDescendantPids = (pid: number): number[] =>
+  listChildPids(pid).flatMap((child) => [child, ...listDescendantPids(child)]);
 
-export function wordsOf(pid: number): string[] {
+export function readProcessArguments(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
   } catch {
@@ -25,7 +25,7 @@ export function wordsOf(pid: number): string[] {
   }
 }
 
-export function send(pid: number, signal: NodeJS.Signals): boolean {
+export function trySendSignal(pid: number, signal: NodeJS.Signals): boolean {
   try {
     return process.kill(pid, signal);
   } catch {

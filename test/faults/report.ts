@@ -1,20 +1,25 @@
 /** Formats and writes the results of a fault run. */
-import { row, writeResult, type Row } from "../../testkit/command/result";
-import { table } from "../../testkit/command/terminal";
-import type { Incident } from "./incident";
+import {
+  summariseMeasurements,
+  writeBenchmarkResult,
+  type BenchmarkResultRow,
+} from "../../testkit/command/result";
+import { formatTextTable } from "../../testkit/command/terminal";
+import type { FaultIncidentResult } from "./incident";
 import type { PlannedFault } from "./plan";
 
-export const headLine = (seed: number, total: number): string => `${total} incidents, seed ${seed}`;
+export const formatFaultRunHeader = (seed: number, total: number): string =>
+  `${total} incidents, seed ${seed}`;
 
 const COLUMNS = [5, 10, 58, 16, 10, 10, 17] as const;
 
 /** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */
-export function incidentLine(incident: Incident, number: number, shape: string): string {
+export function formatIncidentLine(incident: FaultIncidentResult, number: number, shape: string): string {
   const { victims, outageMs, term, backMs, wrong, met, falseFailover, lost } = incident;
   const cells = [
     String(number),
     shape,
-    `${nameOf(incident)}${met ? "" : " (trigger missed)"}`,
+    `${describeIncidentFaults(incident)}${met ? "" : " (trigger missed)"}`,
     victims.join(" "),
     outageMs === undefined ? "-" : `${outageMs} ms`,
     `term ${term}${falseFailover ? "!" : ""}`,
@@ -28,12 +33,14 @@ export function incidentLine(incident: Incident, number: number, shape: string):
 const faultText = ({ fault, on }: PlannedFault): string => `${fault}@${on}`;
 
 /** The format is stored in the fault ledger. */
-export function nameOf({ plan: { first, second, load } }: Pick<Incident, "plan">): string {
+export function describeIncidentFaults({
+  plan: { first, second, load },
+}: Pick<FaultIncidentResult, "plan">): string {
   const then = second ? ` + ${faultText(second)} at ${second.moment.replace("at ", "")}` : "";
   return `${faultText(first)}${then}${load === "none" ? "" : ` under ${load}`}`;
 }
 
-export interface Outcome {
+export interface IncidentTimings {
   /** The result of `describeIncidentFaults`. */
   readonly name: string;
   readonly outageMs: number | undefined;
@@ -41,23 +48,26 @@ export interface Outcome {
 }
 
 /** Each single fault has its own row, regardless of load. All double faults share one row. */
-const rowName = ({ name }: Outcome): string =>
+const rowName = ({ name }: IncidentTimings): string =>
   name.includes(" + ") ? "two faults" : name.replace(/ under .*/, "");
 
 /** Summarises outages and recovery times by fault. The row names are keys in the published results. */
-export function rowsOf(outcomes: readonly Outcome[]): Row[] {
+export function summariseIncidentTimings(outcomes: readonly IncidentTimings[]): BenchmarkResultRow[] {
   const names = [...new Set(outcomes.map(rowName)), "all"].sort();
   return names.flatMap((name) => {
     const own = outcomes.filter((one) => name === "all" || rowName(one) === name);
     const outages = own.flatMap(({ outageMs }) => outageMs ?? []);
-    const backs = own.flatMap(({ backMs }) => backMs ?? []);
-    return [...row(`${name}: outage`, "ms", outages), ...row(`${name}: whole after`, "ms", backs)];
+    const recoveryTimes = own.flatMap(({ backMs }) => backMs ?? []);
+    return [
+      ...summariseMeasurements(`${name}: outage`, "ms", outages),
+      ...summariseMeasurements(`${name}: whole after`, "ms", recoveryTimes),
+    ];
   });
 }
 
 /** Formats the outage rows from `summariseIncidentTimings`. */
-export const outageTable = (rows: readonly Row[]): string =>
-  table(
+export const formatOutageTable = (rows: readonly BenchmarkResultRow[]): string =>
+  formatTextTable(
     ["fault", "n", "p50 ms", "max ms"],
     rows
       .filter((each) => each.row.endsWith(": outage"))
@@ -66,10 +76,10 @@ export const outageTable = (rows: readonly Row[]): string =>
   ).join("\n");
 
 /** Returns a line of out/<name>.jsonl, with enough detail to describe and reproduce the incident. */
-export function record(incident: Incident, number: number, shape: string): string {
+export function serialiseIncident(incident: FaultIncidentResult, number: number, shape: string): string {
   const { plan, victims, met, outageMs, term, falseFailover, backMs, lost, history, wrong } = incident;
   const { operations, unknown, result } = history;
-  const told = {
+  const results = {
     outageMs,
     term,
     falseFailover,
@@ -78,23 +88,25 @@ export function record(incident: Incident, number: number, shape: string): strin
     wrong,
     history: { operations, unknown, result },
   };
-  return `${JSON.stringify({ number, shape, plan, victims, met, ...told })}\n`;
+  return `${JSON.stringify({ number, shape, plan, victims, met, ...results })}\n`;
 }
 
 /** Prints the summary and writes out/<name>.json. */
-export function finish(run: {
+export function reportFaultRun(run: {
   name: string;
   seed: number;
-  incidents: readonly Incident[];
+  incidents: readonly FaultIncidentResult[];
   total: number;
 }): void {
   const { name: runName, seed, incidents, total } = run;
-  const rows = rowsOf(incidents.map((incident) => ({ ...incident, name: nameOf(incident) })));
-  console.log(`\n${outageTable(rows)}`);
+  const rows = summariseIncidentTimings(
+    incidents.map((incident) => ({ ...incident, name: describeIncidentFaults(incident) })),
+  );
+  console.log(`\n${formatOutageTable(rows)}`);
   const faults = incidents.reduce((sum, { plan }) => sum + (plan.second ? 2 : 1), 0);
   const bad = incidents.filter(({ wrong }) => wrong.length > 0).length + (incidents.length < total ? 1 : 0);
   const wrong = incidents.flatMap((incident) => incident.wrong);
-  const path = writeResult({
+  const path = writeBenchmarkResult({
     name: runName,
     seed,
     rows,

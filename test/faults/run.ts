@@ -1,52 +1,56 @@
 /** Runs the incidents of all clusters, and saves diagnostics on failure. */
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { commit, OUT } from "../../testkit/command/result";
-import { KEYS, TABLES } from "./clients";
-import { Cluster, type SharedSettings } from "./cluster";
+import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
+import { KEYS_PER_INCIDENT, CLIENT_SCHEMA_SQL } from "./clients";
+import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
 import { waitUntil } from "./command";
-import { Unfinished, runIncident, type Incident } from "./incident";
-import { keep } from "./keep";
-import { LOAD_TABLES } from "./loads";
-import { entryOf, publish, unfinishedOf } from "./ledger";
-import { finish, headLine, incidentLine, record } from "./report";
-import { nameOf, type Run, type Runs } from "./runs";
-import type { Acknowledged } from "./verdict";
+import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
+import { saveIncidentDiagnostics } from "./keep";
+import { LOAD_SCHEMA_SQL } from "./loads";
+import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
+import { reportFaultRun, formatFaultRunHeader, formatIncidentLine, serialiseIncident } from "./report";
+import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./runs";
+import type { AcknowledgedWrites } from "./verdict";
 
 /** The IDs written in this many previous incidents must still be present. */
-const REMEMBERED = 5;
+const RETAINED_INCIDENTS = 5;
 /**
  * Old binary logs and discarded transactions are deleted after this many incidents, once all members have
  * caught up.
  */
 const CLEAN_EVERY = 10;
 /** A busy machine needs 90 s to recover from a power loss. Exceeding this timeout indicates a bug. */
-const WHOLE_MS = 300_000;
+const RECOVERY_TIMEOUT_MS = 300_000;
 /** A member that receives a large transaction again writes it three times, on a shared disk. */
-const WHOLE_MS_PER_MEGABYTE = 500;
+const RECOVERY_MS_PER_MEGABYTE = 500;
 
 /** Returns false if an incident failed. */
-export async function runAll(
-  shared: SharedSettings,
-  { name, seed, words, runs, ...sizes }: Runs,
+export async function runFaultCampaign(
+  shared: FaultHarnessSettings,
+  { name, seed, words, runs, ...sizes }: FaultCampaign,
   checker: string,
 ): Promise<boolean> {
-  const incidents: Incident[] = [];
+  const incidents: FaultIncidentResult[] = [];
   const total = runs.reduce((sum, run) => sum + run.incidents.length, 0);
-  console.log(headLine(seed, total));
-  const failure = join(OUT, `${name}-failure`);
+  console.log(formatFaultRunHeader(seed, total));
+  const failure = join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
   rmSync(failure, { recursive: true, force: true });
-  mkdirSync(OUT, { recursive: true });
-  const records = join(OUT, `${name}.jsonl`);
+  mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
+  const records = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
   writeFileSync(records, "");
   for (const [number, run] of runs.entries()) {
-    const cluster = await Cluster.create(shared, number, run.shape);
+    const cluster = await FaultTestCluster.create(shared, number, run.shape);
     try {
       await cluster.start().catch(async (cause: unknown) => {
-        await keep(cluster, { plan: run.incidents[0], wrong: [String(cause)], to: failure });
+        await saveIncidentDiagnostics(cluster, {
+          plan: run.incidents[0],
+          wrong: [String(cause)],
+          to: failure,
+        });
         throw cause;
       });
-      const done = await runOne(cluster, run, {
+      const done = await runClusterIncidents(cluster, run, {
         ...sizes,
         checker,
         before: run.first - 1,
@@ -56,18 +60,18 @@ export async function runAll(
       });
       incidents.push(...done.incidents);
       if (!done.good) {
-        finish({ name, seed, incidents, total });
+        reportFaultRun({ name, seed, incidents, total });
         return false;
       }
     } finally {
       await cluster.close();
     }
   }
-  finish({ name, seed, incidents, total });
+  reportFaultRun({ name, seed, incidents, total });
   return true;
 }
 
-interface RunSizes {
+interface ClusterRunOptions {
   readonly largeMegabytes: number;
   readonly idleConnections: number;
   readonly checker: string;
@@ -81,64 +85,75 @@ interface RunSizes {
   readonly words: string;
 }
 
-async function runOne(
-  cluster: Cluster,
-  { incidents: plans, shape }: Run,
-  { before, failure, records, words, ...sizes }: RunSizes,
-): Promise<{ good: boolean; incidents: Incident[] }> {
-  await prepare(cluster);
-  const wholeMs = WHOLE_MS + WHOLE_MS_PER_MEGABYTE * sizes.largeMegabytes;
-  const of = (n: number) => ({ run: words, n, commit: commit(), cluster: nameOf(shape) });
-  const incidents: Incident[] = [];
-  let earlier: Acknowledged[] = [];
+async function runClusterIncidents(
+  cluster: FaultTestCluster,
+  { incidents: plans, shape }: ClusterFaultRun,
+  { before, failure, records, words, ...sizes }: ClusterRunOptions,
+): Promise<{ good: boolean; incidents: FaultIncidentResult[] }> {
+  await createTables(cluster);
+  const wholeMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeMegabytes;
+  const describeOrigin = (n: number) => ({
+    run: words,
+    n,
+    commit: describeCurrentCommit(),
+    cluster: formatClusterShape(shape),
+  });
+  const incidents: FaultIncidentResult[] = [];
+  let earlier: AcknowledgedWrites[] = [];
   for (const plan of plans) {
     const options = { ...sizes, wholeMs, pictures: cluster.directory, earlier };
     try {
-      const incident = await runIncident(cluster, plan, options);
+      const incident = await runFaultIncident(cluster, plan, options);
       incidents.push(incident);
       const n = before + incidents.length;
-      console.log(incidentLine(incident, n, nameOf(shape)));
-      appendFileSync(records, record(incident, n, nameOf(shape)));
-      if (process.env["LEDGER"]) publish([entryOf(incident, of(n))]);
+      console.log(formatIncidentLine(incident, n, formatClusterShape(shape)));
+      appendFileSync(records, serialiseIncident(incident, n, formatClusterShape(shape)));
+      if (process.env["LEDGER"]) appendToFaultLedger([buildFaultLedgerEntry(incident, describeOrigin(n))]);
       if (process.env["KEEP"])
-        await keep(cluster, { plan, wrong: [], to: join(OUT, "faults-kept", String(plan.number)) });
+        await saveIncidentDiagnostics(cluster, {
+          plan,
+          wrong: [],
+          to: join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)),
+        });
       if (incident.wrong.length > 0) {
-        await keep(cluster, { plan, wrong: incident.wrong, to: failure });
+        await saveIncidentDiagnostics(cluster, { plan, wrong: incident.wrong, to: failure });
         return { good: false, incidents };
       }
       earlier = [...earlier, ...incident.acknowledged].filter(
-        ({ incident: n }) => n > plan.number - REMEMBERED,
+        ({ incident: n }) => n > plan.number - RETAINED_INCIDENTS,
       );
-      await tidy(cluster, plan.number);
+      await pruneOldIncidents(cluster, plan.number);
     } catch (cause) {
-      const text = cause instanceof Unfinished ? cause.message : String((cause as Error).stack ?? cause);
+      const text =
+        cause instanceof UnfinishedIncidentError ? cause.message : String((cause as Error).stack ?? cause);
       const n = before + incidents.length + 1;
-      console.log(`${n} ${nameOf(shape)} FAILED: ${text}`);
-      if (process.env["LEDGER"]) publish([unfinishedOf(plan, of(n), text)]);
-      await keep(cluster, { plan, wrong: [text], to: failure });
+      console.log(`${n} ${formatClusterShape(shape)} FAILED: ${text}`);
+      if (process.env["LEDGER"])
+        appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(n), text)]);
+      await saveIncidentDiagnostics(cluster, { plan, wrong: [text], to: failure });
       return { good: false, incidents };
     }
   }
   return { good: true, incidents };
 }
 
-async function prepare(cluster: Cluster): Promise<void> {
+async function createTables(cluster: FaultTestCluster): Promise<void> {
   await cluster.onPrimary(async (primary) => {
     // The application's account and database are created after the first primary becomes writable.
     const hasAccount = async (): Promise<boolean> =>
       (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
     await waitUntil("the application's database", hasAccount);
-    for (const statement of [...TABLES, ...LOAD_TABLES]) await primary.sql(statement);
+    for (const statement of [...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL]) await primary.sql(statement);
   });
 }
 
 /** Removes the rows, logs and discarded transactions of old incidents. */
-async function tidy(cluster: Cluster, number: number): Promise<void> {
-  const oldest = number - REMEMBERED + 1;
+async function pruneOldIncidents(cluster: FaultTestCluster, number: number): Promise<void> {
+  const oldest = number - RETAINED_INCIDENTS + 1;
   const statements = [
     `DELETE FROM app.ids WHERE incident < ${oldest}`,
-    `DELETE FROM app.registers WHERE k < ${oldest * KEYS}`,
-    `DELETE FROM app.lists WHERE k < ${oldest * KEYS}`,
+    `DELETE FROM app.registers WHERE k < ${oldest * KEYS_PER_INCIDENT}`,
+    `DELETE FROM app.lists WHERE k < ${oldest * KEYS_PER_INCIDENT}`,
     `DELETE FROM app.loads WHERE incident <= ${number}`,
   ];
   await cluster.onPrimary(async (primary) => {

@@ -1,32 +1,37 @@
 /** Derives the clusters and incidents of a run from environment variables. Pure. */
-import { random } from "../../testkit/random";
-import type { Shape } from "./cluster";
-import { FAULTS, type FaultName } from "./faults";
-import { LOADS, type LoadName } from "./loads";
-import { inGroup, plan, type IncidentPlan, type PlannedFault } from "./plan";
-import { isOfGroup } from "./topologies";
+import { createSeededRandom } from "../../testkit/random";
+import type { FaultClusterShape } from "./cluster";
+import { CLUSTER_FAULTS, type ClusterFaultName } from "./faults";
+import { BACKGROUND_LOADS, type BackgroundLoadName } from "./loads";
+import {
+  adaptPlanToGroupReplication,
+  planFaultIncidents,
+  type FaultIncidentPlan,
+  type PlannedFault,
+} from "./plan";
+import { usesGroupReplication } from "./topologies";
 
 /** One cluster and its incidents. */
-export interface Run {
-  readonly shape: Shape;
+export interface ClusterFaultRun {
+  readonly shape: FaultClusterShape;
   /** The number of the cluster's first incident in the entire run, starting at 1. */
   readonly first: number;
-  readonly incidents: readonly IncidentPlan[];
+  readonly incidents: readonly FaultIncidentPlan[];
 }
 
-export interface Runs {
+export interface FaultCampaign {
   /** The base name of the files in out/. Concurrent runs need different names. */
   readonly name: string;
   readonly seed: number;
   /** The `make faults` variables that reproduce the run. */
   readonly words: string;
-  readonly runs: readonly Run[];
+  readonly runs: readonly ClusterFaultRun[];
   readonly largeMegabytes: number;
   readonly idleConnections: number;
 }
 
 /** The allowed values of MEMBERS. */
-export const SHAPES: Readonly<Record<string, Shape>> = {
+export const FAULT_CLUSTER_SHAPES: Readonly<Record<string, FaultClusterShape>> = {
   "1": { members: 1, witness: false },
   "2": { members: 2, witness: false },
   "2+witness": { members: 2, witness: true },
@@ -34,11 +39,13 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   "5": { members: 5, witness: false },
 };
 
-export const sizeOf = ({ members, witness }: Shape): number => members + (witness ? 1 : 0);
-export const nameOf = ({ members, witness }: Shape): string => `${members}${witness ? "+witness" : ""}`;
+export const countShapeMembers = ({ members, witness }: FaultClusterShape): number =>
+  members + (witness ? 1 : 0);
+export const formatClusterShape = ({ members, witness }: FaultClusterShape): string =>
+  `${members}${witness ? "+witness" : ""}`;
 
 /** Clusters are replaced because GTID sets grow with every new server UUID, and logs grow over time. */
-const INCIDENTS_MAX = 60;
+const MAX_INCIDENTS_PER_CLUSTER = 60;
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -46,21 +53,29 @@ type Variables = Readonly<Record<string, string | undefined>>;
  * Reads N, SEED, MEMBERS (a list, used round-robin), FAULT, LOAD, LARGE_MB, IDLE, NAME and FROM (the incident
  * at which to resume). main.ts reads the other variables. Throws if a value is invalid.
  */
-export function readRuns(env: Variables): Runs {
-  const seed = numberOf(env, "SEED", Date.now() % 1_000_000);
-  const count = numberOf(env, "N", 20);
-  const shapes = (env["MEMBERS"] || "3").split(",").map((name) => oneOf("MEMBERS", name, SHAPES));
-  const only = env["FAULT"] ? keyOf("FAULT", env["FAULT"], FAULTS) : undefined;
-  const loads = env["LOAD"] ? [keyOf("LOAD", env["LOAD"], LOADS)] : undefined;
-  const drawn = divide({ seed, count, shapes, only, loads });
-  const ofGroup = (run: Run): Run => ({ ...run, incidents: run.incidents.map(inGroup) });
+export function readFaultCampaign(env: Variables): FaultCampaign {
+  const seed = readInteger(env, "SEED", Date.now() % 1_000_000);
+  const count = readInteger(env, "N", 20);
+  const shapes = (env["MEMBERS"] || "3")
+    .split(",")
+    .map((name) => lookUpChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES));
+  const only = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
+  const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
+  const drawn = divideAmongClusters({ seed, count, shapes, only, loads });
+  const adaptToGroup = (run: ClusterFaultRun): ClusterFaultRun => ({
+    ...run,
+    incidents: run.incidents.map(adaptPlanToGroupReplication),
+  });
   return {
     name: env["NAME"] || "faults",
     seed,
-    words: wordsOf({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
-    runs: since(numberOf(env, "FROM", 1), isOfGroup(env["TOPOLOGY"]) ? drawn.map(ofGroup) : drawn),
-    largeMegabytes: numberOf(env, "LARGE_MB", 16),
-    idleConnections: numberOf(env, "IDLE", 200),
+    words: formatVariables({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
+    runs: skipIncidentsBefore(
+      readInteger(env, "FROM", 1),
+      usesGroupReplication(env["TOPOLOGY"]) ? drawn.map(adaptToGroup) : drawn,
+    ),
+    largeMegabytes: readInteger(env, "LARGE_MB", 16),
+    idleConnections: readInteger(env, "IDLE", 200),
   };
 }
 
@@ -70,7 +85,7 @@ type NamedFault = Pick<PlannedFault, "fault" | "on" | "lastsMs" | "deposes">;
  * The fault lasts long enough for an isolated or full primary to keep its clients while the new primary
  * serves others.
  */
-const ofTheLeader = (fault: FaultName): NamedFault => ({
+const planLeaderFault = (fault: ClusterFaultName): NamedFault => ({
   fault,
   on: "leader",
   lastsMs: 3_000,
@@ -78,43 +93,43 @@ const ofTheLeader = (fault: FaultName): NamedFault => ({
 });
 
 /** One fault of each kind: process, pod, network, node, disk, data and power. */
-const CI: readonly NamedFault[] = [
-  ofTheLeader("mysqld-sigkill"),
-  ofTheLeader("agent-sigkill"),
-  ofTheLeader("pod-frozen"),
-  ofTheLeader("isolated"),
-  ofTheLeader("node-lost"),
-  ofTheLeader("disk-full"),
+const CI_FAULTS: readonly NamedFault[] = [
+  planLeaderFault("mysqld-sigkill"),
+  planLeaderFault("agent-sigkill"),
+  planLeaderFault("pod-frozen"),
+  planLeaderFault("isolated"),
+  planLeaderFault("node-lost"),
+  planLeaderFault("disk-full"),
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
   { fault: "power-lost-everywhere", on: "leader", lastsMs: 500 },
-  ofTheLeader("external-acknowledger"),
+  planLeaderFault("external-acknowledger"),
 ];
 
 /**
  * Covers what Group Replication leaves to the agents: bootstrapping again, rejoining, switchover and cloning.
  */
-const GROUP: readonly NamedFault[] = [
-  ofTheLeader("mysqld-sigkill"),
+const CI_GROUP_FAULTS: readonly NamedFault[] = [
+  planLeaderFault("mysqld-sigkill"),
   { fault: "transfer", on: "leader", lastsMs: 500, deposes: true },
-  { ...ofTheLeader("isolated"), lastsMs: 20_000 },
+  { ...planLeaderFault("isolated"), lastsMs: 20_000 },
   { fault: "all-killed", on: "leader", lastsMs: 500 },
   { fault: "majority-killed", on: "leader", lastsMs: 500 },
-  ofTheLeader("pod-deleted"),
+  planLeaderFault("pod-deleted"),
   { fault: "purged-while-away", on: "follower", lastsMs: 500 },
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
 ];
 
 /** The run for `make test`: one three-member cluster with a fixed sequence of faults. */
-export function ciRuns({ isGroup = false } = {}): Runs {
-  const incidents = (isGroup ? GROUP : CI).map((named, at): IncidentPlan => {
+export function buildCiFaultCampaign({ isGroup = false } = {}): FaultCampaign {
+  const incidents = (isGroup ? CI_GROUP_FAULTS : CI_FAULTS).map((named, at): FaultIncidentPlan => {
     const seed = at + 1;
     return { number: seed, seed, load: "none", first: { ...named, delayMs: 300, seed } };
   });
   const runs = [{ shape: { members: 3, witness: false }, first: 1, incidents }];
-  return { ...readRuns({ SEED: "1" }), words: isGroup ? "ci group" : "ci", runs };
+  return { ...readFaultCampaign({ SEED: "1" }), words: isGroup ? "ci group" : "ci", runs };
 }
 
-const SAID = [
+const REPRODUCTION_VARIABLES = [
   "N",
   "SEED",
   "MEMBERS",
@@ -128,24 +143,24 @@ const SAID = [
   "TOPOLOGY",
   "DURABILITY",
 ];
-const wordsOf = (env: Variables): string =>
-  SAID.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
+const formatVariables = (env: Variables): string =>
+  REPRODUCTION_VARIABLES.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
 
 interface Division {
   readonly seed: number;
   readonly count: number;
-  readonly shapes: readonly Shape[];
-  readonly only?: FaultName;
-  readonly loads?: readonly LoadName[];
+  readonly shapes: readonly FaultClusterShape[];
+  readonly only?: ClusterFaultName;
+  readonly loads?: readonly BackgroundLoadName[];
 }
 
 /**
  * Spreads the incidents over as many clusters as needed, cycling through the shapes. Each has its own plan.
  */
-function divide({ seed, count, shapes, only, loads }: Division): Run[] {
-  const clusters = Math.max(Math.ceil(count / INCIDENTS_MAX), Math.min(shapes.length, count));
-  const seeds = random(seed);
-  const runs: Run[] = [];
+function divideAmongClusters({ seed, count, shapes, only, loads }: Division): ClusterFaultRun[] {
+  const clusters = Math.max(Math.ceil(count / MAX_INCIDENTS_PER_CLUSTER), Math.min(shapes.length, count));
+  const seeds = createSeededRandom(seed);
+  const runs: ClusterFaultRun[] = [];
   let left = count;
   for (let at = 0; at < clusters; at++) {
     const share = Math.ceil(left / (clusters - at));
@@ -154,34 +169,44 @@ function divide({ seed, count, shapes, only, loads }: Division): Run[] {
     runs.push({
       shape,
       first: count - left + 1,
-      incidents: plan({ seed: own, count: share, members: sizeOf(shape), only, loads }),
+      incidents: planFaultIncidents({
+        seed: own,
+        count: share,
+        members: countShapeMembers(shape),
+        only,
+        loads,
+      }),
     });
     left -= share;
   }
   return runs;
 }
 
-const since = (from: number, runs: readonly Run[]): Run[] =>
+const skipIncidentsBefore = (from: number, runs: readonly ClusterFaultRun[]): ClusterFaultRun[] =>
   runs.flatMap(({ first, incidents, shape }) => {
     const left = incidents.slice(Math.max(0, from - first));
     return left.length === 0 ? [] : [{ shape, first: Math.max(first, from), incidents: left }];
   });
 
-function numberOf(env: Variables, name: string, fallback: number): number {
+function readInteger(env: Variables, name: string, fallback: number): number {
   const text = env[name] ?? "";
   const value = text === "" ? fallback : Number(text);
   if (!Number.isInteger(value) || value < 0) throw new Error(`${name} is not a whole number: ${text}`);
   return value;
 }
 
-function keyOf<Key extends string>(name: string, text: string, choices: Readonly<Record<Key, unknown>>): Key {
+function parseChoice<Key extends string>(
+  name: string,
+  text: string,
+  choices: Readonly<Record<Key, unknown>>,
+): Key {
   const keys = Object.keys(choices) as Key[];
   const found = keys.find((key) => key === text);
   if (found === undefined) throw new Error(`${name} must be one of ${keys.join(", ")}; got ${text}`);
   return found;
 }
 
-function oneOf<T>(name: string, text: string, choices: Readonly<Record<string, T>>): T {
+function lookUpChoice<T>(name: string, text: string, choices: Readonly<Record<string, T>>): T {
   const found = choices[text];
   if (found === undefined)
     throw new Error(`${name} must be one of ${Object.keys(choices).join(", ")}; got ${text}`);

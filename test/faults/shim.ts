@@ -1,18 +1,18 @@
 /** Builds and controls shim.c, an LD_PRELOAD library that slows fsync and shifts the clock. */
 import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { command } from "./command";
+import { runHostCommand } from "./command";
 
 /** Compiles the shim into the directory; returns its path. */
-export async function buildShim(directory: string): Promise<string> {
+export async function buildPreloadShim(directory: string): Promise<string> {
   const library = join(directory, "shim.so");
   const source = join(__dirname, "shim.c");
-  await command("gcc", ["-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", library, source, "-ldl"]);
+  await runHostCommand("gcc", ["-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", library, source, "-ldl"]);
   return library;
 }
 
 /** One member's shim settings. All of its processes see a change immediately. */
-export class Shim {
+export class PreloadShimControl {
   private readonly file: number;
 
   constructor(

@@ -1,11 +1,11 @@
 /** Tests that each check of the fault harness detects a violation. */
 import { expect, test } from "vitest";
-import { longestSilence } from "./incident";
-import { judge, type DataCopy } from "./verdict";
-import { Judge, type Sample } from "./watch";
+import { findLongestWriteGap } from "./incident";
+import { checkDataConsistency, type MemberDataSnapshot } from "./verdict";
+import { LeadershipChecker, type AgentStatusSample } from "./watch";
 
 const A = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
-const member = (name: string, change: Partial<DataCopy> = {}): DataCopy => ({
+const member = (name: string, change: Partial<MemberDataSnapshot> = {}): MemberDataSnapshot => ({
   name,
   executed: `${A}:1-9`,
   received: "",
@@ -16,7 +16,9 @@ const member = (name: string, change: Partial<DataCopy> = {}): DataCopy => ({
 const acknowledged = [{ incident: 1, writer: 0, seqs: [1, 2] }];
 
 test("the consistency check accepts identical members that have every acknowledged ID", () => {
-  expect(judge([member("a"), member("b", { received: `${A}:3-9` })], acknowledged)).toEqual([]);
+  expect(checkDataConsistency([member("a"), member("b", { received: `${A}:3-9` })], acknowledged)).toEqual(
+    [],
+  );
 });
 
 test.each([
@@ -31,33 +33,35 @@ test.each([
   ["a checksum differs", { checksums: { "app.ids": "2" } }, /app\.ids has checksum 2 on b, 1 on a/],
   ["a table is missing", { checksums: {} }, /app\.ids has checksum none on b/],
 ])("the consistency check fails when %s", (_, change, reason) => {
-  expect(judge([member("a"), member("b", change)], acknowledged).join("\n")).toMatch(reason);
+  expect(checkDataConsistency([member("a"), member("b", change)], acknowledged).join("\n")).toMatch(reason);
 });
 
-const says = (name: string, term: number, at: number, serves = true): Sample => ({
+const buildSample = (name: string, term: number, at: number, serves = true): AgentStatusSample => ({
   askedAt: at,
   hadAt: at + 5,
   status: { name, memberId: `${name}.1`, role: serves ? "primary" : "replica", ready: serves, term },
 });
 
 test("detects a decreasing term, except between overlapping status requests", () => {
-  const judges = new Judge();
-  expect(judges.take(says("a", 5, 0, false))).toEqual([]);
-  expect(judges.take(says("a", 4, 3, false))).toEqual([]);
-  expect(judges.take(says("a", 4, 10, false))).toEqual(["the term of a went back from 5 to 4"]);
+  const checker = new LeadershipChecker();
+  expect(checker.check(buildSample("a", 5, 0, false))).toEqual([]);
+  expect(checker.check(buildSample("a", 4, 3, false))).toEqual([]);
+  expect(checker.check(buildSample("a", 4, 10, false))).toEqual(["the term of a went back from 5 to 4"]);
 });
 
 test("detects a stale primary, and two primaries in one term", () => {
-  const judges = new Judge();
-  expect(judges.take(says("a", 5, 0))).toEqual([]);
-  expect(judges.take(says("b", 6, 10))).toEqual([]);
-  expect(judges.take(says("a", 5, 12))).toEqual([]); // This request started before b's response arrived.
-  expect(judges.take(says("a", 5, 20))).toEqual(["a serves as primary of term 5 after b served in term 6"]);
-  expect(judges.take(says("c", 6, 30))).toEqual(["c and b both serve as primary of term 6"]);
+  const checker = new LeadershipChecker();
+  expect(checker.check(buildSample("a", 5, 0))).toEqual([]);
+  expect(checker.check(buildSample("b", 6, 10))).toEqual([]);
+  expect(checker.check(buildSample("a", 5, 12))).toEqual([]); // This request started before b's response arrived.
+  expect(checker.check(buildSample("a", 5, 20))).toEqual([
+    "a serves as primary of term 5 after b served in term 6",
+  ]);
+  expect(checker.check(buildSample("c", 6, 30))).toEqual(["c and b both serve as primary of term 6"]);
 });
 
 test("measures an outage from the last acknowledged write before the fault", () => {
-  expect(longestSilence([0, 10, 20, 300, 310], 50)).toBe(280);
-  expect(longestSilence([0, 200, 210, 220], 205)).toBe(10);
-  expect(longestSilence([0, 10], 50)).toBeUndefined();
+  expect(findLongestWriteGap([0, 10, 20, 300, 310], 50)).toBe(280);
+  expect(findLongestWriteGap([0, 200, 210, 220], 205)).toBe(10);
+  expect(findLongestWriteGap([0, 10], 50)).toBeUndefined();
 });

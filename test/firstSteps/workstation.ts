@@ -2,11 +2,11 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { run } from "../../sandbox/run";
-import { systemPath } from "../../testkit/systemPath";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { runHostCommand } from "../../sandbox/run";
+import { getPathWithoutNodeModules } from "../../testkit/systemPath";
 
-export class Workstation {
+export class FreshWorkstation {
   private readonly root = mkdtempSync(join(tmpdir(), "porpoise-user-"));
   readonly directory = join(this.root, "work");
 
@@ -16,11 +16,11 @@ export class Workstation {
   }
 
   /** Runs the lines in one shell, with this repository in place of `URL`. Returns both output streams. */
-  type(lines: readonly string[], input = ""): Promise<string> {
-    const script = ["exec 2>&1", ...lines].join("\n").replaceAll(/\bURL\b/g, `file://${CHECKOUT}`);
+  runShell(lines: readonly string[], input = ""): Promise<string> {
+    const script = ["exec 2>&1", ...lines].join("\n").replaceAll(/\bURL\b/g, `file://${CHECKOUT_ROOT}`);
     const prefix = join(this.root, "global");
     const env = {
-      PATH: [join(prefix, "bin"), this.sandbox?.bin, systemPath()].filter(Boolean).join(":"),
+      PATH: [join(prefix, "bin"), this.sandbox?.bin, getPathWithoutNodeModules()].filter(Boolean).join(":"),
       KUBECONFIG: this.sandbox?.kubeconfig ?? "",
       npm_config_prefix: prefix,
     };
@@ -30,7 +30,12 @@ export class Workstation {
       name,
     ]);
     const shell = ["bash", "--norc", "-euo", "pipefail", "-c", script];
-    return run("env", [...unset, ...shell], { cwd: this.directory, env, input, timeoutMs: 3_000_000 });
+    return runHostCommand("env", [...unset, ...shell], {
+      cwd: this.directory,
+      env,
+      input,
+      timeoutMs: 3_000_000,
+    });
   }
 
   remove(): void {

@@ -6,47 +6,47 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { random } from "../../testkit/random";
-import { TARGETS } from "./targets";
-import type { Task, Tried } from "./worker";
+import { createSeededRandom } from "../../testkit/random";
+import { FUZZ_TARGETS } from "./targets";
+import type { FuzzWorkerOptions, FuzzTargetResult } from "./worker";
 
 const OUT = join(__dirname, "../../out/fuzz");
 /** The samples are only a few kilobytes each. */
 const HEAP_MB = 128;
 /** An input normally takes less than a millisecond, so this indicates a hang even on a busy machine. */
-const HANGS_MS = 30_000;
-const LOOK_MS = 500;
+const HANG_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 500;
 
-function setting(name: string, otherwise: number): number {
+function readPositiveNumber(name: string, fallback: number): number {
   const text = process.env[name] ?? "";
-  const value = text === "" ? otherwise : Number(text);
+  const value = text === "" ? fallback : Number(text);
   if (!(value > 0)) throw new Error(`${name}: must be a number above 0; got ${text}`);
   return value;
 }
 
-type Settings = Pick<Task, "from" | "most" | "ms">;
+type Settings = Pick<FuzzWorkerOptions, "from" | "most" | "ms">;
 
 /** Runs all targets in one worker. If it crashes or hangs, a new worker runs the remaining targets. */
-async function runAll(
+async function runTargets(
   names: readonly string[],
   settings: Settings,
-  tell: (tried: Tried) => void,
+  onResult: (tried: FuzzTargetResult) => void,
 ): Promise<void> {
   for (let left = names; left.length > 0;) {
-    const done = await runSome(left, settings, tell);
+    const done = await runWorker(left, settings, onResult);
     left = left.slice(done);
   }
 }
 
 /** Returns the number of targets that passed or failed. */
-function runSome(
+function runWorker(
   targets: readonly string[],
   settings: Settings,
-  tell: (tried: Tried) => void,
+  onResult: (tried: FuzzTargetResult) => void,
 ): Promise<number> {
   const at = new Int32Array(new SharedArrayBuffer(8));
   const worker = new Worker(join(__dirname, "worker.ts"), {
-    workerData: { ...settings, targets, at } satisfies Task,
+    workerData: { ...settings, targets, at } satisfies FuzzWorkerOptions,
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
   });
   return new Promise((resolve) => {
@@ -56,29 +56,32 @@ function runSome(
       clearInterval(watch);
       void worker.terminate();
       const [seed = 0, tried = 0] = at;
-      if (error !== undefined) tell({ target: targets[done] ?? "", tried, fault: { seed, error } });
+      if (error !== undefined) onResult({ target: targets[done] ?? "", tried, fault: { seed, error } });
       resolve(error === undefined ? done : done + 1);
     };
     const watch = setInterval(() => {
       const now = `${done} ${at.join(" ")}`;
       if (now !== seen) [seen, since] = [now, Date.now()];
-      else if (Date.now() - since > HANGS_MS) end(`no progress for ${HANGS_MS / 1_000} s`);
-    }, LOOK_MS);
+      else if (Date.now() - since > HANG_TIMEOUT_MS) end(`no progress for ${HANG_TIMEOUT_MS / 1_000} s`);
+    }, POLL_INTERVAL_MS);
     worker.once("error", (error) => end(error.stack ?? error.message));
-    worker.on("message", (tried: Tried) => {
-      tell(tried);
+    worker.on("message", (tried: FuzzTargetResult) => {
+      onResult(tried);
       done += 1;
       if (done === targets.length) end();
     });
   });
 }
 
-function report({ target: name, tried, fault }: Tried): void {
+function report({ target: name, tried, fault }: FuzzTargetResult): void {
   if (fault === undefined) return console.log(`${name}: ${tried} inputs`);
   const { seed, error } = fault;
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, `${name}-${seed}`);
-  writeFileSync(path, TARGETS.find((target) => target.name === name)?.spoil(random(seed)) ?? "");
+  writeFileSync(
+    path,
+    FUZZ_TARGETS.find((target) => target.name === name)?.generateInput(createSeededRandom(seed)) ?? "",
+  );
   console.log(
     `${name}: failed on input ${path}\n${error}\nto reproduce: make fuzz TARGET=${name} SEED=${seed} COUNT=1`,
   );
@@ -86,15 +89,19 @@ function report({ target: name, tried, fault }: Tried): void {
 
 async function main(): Promise<void> {
   const only = process.env["TARGET"] ?? "";
-  const names = TARGETS.map(({ name }) => name);
+  const names = FUZZ_TARGETS.map(({ name }) => name);
   const chosen = names.filter((name) => only === "" || name === only);
   if (chosen.length === 0) throw new Error(`TARGET must be one of ${names.join(", ")}; got ${only}`);
-  const ms = (setting("MINUTES", 1) * 60_000) / chosen.length;
-  const all: Tried[] = [];
-  await runAll(chosen, { from: setting("SEED", 1), most: setting("COUNT", Infinity), ms }, (tried) => {
-    report(tried);
-    all.push(tried);
-  });
+  const ms = (readPositiveNumber("MINUTES", 1) * 60_000) / chosen.length;
+  const all: FuzzTargetResult[] = [];
+  await runTargets(
+    chosen,
+    { from: readPositiveNumber("SEED", 1), most: readPositiveNumber("COUNT", Infinity), ms },
+    (tried) => {
+      report(tried);
+      all.push(tried);
+    },
+  );
   const failed = all.filter(({ fault }) => fault !== undefined).length;
   console.log(`${all.length - failed} passed, ${failed} failed`);
   process.exitCode = failed > 0 ? 1 : 0;

@@ -1,8 +1,8 @@
 /** Corrupts samples in realistic ways: bit flips, truncation, repeated sections and out-of-range numbers. */
-import type { Random } from "../../testkit/random";
+import type { RandomNumberSource } from "../../testkit/random";
 
 /** Tokens that often break parsers. */
-const WORDS = [
+const EDGE_CASE_TOKENS = [
   ...["", "0", "-1", "1e999", "9007199254740993", "18446744073709551615", "99999999999999999999", "0x10"],
   ...[
     "null",
@@ -40,49 +40,60 @@ const WORDS = [
     "/",
   ],
 ].map((word) => Buffer.from(word));
-const LONGEST = 1 << 20;
+const MAX_INPUT_BYTES = 1 << 20;
 
-const whole = (random: Random, below: number): number => Math.floor(random() * below);
-const pick = <T>(random: Random, from: readonly T[]): T => from[whole(random, from.length)] as T;
+const randomInteger = (random: RandomNumberSource, below: number): number => Math.floor(random() * below);
+const pick = <T>(random: RandomNumberSource, from: readonly T[]): T =>
+  from[randomInteger(random, from.length)] as T;
 
-type Change = (bytes: Buffer, random: Random, others: readonly Buffer[]) => Buffer;
+type Mutation = (bytes: Buffer, random: RandomNumberSource, others: readonly Buffer[]) => Buffer;
 
-const spliced = (bytes: Buffer, at: number, put: Buffer, instead = 0): Buffer =>
-  Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + instead)]);
+const splice = (bytes: Buffer, at: number, inserted: Buffer, deleteCount = 0): Buffer =>
+  Buffer.concat([bytes.subarray(0, at), inserted, bytes.subarray(at + deleteCount)]);
 
-const CHANGES: readonly Change[] = [
+const MUTATIONS: readonly Mutation[] = [
   (bytes, random) => {
-    const made = Buffer.from(bytes);
-    const at = whole(random, made.length);
-    if (at < made.length) made[at] = (made[at] ?? 0) ^ (1 << whole(random, 8));
-    return made;
+    const result = Buffer.from(bytes);
+    const at = randomInteger(random, result.length);
+    if (at < result.length) result[at] = (result[at] ?? 0) ^ (1 << randomInteger(random, 8));
+    return result;
   },
   (bytes, random) =>
-    spliced(bytes, whole(random, bytes.length), Buffer.of(pick(random, [0, 1, 0x7f, 0x80, 0xff])), 1),
-  (bytes, random) => bytes.subarray(0, whole(random, bytes.length + 1)),
-  (bytes, random) => spliced(bytes, whole(random, bytes.length), Buffer.alloc(0), 1 + whole(random, 32)),
-  (bytes, random) => spliced(bytes, whole(random, bytes.length + 1), pick(random, WORDS)),
+    splice(bytes, randomInteger(random, bytes.length), Buffer.of(pick(random, [0, 1, 0x7f, 0x80, 0xff])), 1),
+  (bytes, random) => bytes.subarray(0, randomInteger(random, bytes.length + 1)),
   (bytes, random) =>
-    spliced(bytes, whole(random, bytes.length + 1), pick(random, WORDS), 1 + whole(random, 16)),
+    splice(bytes, randomInteger(random, bytes.length), Buffer.alloc(0), 1 + randomInteger(random, 32)),
+  (bytes, random) => splice(bytes, randomInteger(random, bytes.length + 1), pick(random, EDGE_CASE_TOKENS)),
+  (bytes, random) =>
+    splice(
+      bytes,
+      randomInteger(random, bytes.length + 1),
+      pick(random, EDGE_CASE_TOKENS),
+      1 + randomInteger(random, 16),
+    ),
   (bytes, random) => {
-    const at = whole(random, bytes.length);
-    const part = bytes.subarray(at, at + 1 + whole(random, 64));
-    return spliced(bytes, at, Buffer.concat(Array.from({ length: 1 + whole(random, 200) }, () => part)));
+    const at = randomInteger(random, bytes.length);
+    const part = bytes.subarray(at, at + 1 + randomInteger(random, 64));
+    return splice(
+      bytes,
+      at,
+      Buffer.concat(Array.from({ length: 1 + randomInteger(random, 200) }, () => part)),
+    );
   },
   (bytes, random, others) => {
     const other = pick(random, others);
     return Buffer.concat([
-      bytes.subarray(0, whole(random, bytes.length)),
-      other.subarray(whole(random, other.length)),
+      bytes.subarray(0, randomInteger(random, bytes.length)),
+      other.subarray(randomInteger(random, other.length)),
     ]);
   },
 ];
 
 /** Applies one to six mutations to a random sample. The result depends only on `random`. */
-export function mutated(samples: readonly Buffer[], random: Random): Buffer {
+export function mutateSampleBytes(samples: readonly Buffer[], random: RandomNumberSource): Buffer {
   let bytes = pick(random, samples);
-  for (let left = 1 + whole(random, 6); left > 0; left -= 1)
-    bytes = pick(random, CHANGES)(bytes, random, samples).subarray(0, LONGEST);
+  for (let left = 1 + randomInteger(random, 6); left > 0; left -= 1)
+    bytes = pick(random, MUTATIONS)(bytes, random, samples).subarray(0, MAX_INPUT_BYTES);
   return bytes;
 }
 
@@ -105,13 +116,13 @@ const VALUES = [
 ];
 
 /** Changes or deletes values in a JSON sample, which stays syntactically valid. */
-export function mutatedJson(samples: readonly Buffer[], random: Random): Buffer {
+export function mutateSampleJson(samples: readonly Buffer[], random: RandomNumberSource): Buffer {
   const root: unknown = JSON.parse(pick(random, samples).toString());
-  for (let left = 1 + whole(random, 3); left > 0; left -= 1) change(root, random);
+  for (let left = 1 + randomInteger(random, 3); left > 0; left -= 1) mutateRandomField(root, random);
   return Buffer.from(JSON.stringify(root));
 }
 
-function change(root: unknown, random: Random): void {
+function mutateRandomField(root: unknown, random: RandomNumberSource): void {
   let at = root;
   for (;;) {
     if (typeof at !== "object" || at === null) return;
@@ -125,7 +136,7 @@ function change(root: unknown, random: Random): void {
     }
     if (random() < 0.2) delete fields[name];
     else if (typeof below === "string" && random() < 0.5)
-      fields[name] = mutated([Buffer.from(below)], random).toString();
+      fields[name] = mutateSampleBytes([Buffer.from(below)], random).toString();
     else fields[name] = pick(random, VALUES);
     return;
   }

@@ -6,131 +6,148 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseHead } from "../../agent/binlog/encrypted";
-import { scanFile } from "../../agent/binlog/scan";
-import { GeneralLog } from "../../agent/logs/generalLog";
-import { Lines } from "../../agent/logs/lines";
-import { SlowLog } from "../../agent/logs/slowLog";
-import { frameIn } from "../../agent/peers/frames";
-import { parseMessage } from "../../agent/raftTopology/messages";
+import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
+import { scanBinlogFile } from "../../agent/binlog/scan";
+import { GeneralLogParser } from "../../agent/logs/generalLog";
+import { LineSplitter } from "../../agent/logs/lines";
+import { SlowLogParser } from "../../agent/logs/slowLog";
+import { parsePeerFrame } from "../../agent/peers/frames";
+import { parseRaftMessage } from "../../agent/raftTopology/messages";
 import { step } from "../../agent/raft";
-import { readAccountsReport, readStatus } from "../../agentClient/agentAnswers";
-import { formatRecord, parseRecord } from "../../agent/store/record";
-import { INTENT } from "../../api/wire/intent";
-import { WANTED_ACCOUNTS } from "../../api/wire/users";
-import { messageIn } from "../../api/wire/schema";
+import { parseAccountsReport, parseMemberStatusResponse } from "../../agentClient/agentAnswers";
+import { formatAgentStateRecord, parseAgentStateRecord } from "../../agent/store/record";
+import { CLUSTER_INTENT_SCHEMA } from "../../api/wire/intent";
+import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
+import { parseWireMessage } from "../../api/wire/schema";
 import { parseDurationMs } from "../../api/kinds/duration";
-import { textOf as savedText } from "../../api/mysql/fileText";
+import { decodeTextFile as savedText } from "../../api/mysql/fileText";
 import { parseOptionFile } from "../../api/mysql/optionFile";
-import { containsGtid, formatGtidSet, parseGtidSet, subtractGtid, unionGtid } from "../../api/mysql/gtid";
-import { canonicalQuantity, exactQuantity, parseMysqlSize } from "../../api/kinds/quantity";
-import { EventReader } from "../../backup/binlogs/events";
-import { parseDump } from "../../backup/catalog/dump";
-import { parseManifest } from "../../backup/catalog/manifest";
-import { parsePiece, parseReached } from "../../backup/catalog/piece";
-import { sqlText } from "../../backup/dump/sqlText";
-import { parseMoment } from "../../backup/replay/moment";
-import { transactionsOf } from "../../backup/replay/transactions";
-import { formatKeyring, parseKeyring, readyFor } from "../../keyring/keys";
-import { parseSealed } from "../../keyring/sealed";
-import type { Random } from "../../testkit/random";
-import { following, input as now, K, leading, member } from "../samples/raft";
-import { mutated, mutatedJson } from "./mutate";
+import {
+  containsGtidSet,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  unionGtidSets,
+} from "../../api/mysql/gtid";
+import { canonicaliseQuantity, parseQuantityNanos, parseMysqlSize } from "../../api/kinds/quantity";
+import { BinlogEventReader } from "../../backup/binlogs/events";
+import { parseDumpManifest } from "../../backup/catalog/dump";
+import { parseBackupManifest } from "../../backup/catalog/manifest";
+import { parseSegmentManifest, parseArchiveCheckpoint } from "../../backup/catalog/piece";
+import { decodeSqlFile } from "../../backup/dump/sqlText";
+import { parseTimestampMicros } from "../../backup/replay/moment";
+import { readBinlogTransactions } from "../../backup/replay/transactions";
+import { formatKeyring, parseKeyring, ensureServerKeys } from "../../keyring/keys";
+import { parseSealedKeyring } from "../../keyring/sealed";
+import type { RandomNumberSource } from "../../testkit/random";
+import {
+  sampleFollowerRole,
+  RAFT_STEP_INPUT as now,
+  RAFT_CLUSTER_ID,
+  sampleLeaderRole,
+  sampleRaftState,
+} from "../samples/raft";
+import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import * as samples from "./samples";
-import { checkSpoiltTablespace, spoilTablespace } from "./tablespaces";
+import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 
-export interface Target {
+export interface FuzzTarget {
   readonly name: string;
-  readonly spoil: (random: Random) => Buffer;
+  readonly generateInput: (random: RandomNumberSource) => Buffer;
   /** May reject the input with a descriptive error. Any other exception is a bug. */
   readonly read: (input: Buffer) => unknown;
 }
 
-const bytes = (from: readonly Buffer[]) => (random: Random) => mutated(from, random);
+const createByteMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
+  mutateSampleBytes(from, random);
 /** Half of the generated inputs are still valid JSON. */
-const json = (from: readonly Buffer[]) => (random: Random) =>
-  random() < 0.5 ? mutatedJson(from, random) : mutated(from, random);
+const createJsonMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
+  random() < 0.5 ? mutateSampleJson(from, random) : mutateSampleBytes(from, random);
 
-const same = (one: unknown, other: unknown, what: string): void => assert.deepEqual(one, other, what);
+const assertEqual = (one: unknown, other: unknown, what: string): void => assert.deepEqual(one, other, what);
 
-function gtidSet(text: string): void {
+function checkGtidSet(text: string): void {
   const set = parseGtidSet(text);
   const again = parseGtidSet(formatGtidSet(set));
-  same([...again], [...set], "the GTID set changed in a round trip");
+  assertEqual([...again], [...set], "the GTID set changed in a round trip");
   const half = new Map([...set].slice(1));
-  same(
-    [...unionGtid(subtractGtid(set, half), half)],
+  assertEqual(
+    [...unionGtidSets(subtractGtidSet(set, half), half)],
     [...set],
     "the GTID set differs from the union of its parts",
   );
-  assert(containsGtid(set, half), "the GTID set does not contain its own subset");
+  assert(containsGtidSet(set, half), "the GTID set does not contain its own subset");
 }
 
 /** A reference parser for integer quantities without an exponent. */
-function slowly(text: string): bigint | undefined {
+function parseQuantityNaively(text: string): bigint | undefined {
   const found = /^\+?(\d+)(Ki|Mi|Gi|Ti|Pi|Ei)?$/.exec(text);
   if (found === null) return undefined;
   const power = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"].indexOf(found[2] ?? "");
   return BigInt(found[1] ?? "0") * 1_024n ** BigInt(power) * 1_000_000_000n;
 }
 
-function quantity(text: string): void {
-  const exact = exactQuantity(text);
-  same(exactQuantity(canonicalQuantity(text)), exact, "the quantity differs from its canonical form");
-  const expected = slowly(text);
+function checkQuantity(text: string): void {
+  const exact = parseQuantityNanos(text);
+  assertEqual(
+    parseQuantityNanos(canonicaliseQuantity(text)),
+    exact,
+    "the quantity differs from its canonical form",
+  );
+  const expected = parseQuantityNaively(text);
   if (expected !== undefined)
-    same(exact, expected, "the quantity differs from the reference parser's result");
+    assertEqual(exact, expected, "the quantity differs from the reference parser's result");
   parseMysqlSize(text);
 }
 
-function duration(text: string): void {
+function checkDuration(text: string): void {
   const ms = parseDurationMs(text);
   assert(Number.isFinite(ms) && ms >= 0, `${text} is ${ms} ms`);
 }
 
-function moment(text: string): void {
-  const micros = parseMoment(text);
+function checkTimestamp(text: string): void {
+  const micros = parseTimestampMicros(text);
   assert(Number.isSafeInteger(micros), `${text} is ${micros} µs`);
 }
 
-async function* inPieces(whole: Buffer, size: number): AsyncGenerator<Buffer> {
-  for (let at = 0; at < whole.length; at += size) yield whole.subarray(at, at + size);
+async function* splitIntoChunks(input: Buffer, size: number): AsyncGenerator<Buffer> {
+  for (let at = 0; at < input.length; at += size) yield input.subarray(at, at + size);
 }
 
 type Outcome = { readonly found: unknown } | { readonly refused: string };
 
-async function outcomeOf(read: () => unknown): Promise<Outcome> {
+async function captureOutcome(read: () => unknown): Promise<Outcome> {
   try {
     return { found: await read() };
   } catch (error) {
-    assertClear(error);
+    assertDescriptiveError(error);
     return { refused: (error as Error).message };
   }
 }
 
-async function whateverTheChunks(read: (size: number) => unknown): Promise<void> {
-  same(
-    await outcomeOf(() => read(7)),
-    await outcomeOf(() => read(1 << 20)),
+async function assertChunkSizeIndependent(read: (size: number) => unknown): Promise<void> {
+  assertEqual(
+    await captureOutcome(() => read(7)),
+    await captureOutcome(() => read(1 << 20)),
     "the result depends on the chunk size",
   );
 }
 
-async function gathered(source: AsyncIterable<unknown>): Promise<unknown[]> {
+async function collect(source: AsyncIterable<unknown>): Promise<unknown[]> {
   const all: unknown[] = [];
   for await (const one of source) all.push(one);
   return all;
 }
 
-const textOf = async (source: AsyncIterable<Buffer>): Promise<string> =>
-  Buffer.concat((await gathered(source)) as Buffer[]).toString("latin1");
+const collectText = async (source: AsyncIterable<Buffer>): Promise<string> =>
+  Buffer.concat((await collect(source)) as Buffer[]).toString("latin1");
 
 /** Passed-through bytes may be split differently, so they are concatenated before comparison. */
-async function stream(sent: Buffer): Promise<void> {
-  await whateverTheChunks(async (size) => {
-    const reader = new EventReader();
+async function checkBinlogStream(sent: Buffer): Promise<void> {
+  await assertChunkSizeIndependent(async (size) => {
+    const reader = new BinlogEventReader();
     const [events, passed]: [string[], Buffer[]] = [[], []];
-    for await (const chunk of inPieces(sent, size))
+    for await (const chunk of splitIntoChunks(sent, size))
       for (const one of reader.read(chunk))
         if (one.type === undefined) passed.push(one.bytes);
         else events.push(`${one.type} ${one.event.toString("hex")}`);
@@ -139,23 +156,23 @@ async function stream(sent: Buffer): Promise<void> {
 }
 
 /** Checks the parsers of the slow query log and the general log. */
-async function mysqlLogs(log: Buffer): Promise<void> {
-  for (const begin of [() => new SlowLog(), () => new GeneralLog()])
-    await whateverTheChunks(async (size) => {
-      const [lines, reader] = [new Lines(), begin()];
+async function checkQueryLogs(log: Buffer): Promise<void> {
+  for (const createReader of [() => new SlowLogParser(), () => new GeneralLogParser()])
+    await assertChunkSizeIndependent(async (size) => {
+      const [lines, reader] = [new LineSplitter(), createReader()];
       const entries = [];
-      for await (const piece of inPieces(log, size))
-        entries.push(...lines.push(piece).map((line) => reader.line(line)));
-      return [...entries, reader.end()].filter((entry) => entry !== undefined);
+      for await (const piece of splitIntoChunks(log, size))
+        entries.push(...lines.push(piece).map((line) => reader.parseLine(line)));
+      return [...entries, reader.flush()].filter((entry) => entry !== undefined);
     });
 }
 
-async function logFile(log: Buffer): Promise<void> {
+async function checkBinlogFile(log: Buffer): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "fuzz-"));
   try {
     const path = join(folder, "binlog.000001");
     writeFileSync(path, log);
-    const found = await scanFile(path, () => true);
+    const found = await scanBinlogFile(path, () => true);
     assert(found.end <= log.length, `the log of ${log.length} bytes ends at ${found.end}`);
   } finally {
     rmSync(folder, { recursive: true });
@@ -163,45 +180,49 @@ async function logFile(log: Buffer): Promise<void> {
 }
 
 const STATES = [
-  member(),
-  member({ state: { role: following("x-1.b") } }),
-  member({ state: { role: leading() } }),
+  sampleRaftState(),
+  sampleRaftState({ state: { role: sampleFollowerRole("x-1.b") } }),
+  sampleRaftState({ state: { role: sampleLeaderRole() } }),
 ];
 
 /**
  * The Raft core must handle every well-formed message. A protocol violation is a bug in the sender, and must
  * be reported as one.
  */
-function message(body: Buffer): void {
-  const parsed = parseMessage(JSON.parse(body.toString()), K);
+function checkRaftMessage(body: Buffer): void {
+  const parsed = parseRaftMessage(JSON.parse(body.toString()), RAFT_CLUSTER_ID);
   if ("refused" in parsed) return;
   for (const state of STATES)
     try {
       const [after] = step(state, { type: "message", message: parsed.message }, now);
       step(after, { type: "timer" }, { ...now, now: now.now + 10_000 });
     } catch (error) {
-      const said = error instanceof Error ? error.message : String(error);
-      assert(said.startsWith("bug: "), `the Raft core threw on a message that passed validation: ${said}`);
+      const text = error instanceof Error ? error.message : String(error);
+      assert(text.startsWith("bug: "), `the Raft core threw on a message that passed validation: ${text}`);
     }
 }
 
-function record(text: string): void {
-  const read = parseRecord(text);
-  same(parseRecord(formatRecord(read)), read, "the agent state changed in a round trip");
+function checkAgentState(text: string): void {
+  const read = parseAgentStateRecord(text);
+  assertEqual(
+    parseAgentStateRecord(formatAgentStateRecord(read)),
+    read,
+    "the agent state changed in a round trip",
+  );
 }
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
-function keyring(text: string): void {
-  const keys = readyFor(parseKeyring(text), UUID);
-  same(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
+function checkKeyring(text: string): void {
+  const keys = ensureServerKeys(parseKeyring(text), UUID);
+  assertEqual(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
 }
 
 const asText = (read: (text: string) => unknown) => (input: Buffer) => read(input.toString());
 const asJson = (read: (body: unknown) => unknown) => (input: Buffer) => read(JSON.parse(input.toString()));
 
 /** Each option must keep its value when it is written with quotes and parsed again. */
-function optionFile(input: Buffer): void {
+function checkOptionFile(input: Buffer): void {
   const { options } = parseOptionFile(savedText(input), "9.7");
   const plain = options.filter(({ name, value }) => typeof value === "string" && /^[\w.]+$/.test(name));
   const escaped = (value: unknown): string =>
@@ -209,77 +230,127 @@ function optionFile(input: Buffer): void {
   const lines = plain.map(({ name, value }) => `${name} = "${escaped(value)}"`);
   const again = parseOptionFile(["[mysqld]", ...lines].join("\n"), "9.7").options;
   const bare = (all: typeof options) => all.map(({ name, value }) => [name, value]);
-  same(bare(again), bare(plain), "an option changed in a round trip");
+  assertEqual(bare(again), bare(plain), "an option changed in a round trip");
 }
 
-export const TARGETS: readonly Target[] = [
-  { name: "option-files", spoil: bytes(samples.OPTION_FILES), read: optionFile },
-  { name: "frames", spoil: json(samples.FRAMES), read: asText(frameIn) },
-  { name: "gtids", spoil: bytes(samples.GTID_SETS), read: asText(gtidSet) },
-  { name: "quantities", spoil: bytes(samples.QUANTITIES), read: asText(quantity) },
-  { name: "durations", spoil: bytes(samples.DURATIONS), read: asText(duration) },
-  { name: "moments", spoil: bytes(samples.MOMENTS), read: asText(moment) },
-  { name: "binary-logs", spoil: bytes(samples.BINARY_LOGS), read: logFile },
+export const FUZZ_TARGETS: readonly FuzzTarget[] = [
+  {
+    name: "option-files",
+    generateInput: createByteMutator(samples.OPTION_FILE_CORPUS),
+    read: checkOptionFile,
+  },
+  {
+    name: "frames",
+    generateInput: createJsonMutator(samples.PEER_FRAME_CORPUS),
+    read: asText(parsePeerFrame),
+  },
+  { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), read: asText(checkGtidSet) },
+  {
+    name: "quantities",
+    generateInput: createByteMutator(samples.QUANTITY_CORPUS),
+    read: asText(checkQuantity),
+  },
+  {
+    name: "durations",
+    generateInput: createByteMutator(samples.DURATION_CORPUS),
+    read: asText(checkDuration),
+  },
+  {
+    name: "moments",
+    generateInput: createByteMutator(samples.TIMESTAMP_CORPUS),
+    read: asText(checkTimestamp),
+  },
+  { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), read: checkBinlogFile },
   {
     name: "archived-logs",
-    spoil: bytes(samples.BINARY_LOGS),
-    read: (log) => whateverTheChunks((size) => gathered(transactionsOf(inPieces(log, size)))),
+    generateInput: createByteMutator(samples.BINLOG_CORPUS),
+    read: (log) =>
+      assertChunkSizeIndependent((size) => collect(readBinlogTransactions(splitIntoChunks(log, size)))),
   },
-  { name: "sent-logs", spoil: bytes(samples.STREAMS), read: stream },
+  {
+    name: "sent-logs",
+    generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
+    read: checkBinlogStream,
+  },
   {
     name: "encrypted-logs",
-    spoil: bytes(samples.ENCRYPTED_LOGS),
-    read: (log) => parseHead(log.subarray(0, 512)),
+    generateInput: createByteMutator(samples.ENCRYPTED_BINLOG_CORPUS),
+    read: (log) => parseEncryptionHeader(log.subarray(0, 512)),
   },
-  { name: "manifests", spoil: json(samples.MANIFESTS), read: asText((text) => parseManifest("a/b", text)) },
-  { name: "dumps", spoil: json(samples.DUMPS), read: asText((text) => parseDump("a/b", text)) },
+  {
+    name: "manifests",
+    generateInput: createJsonMutator(samples.BACKUP_MANIFEST_CORPUS),
+    read: asText((text) => parseBackupManifest("a/b", text)),
+  },
+  {
+    name: "dumps",
+    generateInput: createJsonMutator(samples.DUMP_MANIFEST_CORPUS),
+    read: asText((text) => parseDumpManifest("a/b", text)),
+  },
   {
     name: "pieces",
-    spoil: json(samples.PIECES),
-    read: asText((text) => parsePiece("log/0000000007.json", text)),
+    generateInput: createJsonMutator(samples.SEGMENT_MANIFEST_CORPUS),
+    read: asText((text) => parseSegmentManifest("log/0000000007.json", text)),
   },
   {
     name: "reached",
-    spoil: json(samples.REACHED),
-    read: asText((text) => parseReached("log/reached.json", text)),
+    generateInput: createJsonMutator(samples.ARCHIVE_PROGRESS_CORPUS),
+    read: asText((text) => parseArchiveCheckpoint("log/reached.json", text)),
   },
-  { name: "states", spoil: json(samples.STATES), read: asText(record) },
+  {
+    name: "states",
+    generateInput: createJsonMutator(samples.AGENT_STATE_CORPUS),
+    read: asText(checkAgentState),
+  },
   {
     name: "intents",
-    spoil: (random) => mutatedJson(samples.INTENTS, random),
-    read: asJson((body) => messageIn(INTENT, body)),
+    generateInput: (random) => mutateSampleJson(samples.INTENT_CORPUS, random),
+    read: asJson((body) => parseWireMessage(CLUSTER_INTENT_SCHEMA, body)),
   },
   {
     name: "accounts",
-    spoil: (random) => mutatedJson(samples.ACCOUNTS, random),
-    read: asJson((body) => messageIn(WANTED_ACCOUNTS, body)),
+    generateInput: (random) => mutateSampleJson(samples.DESIRED_ACCOUNTS_CORPUS, random),
+    read: asJson((body) => parseWireMessage(DESIRED_ACCOUNTS_SCHEMA, body)),
   },
-  { name: "answers", spoil: json(samples.STATUSES), read: asText(readStatus) },
-  { name: "accounts-reports", spoil: json(samples.REPORTS), read: asText(readAccountsReport) },
-  { name: "messages", spoil: (random) => mutatedJson(samples.MESSAGES, random), read: message },
+  {
+    name: "answers",
+    generateInput: createJsonMutator(samples.MEMBER_STATUS_CORPUS),
+    read: asText(parseMemberStatusResponse),
+  },
+  {
+    name: "accounts-reports",
+    generateInput: createJsonMutator(samples.ACCOUNTS_REPORT_CORPUS),
+    read: asText(parseAccountsReport),
+  },
+  {
+    name: "messages",
+    generateInput: (random) => mutateSampleJson(samples.RAFT_MESSAGE_CORPUS, random),
+    read: checkRaftMessage,
+  },
   {
     name: "sealed-keyrings",
-    spoil: json(samples.SEALED_KEYRINGS),
-    read: asText((text) => parseSealed(text, "x")),
+    generateInput: createJsonMutator(samples.SEALED_KEYRING_CORPUS),
+    read: asText((text) => parseSealedKeyring(text, "x")),
   },
-  { name: "keyrings", spoil: json(samples.KEYRINGS), read: asText(keyring) },
+  { name: "keyrings", generateInput: createJsonMutator(samples.KEYRING_CORPUS), read: asText(checkKeyring) },
   {
     name: "sql-files",
-    spoil: bytes(samples.SQL_FILES),
-    read: (file) => whateverTheChunks((size) => textOf(sqlText(inPieces(file, size)))),
+    generateInput: createByteMutator(samples.SQL_FILE_CORPUS),
+    read: (file) =>
+      assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
   },
-  { name: "tablespaces", spoil: spoilTablespace, read: checkSpoiltTablespace },
-  { name: "mysql-logs", spoil: bytes(samples.MYSQL_LOGS), read: mysqlLogs },
+  { name: "tablespaces", generateInput: corruptTablespace, read: checkCorruptedTablespace },
+  { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), read: checkQueryLogs },
 ];
 
 /**
  * Built-in errors do not count as rejections, because they do not tell the user what is wrong with a file.
  */
-const UNCLEAR = [TypeError, RangeError, ReferenceError, SyntaxError, assert.AssertionError];
+const BUG_ERROR_TYPES = [TypeError, RangeError, ReferenceError, SyntaxError, assert.AssertionError];
 
 /** Rethrows the error if it indicates a parser bug. */
-export function assertClear(error: unknown): void {
-  const isOurs =
-    error instanceof Error && error.message !== "" && !UNCLEAR.some((kind) => error instanceof kind);
-  if (!isOurs) throw error;
+export function assertDescriptiveError(error: unknown): void {
+  const isDescriptive =
+    error instanceof Error && error.message !== "" && !BUG_ERROR_TYPES.some((kind) => error instanceof kind);
+  if (!isDescriptive) throw error;
 }

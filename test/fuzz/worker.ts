@@ -3,10 +3,10 @@
  * worker and report its input.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { random } from "../../testkit/random";
-import { assertClear, TARGETS, type Target } from "./targets";
+import { createSeededRandom } from "../../testkit/random";
+import { assertDescriptiveError, FUZZ_TARGETS, type FuzzTarget } from "./targets";
 
-export interface Task {
+export interface FuzzWorkerOptions {
   readonly targets: readonly string[];
   /** The first seed for each target. */
   readonly from: number;
@@ -18,21 +18,24 @@ export interface Task {
   readonly at: Int32Array;
 }
 
-export interface Tried {
+export interface FuzzTargetResult {
   readonly target: string;
   readonly tried: number;
   readonly fault?: { readonly seed: number; readonly error: string };
 }
 
-const { targets, from, most, ms, at } = workerData as Task;
+const { targets, from, most, ms, at } = workerData as FuzzWorkerOptions;
 
 /** Returns the stack trace if the input reveals a bug. */
-async function faultOf({ spoil, read }: Target, seed: number): Promise<string | undefined> {
+async function tryInput(
+  { generateInput: spoil, read }: FuzzTarget,
+  seed: number,
+): Promise<string | undefined> {
   try {
-    await read(spoil(random(seed)));
+    await read(spoil(createSeededRandom(seed)));
   } catch (error) {
     try {
-      assertClear(error);
+      assertDescriptiveError(error);
     } catch (fault) {
       return fault instanceof Error ? (fault.stack ?? fault.message) : String(fault);
     }
@@ -40,22 +43,22 @@ async function faultOf({ spoil, read }: Target, seed: number): Promise<string | 
   return undefined;
 }
 
-async function attempt(target: Target): Promise<Tried> {
+async function fuzzTarget(target: FuzzTarget): Promise<FuzzTargetResult> {
   const { name } = target;
   const until = Date.now() + ms;
   Atomics.store(at, 1, 0);
   for (let seed = from; seed < from + most && (seed === from || Date.now() < until); seed += 1) {
     Atomics.store(at, 0, seed);
-    const error = await faultOf(target, seed);
+    const error = await tryInput(target, seed);
     const tried = Atomics.add(at, 1, 1);
     if (error !== undefined) return { target: name, tried, fault: { seed, error } };
   }
   return { target: name, tried: Atomics.load(at, 1) };
 }
 
-async function work(): Promise<void> {
-  for (const target of TARGETS.filter(({ name }) => targets.includes(name)))
-    parentPort?.postMessage(await attempt(target));
+async function main(): Promise<void> {
+  for (const target of FUZZ_TARGETS.filter(({ name }) => targets.includes(name)))
+    parentPort?.postMessage(await fuzzTarget(target));
 }
 
-void work();
+void main();

@@ -5,59 +5,65 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import type { HttpKube } from "../../kube/client";
+import type { HttpKubeClient } from "../../kube/client";
 import type { Secret } from "../../kube/objects";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const APPROVAL = "porpoise.dev/approval";
 /** The tenant may edit Porpoise's kinds in west; the group admins may in both namespaces. */
 const TENANT = ["--as=tenant"];
 const DBA = ["--as=ada", "--as-group=admins"];
 
-let api: ApiServer;
-let porpoise: Module;
-let kube: HttpKube;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
+let kube: HttpKubeClient;
 
-function refOf(key: string, kind = "MySQLCluster") {
+function buildRef(key: string, kind = "MySQLCluster") {
   const [namespace = "", name = ""] = key.split("/");
   return { apiVersion: kind === "Secret" ? "v1" : API_VERSION, kind, namespace, name };
 }
 
 function cluster(key: string, spec: object, annotations = {}) {
-  const { apiVersion, kind, namespace, name } = refOf(key);
+  const { apiVersion, kind, namespace, name } = buildRef(key);
   return { apiVersion, kind, metadata: { name, namespace, annotations }, spec: { instances: 1, ...spec } };
 }
 
 const inEast = (name: string) => ({ cluster: name, namespace: "east" });
-const run = (...args: string[]) => kubectl(api.kubeconfig, args);
+const run = (...args: string[]) => runKubectlWithConfig(api.kubeconfig, args);
 const apply = (user: readonly string[], object: object, ...flags: string[]) =>
-  kubectl(
+  runKubectlWithConfig(
     api.kubeconfig,
     [...user, "apply", "--validate=false", ...flags, "-f", "-"],
     JSON.stringify(object),
   );
 const dryRun = (user: readonly string[], object: object) => apply(user, object, "--dry-run=server");
-const read = (key: string) => kube.get<MySQLCluster>(refOf(key));
-const secret = (key: string) => kube.get<Secret>(refOf(key, "Secret"));
+const read = (key: string) => kube.get<MySQLCluster>(buildRef(key));
+const secret = (key: string) => kube.get<Secret>(buildRef(key, "Secret"));
 const rootPassword = async (key: string) => (await secret(`${key}-root`))?.data?.["password"];
 const untilLinked = (key: string) =>
-  waitUntil(`the link Secret of ${key}`, async () => Boolean(await secret(`${key}-link`)), PATIENCE_MS);
+  waitUntil(`the link Secret of ${key}`, async () => Boolean(await secret(`${key}-link`)), TIMEOUT_MS);
 
 async function expectNoAccess(key: string, source: string): Promise<void> {
   const isDecided = async () =>
     Boolean(await secret(`${key}-link`)) ||
     (await read(key))?.status?.replicaOf?.message?.includes(`${source} to trust namespace west`) === true;
-  await waitUntil(`the decision about ${key}`, isDecided, PATIENCE_MS);
+  await waitUntil(`the decision about ${key}`, isDecided, TIMEOUT_MS);
   expect((await secret(`${key}-link`))?.metadata.name).toBeUndefined();
   expect(await rootPassword(key)).not.toBe(await rootPassword(source));
 }
 
 beforeAll(async () => {
   api = await startApiServer();
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   await run("create", "clusterrole", "mysql", "--verb=*", "--resource=mysqlclusters,mysqloperations");
   for (const [namespace, ...users] of [["east"], ["west", "--user=tenant"]] as const) {
@@ -77,11 +83,13 @@ beforeAll(async () => {
   await kube.create(cluster("east/shop", { allowedNamespaces: ["west"] }));
   await kube.create(cluster("east/open", { trustedNamespaces: ["west"] }));
   await kube.create(cluster("west/existing", { replicaOf: inEast("shop") }));
-  await kube.patchStatus(refOf("west/existing"), { replicaOf: { state: "Following", source: "east/shop" } });
+  await kube.patchStatus(buildRef("west/existing"), {
+    replicaOf: { state: "Following", source: "east/shop" },
+  });
   const claim = JSON.stringify([{ action: "replicate", cluster: "east/shop", approvedBy: "ada" }]);
   const unsigned = { [APPROVAL]: `${"0".repeat(64)} ${claim}` };
   await kube.create(cluster("west/unsigned", { replicaOf: inEast("shop") }, unsigned));
-  porpoise = await startModule(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
 });
 
 afterAll(async () => {
@@ -170,7 +178,7 @@ test("lets only the controller change the deposed annotation", async () => {
   const annotate = ["-n", "west", "annotate", "mysqlcluster", "lost"];
   const deposed = "porpoise.dev/deposed=east/shop 3e11fa47-71ca-41e1-9e33-c80aa9429562 1";
   await expect(run(...TENANT, ...annotate, deposed)).rejects.toThrow("only the controller");
-  await kubectl(porpoise.kubeconfig, [...annotate, deposed]);
+  await runKubectlWithConfig(porpoise.kubeconfig, [...annotate, deposed]);
   await run(...TENANT, ...annotate, "porpoise.dev/deposed-");
   expect((await read("west/lost"))?.metadata.annotations).toHaveProperty(["porpoise.dev/deposed"]);
 });

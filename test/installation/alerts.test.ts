@@ -7,49 +7,54 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import config from "../../package.json";
 import { API_VERSION } from "../../api/kinds/names";
-import { issue } from "../../capabilities/cluster/certificates";
-import type { HttpKube } from "../../kube/client";
+import { issueCertificate } from "../../capabilities/cluster/certificates";
+import type { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { pkiIn } from "../../sandbox/pki";
-import { accounts } from "../../scripts/install/accounts";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests } from "../../scripts/manifests";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { Trial, type Cause } from "../../testkit/monitoring/trial";
+import { getPkiFilePaths } from "../../sandbox/pki";
+import { buildOperatorRbac } from "../../scripts/install/accounts";
+import { parseInstallOptions } from "../../scripts/install/options";
+import { buildInstallManifests } from "../../scripts/manifests";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
+import { AlertTestHarness, type AlertTrigger } from "../../testkit/monitoring/trial";
 import { sleep } from "../../testkit/waits";
 import { ChaosProxy } from "../chaos/proxy";
-import { generatedSample } from "../samples/peprBuild";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 const NAMESPACES = ["retail", "web"];
 /** Some rules use a five-minute range. */
-const LOOKS_BACK_MS = 420_000;
+const RANGE_RULE_TIMEOUT_MS = 420_000;
 
-let api: ApiServer;
-let kube: HttpKube;
+let api: TestApiServer;
+let kube: HttpKubeClient;
 let proxy: ChaosProxy;
-let porpoise: Module;
-let trial: Trial;
+let porpoise: OperatorProcesses;
+let trial: AlertTestHarness;
 /** Alerts with a long range resolve slowly, so the last test checks that they have. */
 const clearing: (() => Promise<void>)[] = [];
 
 beforeAll(async () => {
   api = await startApiServer();
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   for (const name of NAMESPACES)
     await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   proxy = await ChaosProxy.start(api);
-  const options = readOptions({});
-  const input = { generated: generatedSample(), crds: [], rbac: config.pepr, revision: "", options };
+  const options = parseInstallOptions({});
+  const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
   const env = { PORPOISE_NAMESPACES: NAMESPACES.join(), PORPOISE_WEBHOOK_CERTIFICATE: "external" };
-  const parts = { controller: true, webhooks: true, manifests: installManifests(input) };
-  porpoise = await startModule(api.kubeconfig, { ...parts, env, server: proxy.url });
+  const parts = { controller: true, webhooks: true, manifests: buildInstallManifests(input) };
+  porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, env, server: proxy.url });
   const { metrics, admissionMetrics } = porpoise;
   const at = [metrics, admissionMetrics].map((url) => new URL(url).host);
-  trial = await Trial.start(29_211, async () => at);
+  trial = await AlertTestHarness.start(29_211, async () => at);
 }, SETUP_MS);
 
 afterAll(async () => {
@@ -59,7 +64,7 @@ afterAll(async () => {
   await api?.stop();
 }, SETUP_MS);
 
-const make = (name: string): Promise<KubeObject> =>
+const applyCluster = (name: string): Promise<KubeObject> =>
   kube.apply({
     apiVersion: API_VERSION,
     kind: "MySQLCluster",
@@ -69,9 +74,9 @@ const make = (name: string): Promise<KubeObject> =>
 
 /** Installs a user-provided webhook certificate that expires in `days`, as the kubelet would mount it. */
 async function serveCertificate(days: number): Promise<void> {
-  const { cert, key } = pkiIn(api.directory);
+  const { cert, key } = getPkiFilePaths(api.directory);
   const authority = { certificate: readFileSync(cert("ca"), "utf8"), key: readFileSync(key("ca"), "utf8") };
-  const pair = await issue(authority, {
+  const pair = await issueCertificate(authority, {
     commonName: "webhooks",
     dnsNames: ["localhost"],
     ipAddresses: ["127.0.0.1"],
@@ -84,53 +89,54 @@ async function serveCertificate(days: number): Promise<void> {
 }
 
 /** Freezes or resumes the admission process to simulate a hung node. */
-function tellAdmission(signal: "SIGSTOP" | "SIGCONT"): void {
+function signalAdmission(signal: "SIGSTOP" | "SIGCONT"): void {
   if (porpoise.admission) process.kill(porpoise.admission.pid, signal);
 }
 
-const play = async (name: string, cause: Cause): Promise<void> => trial.play(name, cause);
-const playAndClearLater = async (name: string, cause: Cause): Promise<void> =>
-  void clearing.push(await trial.wakes(name, cause));
-const mendProxy = async (): Promise<void> => void (proxy.fault = () => undefined);
+const triggerAndResolve = async (name: string, cause: AlertTrigger): Promise<void> =>
+  trial.expectFiresAndResolves(name, cause);
+const triggerAndResolveLater = async (name: string, cause: AlertTrigger): Promise<void> =>
+  void clearing.push(await trial.expectFires(name, cause));
+const clearProxyFault = async (): Promise<void> => void (proxy.fault = () => undefined);
 
 test("PorpoiseControllerFails fires when the API server fails every write to Services", () =>
-  playAndClearLater("PorpoiseControllerFails", {
+  triggerAndResolveLater("PorpoiseControllerFails", {
     async begins() {
       proxy.fault = ({ ours, method, path }) =>
         ours && method !== "GET" && path.includes("/services") ? { status: 500 } : undefined;
-      await make("shop");
+      await applyCluster("shop");
     },
     // In production the fault lasts ten minutes before the alert fires, so let more errors accumulate.
     async ends() {
       await sleep(60_000);
-      await mendProxy();
+      await clearProxyFault();
       return Date.now();
     },
-    limitMs: LOOKS_BACK_MS,
+    limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("PorpoiseAdmissionFails fires when admission hangs and a change is rejected", () =>
-  playAndClearLater("PorpoiseAdmissionFails", {
+  triggerAndResolveLater("PorpoiseAdmissionFails", {
     async begins() {
-      tellAdmission("SIGSTOP");
-      await expect(make("refused")).rejects.toThrow("failed calling webhook");
+      signalAdmission("SIGSTOP");
+      await expect(applyCluster("refused")).rejects.toThrow("failed calling webhook");
     },
-    ends: async () => tellAdmission("SIGCONT"),
-    limitMs: LOOKS_BACK_MS,
+    ends: async () => signalAdmission("SIGCONT"),
+    limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("PorpoiseChangesWait fires when every write is delayed by ten seconds", () =>
-  play("PorpoiseChangesWait", {
+  triggerAndResolve("PorpoiseChangesWait", {
     async begins() {
       proxy.fault = ({ ours, method }) => (ours && method !== "GET" ? { delayMs: 10_000 } : undefined);
-      await make("other");
+      await applyCluster("other");
     },
-    ends: mendProxy,
-    limitMs: LOOKS_BACK_MS,
+    ends: clearProxyFault,
+    limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted", () =>
-  play("PorpoiseNamespaceRefused", {
+  triggerAndResolve("PorpoiseNamespaceRefused", {
     begins: () =>
       kube.delete({
         apiVersion: "rbac.authorization.k8s.io/v1",
@@ -139,24 +145,24 @@ test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted",
         name: "pepr-porpoise-watcher",
       }),
     async ends() {
-      for (const object of accounts(config.pepr, NAMESPACES)) await kube.apply(object);
+      for (const object of buildOperatorRbac(config.pepr, NAMESPACES)) await kube.apply(object);
     },
   }));
 
 test("PorpoiseWebhookCertificateEnds fires when the certificate is not renewed", () =>
-  play("PorpoiseWebhookCertificateEnds", {
+  triggerAndResolve("PorpoiseWebhookCertificateEnds", {
     begins: () => serveCertificate(15),
     ends: () => serveCertificate(90),
   }));
 
 test("PorpoiseControllerDeaf fires when a gateway drops every watch", () =>
-  play("PorpoiseControllerDeaf", {
+  triggerAndResolve("PorpoiseControllerDeaf", {
     async begins() {
       proxy.fault = ({ watch }) => (watch ? { cut: true } : undefined);
       proxy.dropWatches();
     },
-    ends: mendProxy,
-    limitMs: LOOKS_BACK_MS,
+    ends: clearProxyFault,
+    limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("alerts with a five-minute range also resolve", async () => {

@@ -1,22 +1,27 @@
 /** Exercises all of the controller's backup logic. No Job runs; the test writes the Jobs' results itself. */
 import { API_VERSION } from "../../api/kinds/names";
-import type { HttpKube } from "../../kube/client";
-import type { KubeObject, Ref } from "../../kube/objects";
+import type { HttpKubeClient } from "../../kube/client";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
 import { waitUntil } from "../../testkit/waits";
 
 const STORES = [{ name: "main", ref: { name: "main" } }];
 const PATH = "5e0c/base/20261121T023000Z-4b0c1a5e";
 
 interface BackupCluster {
-  readonly kube: HttpKube;
+  readonly kube: HttpKubeClient;
   readonly namespace: string;
   readonly patienceMs: number;
 }
 
 /** Schedules a backup of `shop` that fails and expires, then bootstraps another cluster from a backup. */
-export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Promise<void> {
-  const ours = (kind: string, name: string): Ref => ({ apiVersion: API_VERSION, kind, namespace, name });
-  const apply = ({ apiVersion, kind, name }: Ref, spec: object) =>
+export async function exerciseBackupLifecycle({ kube, namespace, patienceMs }: BackupCluster): Promise<void> {
+  const buildRef = (kind: string, name: string): KubeObjectRef => ({
+    apiVersion: API_VERSION,
+    kind,
+    namespace,
+    name,
+  });
+  const apply = ({ apiVersion, kind, name }: KubeObjectRef, spec: object) =>
     kube.apply({ apiVersion, kind, metadata: { name, namespace }, spec } as KubeObject);
   const jobs = async (like: RegExp): Promise<readonly KubeObject[]> =>
     (await kube.list<KubeObject>({ apiVersion: "batch/v1", kind: "Job", namespace })).filter(({ metadata }) =>
@@ -24,11 +29,11 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
     );
   const until = (what: string, isSo: () => Promise<boolean>) => waitUntil(what, isSo, patienceMs);
 
-  await apply(ours("MySQLBackupStore", "main"), { gcs: { bucket: "mysql" } });
+  await apply(buildRef("MySQLBackupStore", "main"), { gcs: { bucket: "mysql" } });
   await until("the store's health check Job", async () => (await jobs(/^main-/)).length > 0);
-  await kube.patch(ours("MySQLCluster", "shop"), { spec: { backup: { stores: STORES } } });
+  await kube.patch(buildRef("MySQLCluster", "shop"), { spec: { backup: { stores: STORES } } });
   const template = { expires: "1s" };
-  await apply(ours("MySQLBackupSchedule", "first"), {
+  await apply(buildRef("MySQLBackupSchedule", "first"), {
     cluster: "shop",
     schedule: "0 0 1 1 *",
     immediate: true,
@@ -38,7 +43,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   const [copy] = await jobs(/^first-.*[0-9a-f]{8}$/);
   // Report a failed pod, so that the controller cleans up after the backup.
   await kube.patchStatus(
-    { ...ours("Job", copy?.metadata.name ?? ""), apiVersion: "batch/v1" },
+    { ...buildRef("Job", copy?.metadata.name ?? ""), apiVersion: "batch/v1" },
     { failed: 1 },
   );
   const backups = () => kube.list<KubeObject>({ apiVersion: API_VERSION, kind: "MySQLBackup", namespace });
@@ -49,23 +54,23 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
     const made = await kube.get<KubeObject & { readonly spec: { readonly replicas: number } }>(archive);
     return made?.spec.replicas === 1;
   });
-  await kube.patch(ours("MySQLCluster", "shop"), { spec: { backup: { archive: { enabled: false } } } });
+  await kube.patch(buildRef("MySQLCluster", "shop"), { spec: { backup: { archive: { enabled: false } } } });
   await until("the archive to be gone", async () => (await kube.get(archive)) === undefined);
 
-  await apply(ours("MySQLCluster", "again"), {
+  await apply(buildRef("MySQLCluster", "again"), {
     instances: 1,
     backup: { stores: STORES },
     bootstrap: { restore: { store: "main", path: PATH } },
   });
   await until("the restore to begin", async () => (await jobs(/^again-restore-/)).length > 0);
   const [restore] = await jobs(/^again-restore-/);
-  await endJob({ kube, namespace, patienceMs }, restore);
+  await completeJob({ kube, namespace, patienceMs }, restore);
   const volume = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "data-again-0-0" };
   await until("the volume to be restored", async () => {
     const claim = await kube.get<KubeObject>(volume);
     return claim?.metadata.annotations?.["porpoise.dev/restored"] === PATH;
   });
-  await kube.delete(ours("MySQLCluster", "again"));
+  await kube.delete(buildRef("MySQLCluster", "again"));
   const named = async (kind: string, apiVersion: string): Promise<readonly string[]> =>
     (await kube.list<KubeObject>({ apiVersion, kind, namespace }))
       .map(({ metadata }) => metadata.name)
@@ -75,12 +80,12 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
     if ((await named("StatefulSet", "apps/v1")).length === 0)
       for (const name of await named("Pod", "v1"))
         await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name });
-    return (await kube.get(ours("MySQLCluster", "again"))) === undefined;
+    return (await kube.get(buildRef("MySQLCluster", "again"))) === undefined;
   });
 }
 
 /** Creates the pod of a Job with a successful result. */
-async function endJob(
+async function completeJob(
   { kube, namespace }: BackupCluster,
   { metadata: { name, uid } }: KubeObject,
 ): Promise<void> {

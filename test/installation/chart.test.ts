@@ -5,15 +5,19 @@ import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { buildTool } from "../../sandbox/build";
-import { run } from "../../sandbox/run";
-import { packed } from "../../images/packages";
+import { buildGoTestTool } from "../../sandbox/build";
+import { runHostCommand } from "../../sandbox/run";
+import { packBundlesForConfigMaps } from "../../images/packages";
 import { readCrds } from "../../scripts/build";
-import { writeChart } from "../../scripts/chart";
+import { writeHelmChart } from "../../scripts/chart";
 import type { InstallOptions } from "../../scripts/install/manifest";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests, isWebhook, type Manifest } from "../../scripts/manifests";
-import { generatedSample } from "../samples/peprBuild";
+import { parseInstallOptions } from "../../scripts/install/options";
+import {
+  buildInstallManifests,
+  isWebhookConfiguration,
+  type KubernetesManifest,
+} from "../../scripts/manifests";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 
 /** Building Helm takes a few minutes on two cores. */
 const BUILD_MS = 900_000;
@@ -22,47 +26,49 @@ let helm: string;
 let directory: string;
 const chart = (): string => join(directory, "porpoise");
 
-const manifestsFor = (options: InstallOptions): Manifest[] =>
-  installManifests({
-    generated: generatedSample(),
+const manifestsFor = (options: InstallOptions): KubernetesManifest[] =>
+  buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: readCrds(),
     rbac: config.pepr,
     revision: "of a test",
-    packages: [packed("module", { "pepr-porpoise.js": Buffer.from("run()") })],
+    packages: [packBundlesForConfigMaps("module", { "pepr-porpoise.js": Buffer.from("run()") })],
     options,
   });
-const optionsOf = (environment: Record<string, string> = {}) => readOptions(environment);
+const parseOptions = (environment: Record<string, string> = {}) => parseInstallOptions(environment);
 
 beforeAll(async () => {
-  helm = await buildTool("helm");
+  helm = await buildGoTestTool("helm");
   directory = mkdtempSync(join(tmpdir(), "porpoise-chart-"));
-  writeChart(chart(), manifestsFor, config);
+  writeHelmChart(chart(), manifestsFor, config);
 }, BUILD_MS);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-async function render(values: object = {}): Promise<Manifest[]> {
+async function render(values: object = {}): Promise<KubernetesManifest[]> {
   const file = join(directory, "values.json");
   writeFileSync(file, JSON.stringify(values));
   const args = ["template", "porpoise", chart(), "--namespace", "pepr-system", "--values", file];
-  const output = await run(helm, [...args, "--kube-version", "1.34.2"], { env: { HOME: directory } });
-  return loadAll(output).filter(Boolean) as Manifest[];
+  const output = await runHostCommand(helm, [...args, "--kube-version", "1.34.2"], {
+    env: { HOME: directory },
+  });
+  return loadAll(output).filter(Boolean) as KubernetesManifest[];
 }
 
-const keyOf = ({ kind, metadata }: Manifest): string =>
+const getManifestKey = ({ kind, metadata }: KubernetesManifest): string =>
   `${kind} ${metadata.namespace ?? ""}/${metadata.name}`;
-const byKey = (manifests: readonly Manifest[]) =>
-  Object.fromEntries(manifests.map((manifest) => [keyOf(manifest), manifest]));
+const byKey = (manifests: readonly KubernetesManifest[]) =>
+  Object.fromEntries(manifests.map((manifest) => [getManifestKey(manifest), manifest]));
 
 describe("the Helm chart", () => {
   test("passes helm lint --strict", async () => {
-    const output = await run(helm, ["lint", "--strict", chart()], { env: { HOME: directory } });
+    const output = await runHostCommand(helm, ["lint", "--strict", chart()], { env: { HOME: directory } });
     expect(output).toContain("0 chart(s) failed");
     expect(output).not.toMatch(/\[(WARNING|ERROR)\]/);
   });
 
   test("matches the plain manifest except for the bundle ConfigMaps, which are applied separately", async () => {
-    const plain = manifestsFor(optionsOf()).filter(({ kind }) => kind !== "ConfigMap");
+    const plain = manifestsFor(parseOptions()).filter(({ kind }) => kind !== "ConfigMap");
     expect(byKey(await render({ namespace: { create: true } }))).toEqual(byKey(plain));
   });
 
@@ -77,7 +83,7 @@ describe("the Helm chart", () => {
       webhook: { port: 10250 },
       openshift: true,
     };
-    const options = optionsOf({
+    const options = parseOptions({
       PORPOISE_NAMESPACES: "retail,shop",
       PORPOISE_IMAGE: "registry.example:5000/db/porpoise:7",
       PORPOISE_MYSQL_IMAGE: "registry.example:5000/db/mysql",
@@ -156,7 +162,7 @@ describe("the Helm chart", () => {
       expect(volumes.flatMap(({ secret }) => secret?.secretName ?? [])).toEqual(["own-tls"]);
       expect(containers[0]?.env).toContainEqual({ name: "PORPOISE_WEBHOOK_CERTIFICATE", value: "external" });
     }
-    const webhooks = rendered.filter(isWebhook).flatMap((one) => one["webhooks"] as Webhook[]);
+    const webhooks = rendered.filter(isWebhookConfiguration).flatMap((one) => one["webhooks"] as Webhook[]);
     expect(webhooks.map(({ clientConfig }) => clientConfig.caBundle)).toEqual(["T1dO", "T1dO"]);
   });
 
@@ -167,7 +173,7 @@ describe("the Helm chart", () => {
       namespace: { create: true },
       image: { repository: "registry.example:5000/db/porpoise", digest },
     });
-    expect(byKey(rendered)).toEqual(byKey(manifestsFor(optionsOf({ PORPOISE_IMAGE: image }))));
+    expect(byKey(rendered)).toEqual(byKey(manifestsFor(parseOptions({ PORPOISE_IMAGE: image }))));
   });
 
   test.each([

@@ -2,17 +2,21 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Declared } from "../../capabilities/users/kind";
+import type { AccountResource } from "../../capabilities/users/kind";
 import type { KubeObject, Secret } from "../../kube/objects";
-import { clusterOf, isOurs, TestInstallation } from "../../testkit/apiserver/installation";
-import { kubectl } from "../../testkit/apiserver/start";
+import {
+  buildNumberedCluster,
+  isOperatorRequest,
+  TestInstallation,
+} from "../../testkit/apiserver/installation";
+import { runKubectlWithConfig } from "../../testkit/apiserver/start";
 import { sleep, waitFor } from "../../testkit/waits";
 
 const COUNT = 500;
 const NAMESPACE = "bench-0";
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 /** Covers two periodic resyncs. */
-const REST_MS = 65_000;
+const IDLE_MS = 65_000;
 
 let installation: TestInstallation;
 
@@ -22,47 +26,58 @@ const user = (name: string, spec: object = {}): KubeObject & { readonly spec: ob
   metadata: { name, namespace: NAMESPACE },
   spec: { cluster: "shop-0", grants: [{ scope: "orders.*", preset: "readWrite" }], ...spec },
 });
-const users = (): Promise<Declared[]> =>
+const users = (): Promise<AccountResource[]> =>
   installation.kube.list({ apiVersion: API_VERSION, kind: "MySQLUser" });
 
-const codeOf = (code = 0): string | undefined => (code < 300 ? undefined : String(code));
+const formatErrorCode = (code = 0): string | undefined => (code < 300 ? undefined : String(code));
 
-const said = (status: Declared["status"]): string => status?.conditions?.[0]?.message ?? "";
+const getStatusMessage = (status: AccountResource["status"]): string =>
+  status?.conditions?.[0]?.message ?? "";
 
 async function untilReady(count: number): Promise<void> {
-  await waitFor(`${count} users Ready`, { deadlineMs: PATIENCE_MS, everyMs: 500 }, async () => {
+  await waitFor(`${count} users Ready`, { deadlineMs: TIMEOUT_MS, everyMs: 500 }, async () => {
     const all = await users();
     const ready = all.filter(({ status }) => status?.phase === "Ready").length;
     const [other] = all.filter(({ status }) => status?.phase !== "Ready");
     return ready >= count
       ? { value: ready }
-      : `${ready} Ready; ${other?.metadata.name ?? ""}: ${said(other?.status)}`;
+      : `${ready} Ready; ${other?.metadata.name ?? ""}: ${getStatusMessage(other?.status)}`;
   });
 }
 
 beforeAll(async () => {
   installation = await TestInstallation.start(1);
-  await installation.kube.apply(clusterOf(0));
-  await installation.untilReady(1, PATIENCE_MS);
-}, PATIENCE_MS);
+  await installation.kube.apply(buildNumberedCluster(0));
+  await installation.waitForReadyClusters(1, TIMEOUT_MS);
+}, TIMEOUT_MS);
 afterAll(() => installation?.stop());
 
 test(
   `${COUNT} users are Ready, each with its Secret`,
   async () => {
-    const before = installation.costs();
+    const before = installation.sampleUsage();
     const items = Array.from({ length: COUNT }, (_, at) => user(`u${at}`));
     const file = JSON.stringify({ apiVersion: "v1", kind: "List", items });
-    await kubectl(installation.api.kubeconfig, ["apply", "-f", "-"], file, PATIENCE_MS);
+    await runKubectlWithConfig(installation.api.kubeconfig, ["apply", "-f", "-"], file, TIMEOUT_MS);
     const appliedMs = Date.now() - before.at;
     await untilReady(COUNT);
-    const after = installation.costs();
+    const after = installation.sampleUsage();
     const seconds = (whose: "controller" | "admission" | "apiserver"): string =>
       ((after[whose].cpuMs - before[whose].cpuMs) / 1_000).toFixed(1);
     const counts = new Map<string, number>();
-    for (const { user, verb, objectRef, responseStatus } of installation.calls(before, after, isOurs)) {
+    for (const { user, verb, objectRef, responseStatus } of installation.listApiCalls(
+      before,
+      after,
+      isOperatorRequest,
+    )) {
       const who = user.username.endsWith("-watcher") ? "controller" : "admission";
-      const what = [who, verb, objectRef?.resource, objectRef?.subresource, codeOf(responseStatus?.code)];
+      const what = [
+        who,
+        verb,
+        objectRef?.resource,
+        objectRef?.subresource,
+        formatErrorCode(responseStatus?.code),
+      ];
       const name = what.filter((one) => one !== undefined).join(" ");
       counts.set(name, (counts.get(name) ?? 0) + 1);
     }
@@ -86,16 +101,18 @@ test(
     expect(perUser.reduce((sum, [, count]) => sum + count, 0)).toBeLessThanOrEqual(3.5 * COUNT);
     expect(counts.get("admission list mysqlusers") ?? 0).toBeLessThanOrEqual(2);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 test(
   "idle users and their Secrets cause no individual API requests",
   async () => {
     await sleep(10_000); // Let the remaining watch events arrive.
-    const before = installation.costs();
-    await sleep(REST_MS);
-    const calls = installation.calls(before, installation.costs(), (event) => isOurs(event));
+    const before = installation.sampleUsage();
+    await sleep(IDLE_MS);
+    const calls = installation.listApiCalls(before, installation.sampleUsage(), (event) =>
+      isOperatorRequest(event),
+    );
     const single = calls.filter(
       ({ verb, objectRef }) =>
         verb !== "list" &&
@@ -105,7 +122,7 @@ test(
     );
     expect(single.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 test(
@@ -115,7 +132,7 @@ test(
     await installation.kube.patch(ref, { stringData: { password: "edited" } });
     await waitFor(
       "the URI to contain the new password",
-      { deadlineMs: PATIENCE_MS, everyMs: 250 },
+      { deadlineMs: TIMEOUT_MS, everyMs: 250 },
       async () => {
         const secret = await installation.kube.get<Secret>(ref);
         const uri = Buffer.from(secret?.data?.["uri"] ?? "", "base64").toString();
@@ -125,13 +142,13 @@ test(
     const theirs = { apiVersion: "v1", kind: "Secret", metadata: { name: "theirs", namespace: NAMESPACE } };
     await installation.kube.apply({ ...theirs, stringData: { password: "a secret" } } as KubeObject);
     await installation.kube.apply(user("curious", { password: { secretName: "theirs" } }));
-    await waitFor("the refusal", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
+    await waitFor("the refusal", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
       const found = (await users()).find(({ metadata }) => metadata.name === "curious");
-      const why = said(found?.status);
+      const why = getStatusMessage(found?.status);
       return why.includes("add the label to allow this MySQLUser to read it") ? { value: why } : why;
     });
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 test(
@@ -142,17 +159,21 @@ test(
       names.map((name) => installation.kube.apply(user(name, { name: "twin" }))),
     );
     const refused = made.flatMap((one) => (one.status === "rejected" ? [String(one.reason)] : []));
-    await waitFor("a result for both users", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
+    await waitFor("a result for both users", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
       const there = (await users()).filter(({ metadata }) => names.includes(metadata.name));
       const ready = there.filter(({ status }) => status?.phase === "Ready");
-      const told = there.flatMap(({ status }) => (status?.phase === "Failed" ? said(status) : []));
-      const others = [...refused, ...told].filter((one) =>
+      const failures = there.flatMap(({ status }) =>
+        status?.phase === "Failed" ? getStatusMessage(status) : [],
+      );
+      const others = [...refused, ...failures].filter((one) =>
         one.includes("twin@% in cluster shop-0 is already managed by"),
       );
-      return ready.length === 1 && others.length === 1 ? { value: others } : JSON.stringify([ready, told]);
+      return ready.length === 1 && others.length === 1
+        ? { value: others }
+        : JSON.stringify([ready, failures]);
     });
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );
 
 test(
@@ -160,10 +181,10 @@ test(
   async () => {
     for (const { metadata } of await users())
       await installation.kube.delete({ ...user(metadata.name), name: metadata.name, namespace: NAMESPACE });
-    await waitFor("all users to be deleted", { deadlineMs: PATIENCE_MS, everyMs: 500 }, async () => {
+    await waitFor("all users to be deleted", { deadlineMs: TIMEOUT_MS, everyMs: 500 }, async () => {
       const left = (await users()).length;
       return left === 0 ? { value: left } : `${left} are left`;
     });
   },
-  PATIENCE_MS,
+  TIMEOUT_MS,
 );

@@ -5,21 +5,27 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import config from "../../package.json";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { put, run } from "../../sandbox/run";
-import { examine } from "../../cli/porpoise/installation/doctor";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests } from "../../scripts/manifests";
-import { freePorts } from "../../testkit/apiserver/children";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { testAuthority } from "../../testkit/certificates";
-import { generatedSample } from "../samples/peprBuild";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { writeFileWithParents, runHostCommand } from "../../sandbox/run";
+import { diagnoseWebhooks } from "../../cli/porpoise/installation/doctor";
+import { parseInstallOptions } from "../../scripts/install/options";
+import { buildInstallManifests } from "../../scripts/manifests";
+import { findFreePorts } from "../../testkit/apiserver/children";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
+import { createTestCa } from "../../testkit/certificates";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 
-let api: ApiServer;
-let porpoise: Module;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
 /** Accepts connections but never responds, like a firewall that drops packets. */
-let silent: Server;
+let unresponsiveServer: Server;
 
 /** The tests patch this configuration to misdirect the API server. */
 const CONFIGURATION = {
@@ -39,18 +45,18 @@ beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
   // The webhook port is an installation option.
-  const manifests = installManifests({
-    generated: generatedSample(),
+  const manifests = buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: [],
     rbac: config.pepr,
     revision: "",
-    options: readOptions({}),
+    options: parseInstallOptions({}),
   });
   const env = { PORPOISE_WEBHOOK_PORT: "10250" };
-  porpoise = await startModule(api.kubeconfig, { webhooks: true, manifests, env });
-  installed = (await kubeOf(api.kubeconfig).get<Configuration>(CONFIGURATION))!;
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, manifests, env });
+  installed = (await createKubeClientFromFile(api.kubeconfig).get<Configuration>(CONFIGURATION))!;
   // Give the Service an endpoint, or the doctor would always report that it has none.
-  await kubeOf(api.kubeconfig).apply({
+  await createKubeClientFromFile(api.kubeconfig).apply({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
     metadata: {
@@ -62,43 +68,52 @@ beforeAll(async () => {
     ports: [{ name: "https", port: 3000 }],
     endpoints: [{ addresses: ["192.0.2.1"], conditions: { ready: true } }],
   } as KubeObject);
-  silent = createServer();
-  await new Promise<void>((up) => silent.listen(0, "127.0.0.1", up));
+  unresponsiveServer = createServer();
+  await new Promise<void>((up) => unresponsiveServer.listen(0, "127.0.0.1", up));
 });
 
 afterAll(async () => {
-  silent?.close();
+  unresponsiveServer?.close();
   await porpoise?.stop();
   await api?.stop();
 });
 
-async function lead(change: { readonly url?: string; readonly caBundle?: string }): Promise<void> {
+async function patchWebhookClientConfig(change: {
+  readonly url?: string;
+  readonly caBundle?: string;
+}): Promise<void> {
   const webhooks = installed.webhooks.map((webhook) => ({
     ...webhook,
     timeoutSeconds: 1,
     clientConfig: { ...webhook.clientConfig, ...change },
   }));
-  await kubeOf(api.kubeconfig).patch(CONFIGURATION, { webhooks });
+  await createKubeClientFromFile(api.kubeconfig).patch(CONFIGURATION, { webhooks });
 }
 
 const doctor = (kubeconfig = api.kubeconfig): Promise<string> =>
-  run(process.execPath, ["--import", "tsx", "scripts/porpoise.ts", "doctor"], {
-    cwd: CHECKOUT,
+  runHostCommand(process.execPath, ["--import", "tsx", "scripts/porpoise.ts", "doctor"], {
+    cwd: CHECKOUT_ROOT,
     env: { KUBECONFIG: kubeconfig },
     timeoutMs: 120_000,
   });
 
 test("doctor passes a MySQLCluster through the webhooks without creating it", async () => {
   expect(await doctor()).toContain("a test MySQLCluster passed a dry run");
-  expect(await kubectl(api.kubeconfig, ["get", "mysqlclusters", "-A", "-o", "name"])).toBe("");
+  expect(await runKubectlWithConfig(api.kubeconfig, ["get", "mysqlclusters", "-A", "-o", "name"])).toBe("");
 });
 
 test("doctor reports a missing permission to create MySQLClusters", async () => {
-  const token = await kubectl(api.kubeconfig, ["-n", "pepr-system", "create", "token", "pepr-porpoise"]);
+  const token = await runKubectlWithConfig(api.kubeconfig, [
+    "-n",
+    "pepr-system",
+    "create",
+    "token",
+    "pepr-porpoise",
+  ]);
   const own = JSON.parse(readFileSync(api.kubeconfig, "utf8")) as { users: { user: object }[] };
   const file = join(dirname(api.kubeconfig), "nobody.kubeconfig");
   const users = own.users.map((user) => ({ ...user, user: { token: token.trim() } }));
-  put(file, JSON.stringify({ ...own, users }), 0o600);
+  writeFileWithParents(file, JSON.stringify({ ...own, users }), 0o600);
   await expect(doctor(file)).rejects.toThrow(
     /the dry run of a MySQLCluster was rejected: .*cannot create resource/,
   );
@@ -108,34 +123,38 @@ describe("doctor reports", () => {
   test.each<[string, () => Promise<{ readonly url?: string; readonly caBundle?: string }>, string]>([
     [
       "a blocked webhook port",
-      async () => ({ url: `https://127.0.0.1:${(silent.address() as AddressInfo).port}/mutate` }),
+      async () => ({ url: `https://127.0.0.1:${(unresponsiveServer.address() as AddressInfo).port}/mutate` }),
       "port 3000 of the admission pods is closed to the API server",
     ],
     [
       "no pod behind the Service",
-      async () => ({ url: `https://127.0.0.1:${(await freePorts(1))[0]}/mutate` }),
+      async () => ({ url: `https://127.0.0.1:${(await findFreePorts(1))[0]}/mutate` }),
       "the webhook Service does not reach any admission pod",
     ],
     [
       "a certificate from an unknown CA",
-      async () => ({ caBundle: await strangersCa() }),
+      async () => ({ caBundle: await createUntrustedCaBundle() }),
       "the API server does not trust the webhooks' certificate",
     ],
-  ])("%s", async (_what, changeOf, wanted) => {
-    await lead(await changeOf());
-    const said: string[] = [];
-    const obstacle = await examine(kubeOf(api.kubeconfig), (line) => void said.push(line), 4_000);
-    expect(obstacle?.what).toContain(wanted);
-    expect(said.join("\n")).toContain(`waiting for the webhooks: ${wanted}`);
+  ])("%s", async (_what, buildChange, expected) => {
+    await patchWebhookClientConfig(await buildChange());
+    const output: string[] = [];
+    const blocker = await diagnoseWebhooks(
+      createKubeClientFromFile(api.kubeconfig),
+      (line) => void output.push(line),
+      4_000,
+    );
+    expect(blocker?.what).toContain(expected);
+    expect(output.join("\n")).toContain(`waiting for the webhooks: ${expected}`);
   });
 
   test("no problem once the webhook configuration is restored", async () => {
-    await lead({});
-    expect(await examine(kubeOf(api.kubeconfig), () => undefined)).toBeUndefined();
+    await patchWebhookClientConfig({});
+    expect(await diagnoseWebhooks(createKubeClientFromFile(api.kubeconfig), () => undefined)).toBeUndefined();
   });
 });
 
-async function strangersCa(): Promise<string> {
-  const other = await testAuthority("somebody else");
+async function createUntrustedCaBundle(): Promise<string> {
+  const other = await createTestCa("somebody else");
   return Buffer.from(other.certificate).toString("base64");
 }

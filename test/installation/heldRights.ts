@@ -1,11 +1,11 @@
-const all = (kind: string, verbs: readonly string[], why: string): Record<string, string> =>
+const justifyVerbs = (kind: string, verbs: readonly string[], why: string): Record<string, string> =>
   Object.fromEntries(verbs.map((verb) => [`${kind} ${verb}`, why]));
-const KEPT = ["create", "delete", "get", "patch"];
+const MANAGE_VERBS = ["create", "delete", "get", "patch"];
 const NO_OPERATOR = "needed with the Prometheus Operator's CRDs, which the test does not install";
 const NO_SNAPSHOTS = "needed with the CSI snapshot CRDs, which the test does not install";
 
 /** Permissions that Porpoise needs although no request in the RBAC test uses them, with the reasons. */
-export const HELD: Readonly<Record<string, string>> = {
+export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
   "porpoise.dev/mysqlclusters/finalizers update":
     "required where OwnerReferencesPermissionEnforcement is enabled, as on OpenShift",
   ...Object.fromEntries(
@@ -22,15 +22,19 @@ export const HELD: Readonly<Record<string, string>> = {
       "required by OwnerReferencesPermissionEnforcement to restore an owner reference",
     ]),
   ),
-  ...all(
+  ...justifyVerbs(
     "porpoise.dev/mysqlusers",
     ["create", "delete", "get"],
     "a restore of individual databases creates a temporary account",
   ),
-  ...all("monitoring.coreos.com/podmonitors", KEPT, NO_OPERATOR),
-  ...all("monitoring.coreos.com/prometheusrules", KEPT, NO_OPERATOR),
-  ...all("snapshot.storage.k8s.io/volumesnapshotclasses", ["list"], NO_SNAPSHOTS),
-  ...all("snapshot.storage.k8s.io/volumesnapshots", ["create", "delete", "get", "list"], NO_SNAPSHOTS),
+  ...justifyVerbs("monitoring.coreos.com/podmonitors", MANAGE_VERBS, NO_OPERATOR),
+  ...justifyVerbs("monitoring.coreos.com/prometheusrules", MANAGE_VERBS, NO_OPERATOR),
+  ...justifyVerbs("snapshot.storage.k8s.io/volumesnapshotclasses", ["list"], NO_SNAPSHOTS),
+  ...justifyVerbs(
+    "snapshot.storage.k8s.io/volumesnapshots",
+    ["create", "delete", "get", "list"],
+    NO_SNAPSHOTS,
+  ),
   "porpoise.dev/mysqlreadpools get": "needed for autoscaled pools",
   "porpoise.dev/mysqlreadpools/status patch": "needed for autoscaled pools",
   "pods/resize patch": "in-place resizing needs a kubelet, which the test does not run",

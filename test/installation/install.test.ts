@@ -7,94 +7,100 @@ import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { binaryOf, buildTool } from "../../sandbox/build";
-import { run } from "../../sandbox/run";
-import { CHECKOUT } from "../../scripts/lib/directories";
+import { getSandboxBinaryPath, buildGoTestTool } from "../../sandbox/build";
+import { runHostCommand } from "../../sandbox/run";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { readCrds } from "../../scripts/build";
-import { writeChart } from "../../scripts/chart";
+import { writeHelmChart } from "../../scripts/chart";
 import type { InstallOptions } from "../../scripts/install/manifest";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests, type Manifest } from "../../scripts/manifests";
-import { kubectl, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { commandsOf } from "../samples/page";
-import { generatedSample } from "../samples/peprBuild";
+import { parseInstallOptions } from "../../scripts/install/options";
+import { buildInstallManifests, type KubernetesManifest } from "../../scripts/manifests";
+import { runKubectlWithConfig, startApiServer, type TestApiServer } from "../../testkit/apiserver/start";
+import { readDocCommands } from "../samples/page";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 import { waitUntil } from "../../testkit/waits";
 
 const BUILD_MS = 900_000;
-let api: ApiServer;
+let api: TestApiServer;
 let helm: string;
 let directory: string;
 
-const manifestsOf = (options: InstallOptions): Manifest[] =>
-  installManifests({
-    generated: generatedSample(),
+const buildManifests = (options: InstallOptions): KubernetesManifest[] =>
+  buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: readCrds(),
     rbac: config.pepr,
     revision: "of a test",
     options,
   });
-const manifestsFor = (environment: Record<string, string>): Manifest[] =>
-  manifestsOf(readOptions(environment));
+const manifestsFor = (environment: Record<string, string>): KubernetesManifest[] =>
+  buildManifests(parseInstallOptions(environment));
 
 beforeAll(async () => {
-  helm = await buildTool("helm");
+  helm = await buildGoTestTool("helm");
   api = await startApiServer({ controllers: ["namespace-controller"] });
   directory = dirname(api.kubeconfig);
 }, BUILD_MS);
 
 afterAll(() => api?.stop());
 
-const ask = (...args: string[]): Promise<string> => kubectl(api.kubeconfig, args);
+const runKubectl = (...args: string[]): Promise<string> => runKubectlWithConfig(api.kubeconfig, args);
 
-async function apply(environment: Record<string, string> = {}): Promise<Manifest[]> {
+async function apply(environment: Record<string, string> = {}): Promise<KubernetesManifest[]> {
   const manifests = manifestsFor(environment);
   const file = join(directory, "porpoise.yaml");
   writeFileSync(file, manifests.map((manifest) => dump(manifest, { noRefs: true })).join("---\n"));
-  await ask("apply", "--server-side", "--force-conflicts", "-f", file);
+  await runKubectl("apply", "--server-side", "--force-conflicts", "-f", file);
   return manifests;
 }
 
-async function installed(): Promise<string[]> {
+async function listInstalledObjects(): Promise<string[]> {
   const kinds = [
     "namespace,crd,serviceaccount,clusterrole,clusterrolebinding,role,rolebinding,service,networkpolicy",
     "poddisruptionbudget,resourcequota,deployment,mutatingwebhookconfiguration,validatingwebhookconfiguration",
   ].join();
   const selector = ["-l", "app.kubernetes.io/part-of=porpoise"];
-  return (await ask("get", kinds, "-A", ...selector, "-o", "name")).split("\n").filter((name) => name !== "");
+  return (await runKubectl("get", kinds, "-A", ...selector, "-o", "name"))
+    .split("\n")
+    .filter((name) => name !== "");
 }
 
 const uninstall = (clusters?: string): Promise<string> =>
-  run(process.execPath, ["--import", "tsx", "scripts/porpoise.ts", "uninstall"], {
-    cwd: CHECKOUT,
+  runHostCommand(process.execPath, ["--import", "tsx", "scripts/porpoise.ts", "uninstall"], {
+    cwd: CHECKOUT_ROOT,
     env: { KUBECONFIG: api.kubeconfig, ...(clusters !== undefined && { CLUSTERS: clusters }) },
     timeoutMs: 120_000,
   });
 
 /** Runs the commands of a marked block that contain the text `only`. */
-async function follow(mark: string, only = ""): Promise<void> {
-  for (const line of commandsOf(mark).filter((one) => one.includes(only)))
-    await run("bash", ["--norc", "-euo", "pipefail", "-c", line.replaceAll("-n retail", "-n default")], {
-      env: {
-        HOME: directory,
-        KUBECONFIG: api.kubeconfig,
-        PATH: `${dirname(binaryOf("kubectl"))}:${process.env["PATH"] ?? ""}`,
+async function runDocumentedBlock(mark: string, only = ""): Promise<void> {
+  for (const line of readDocCommands(mark).filter((one) => one.includes(only)))
+    await runHostCommand(
+      "bash",
+      ["--norc", "-euo", "pipefail", "-c", line.replaceAll("-n retail", "-n default")],
+      {
+        env: {
+          HOME: directory,
+          KUBECONFIG: api.kubeconfig,
+          PATH: `${dirname(getSandboxBinaryPath("kubectl"))}:${process.env["PATH"] ?? ""}`,
+        },
+        timeoutMs: 120_000,
       },
-      timeoutMs: 120_000,
-    });
+    );
 }
 
 describe("installation", () => {
   test("the manifest is accepted and can be applied again", async () => {
     const manifests = await apply();
-    const before = await installed();
+    const before = await listInstalledObjects();
     expect(before).toHaveLength(manifests.length);
     await apply();
-    expect(await installed()).toEqual(before);
+    expect(await listInstalledObjects()).toEqual(before);
   });
 
   test("the operator's namespace enforces the restricted Pod Security Standard", async () => {
     // The manual runs this command after every installation method.
-    await follow("kubectl", "pod-security");
+    await runDocumentedBlock("kubectl", "pod-security");
     const [admission] = manifestsFor({}).filter(({ kind }) => kind === "Deployment");
     const { template } = admission["spec"] as { template: { spec: { containers: object[] } } };
     const pod = (spec: object) =>
@@ -105,10 +111,10 @@ describe("installation", () => {
         spec,
       });
     const create = (spec: object) =>
-      kubectl(api.kubeconfig, ["create", "--dry-run=server", "-f", "-"], pod(spec));
+      runKubectlWithConfig(api.kubeconfig, ["create", "--dry-run=server", "-f", "-"], pod(spec));
     // No scheduler or token controller runs here, and these fields do not affect the result.
     const own = { ...template.spec, priorityClassName: undefined, serviceAccountName: undefined };
-    await ask("-n", "pepr-system", "create", "serviceaccount", "default").catch(() => undefined);
+    await runKubectl("-n", "pepr-system", "create", "serviceaccount", "default").catch(() => undefined);
     expect(await create(own)).toContain("pod/p created");
     const [container] = own.containers;
     const root = { ...container, securityContext: { runAsUser: 0 } };
@@ -117,11 +123,14 @@ describe("installation", () => {
 
   test("Helm adopts the objects, and helm uninstall keeps the CRDs", async () => {
     const chart = join(directory, "chart");
-    writeChart(chart, manifestsOf, config);
+    writeHelmChart(chart, buildManifests, config);
     const where = ["--namespace", "pepr-system"];
     const call = (...args: string[]) =>
-      run(helm, args, { env: { HOME: directory, KUBECONFIG: api.kubeconfig }, timeoutMs: 120_000 });
-    const before = await installed();
+      runHostCommand(helm, args, {
+        env: { HOME: directory, KUBECONFIG: api.kubeconfig },
+        timeoutMs: 120_000,
+      });
+    const before = await listInstalledObjects();
     const install = [
       "upgrade",
       "--install",
@@ -132,54 +141,66 @@ describe("installation", () => {
       "--take-ownership",
     ];
     await call(...install);
-    expect(await installed()).toEqual(before);
+    expect(await listInstalledObjects()).toEqual(before);
     await call("uninstall", "porpoise", ...where);
-    const left = (await installed()).filter((name) => !/^(customresourcedefinition|namespace)/.test(name));
+    const left = (await listInstalledObjects()).filter(
+      (name) => !/^(customresourcedefinition|namespace)/.test(name),
+    );
     expect(left).toEqual([]);
-    expect(await ask("get", "crd", "-o", "name")).toContain("mysqlclusters.porpoise.dev");
+    expect(await runKubectl("get", "crd", "-o", "name")).toContain("mysqlclusters.porpoise.dev");
     await call(...install);
-    expect(await installed()).toEqual(before);
+    expect(await listInstalledObjects()).toEqual(before);
     await call("uninstall", "porpoise", ...where);
   });
 
   test("uninstall refuses while clusters exist, and keeps them and the CRDs with CLUSTERS=keep", async () => {
     await apply({ PORPOISE_NAMESPACES: "default" });
-    await ask("delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations", "pepr-porpoise");
+    await runKubectl(
+      "delete",
+      "mutatingwebhookconfigurations,validatingwebhookconfigurations",
+      "pepr-porpoise",
+    );
     const shop = JSON.stringify({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLCluster",
       metadata: { name: "shop" },
       spec: {},
     });
-    await kubectl(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], shop);
-    const before = await installed();
+    await runKubectlWithConfig(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], shop);
+    const before = await listInstalledObjects();
     await expect(uninstall()).rejects.toThrow("Nothing was removed: 1 cluster would keep running");
-    expect(await installed()).toEqual(before);
+    expect(await listInstalledObjects()).toEqual(before);
     const printed = await uninstall("keep");
     expect(printed).toContain("To keep: MySQLCluster default/shop");
     await waitUntil(
       "the namespace to be deleted",
-      async () => !(await ask("get", "namespace", "-o", "name")).includes("pepr"),
+      async () => !(await runKubectl("get", "namespace", "-o", "name")).includes("pepr"),
       60_000,
     );
-    expect((await installed()).filter((name) => !name.startsWith("customresourcedefinition"))).toEqual([]);
-    expect(await ask("-n", "default", "get", "mysqlcluster", "-o", "name")).toContain("/shop");
+    expect(
+      (await listInstalledObjects()).filter((name) => !name.startsWith("customresourcedefinition")),
+    ).toEqual([]);
+    expect(await runKubectl("-n", "default", "get", "mysqlcluster", "-o", "name")).toContain("/shop");
   });
 
   test("the documented kubectl commands remove everything except the CRDs, and then the CRDs", async () => {
-    await ask("-n", "default", "delete", "mysqlcluster", "shop");
+    await runKubectl("-n", "default", "delete", "mysqlcluster", "shop");
     await apply({ PORPOISE_NAMESPACES: "default" });
-    await follow("remove");
-    await follow("leave");
-    const left = await installed();
+    await runDocumentedBlock("remove");
+    await runDocumentedBlock("leave");
+    const left = await listInstalledObjects();
     expect(left.filter((name) => !name.startsWith("customresourcedefinition"))).toEqual([]);
-    await follow("kinds");
-    expect(await ask("get", "crd", "-o", "name")).not.toContain("porpoise.dev");
+    await runDocumentedBlock("kinds");
+    expect(await runKubectl("get", "crd", "-o", "name")).not.toContain("porpoise.dev");
   });
 
   test("without clusters, uninstall needs no confirmation and explains how to delete the CRDs", async () => {
     await apply();
-    await ask("delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations", "pepr-porpoise");
+    await runKubectl(
+      "delete",
+      "mutatingwebhookconfigurations,validatingwebhookconfigurations",
+      "pepr-porpoise",
+    );
     expect(await uninstall()).toContain(
       "They are unused, and you can delete them with: kubectl delete crd mysql",
     );

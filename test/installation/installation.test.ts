@@ -19,45 +19,59 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
-import { bundleOf } from "../../capabilities/installation/certificates";
+import { joinPemCertificates } from "../../capabilities/installation/certificates";
 import {
-  MODULE,
-  NAMESPACE,
-  SERVICE_NAME,
-  TLS_SECRET,
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  WEBHOOK_SERVICE_HOST,
+  WEBHOOK_TLS_SECRET,
   WEBHOOK_KINDS,
 } from "../../capabilities/installation/names";
-import { FIELD_MANAGER, WebhookCertificates, makePair } from "../../capabilities/installation/renewal";
-import type { HttpKube } from "../../kube/client";
-import { type KubeObject, refOf, type Secret } from "../../kube/objects";
-import { valueOf } from "../../capabilities/cluster/secrets";
-import { pkiIn } from "../../sandbox/pki";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { dryRuns } from "../../testkit/apiserver/dryRuns";
+import {
+  CERTIFICATE_FIELD_MANAGER,
+  WebhookCertificateRenewer,
+  createWebhookCertificate,
+} from "../../capabilities/installation/renewal";
+import type { HttpKubeClient } from "../../kube/client";
+import { type KubeObject, toObjectRef, type Secret } from "../../kube/objects";
+import { decodeSecretValue } from "../../capabilities/cluster/secrets";
+import { getPkiFilePaths } from "../../sandbox/pki";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
+import { startAdmissionProbe } from "../../testkit/apiserver/dryRuns";
 import { waitUntil, sleep } from "../../testkit/waits";
 
 const DAY_MS = 86_400_000;
 
-let api: ApiServer;
-let kube: HttpKube;
-let porpoise: Module | undefined;
-const ends: (() => void)[] = [];
+let api: TestApiServer;
+let kube: HttpKubeClient;
+let porpoise: OperatorProcesses | undefined;
+const cleanups: (() => void)[] = [];
 
 beforeEach(async () => {
   api = await startApiServer();
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
 });
 
 afterEach(async () => {
-  ends.splice(0).forEach((end) => end());
+  cleanups.splice(0).forEach((end) => end());
   await porpoise?.stop();
   await api?.stop();
 });
 
 const storedSecret = () =>
-  kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: TLS_SECRET });
+  kube.get<Secret>({
+    apiVersion: "v1",
+    kind: "Secret",
+    namespace: OPERATOR_NAMESPACE,
+    name: WEBHOOK_TLS_SECRET,
+  });
 
 /** Mounts the Secret as the kubelet does, with atomic updates. Returns the directory. */
 function mountSecret(first: { readonly certificate: string; readonly key: string }): string {
@@ -76,7 +90,10 @@ function mountSecret(first: { readonly certificate: string; readonly key: string
   const timer = setInterval(() => {
     storedSecret().then(
       (secret) => {
-        const [certificate, key] = [valueOf(secret, "tls.crt"), valueOf(secret, "tls.key")];
+        const [certificate, key] = [
+          decodeSecretValue(secret, "tls.crt"),
+          decodeSecretValue(secret, "tls.key"),
+        ];
         if (certificate === "" || certificate === last) return;
         put(certificate, key);
         last = certificate;
@@ -84,19 +101,19 @@ function mountSecret(first: { readonly certificate: string; readonly key: string
       () => undefined,
     );
   }, 500);
-  ends.push(() => {
+  cleanups.push(() => {
     clearInterval(timer);
     rmSync(directory, { recursive: true, force: true });
   });
   return join(directory, "..data");
 }
 
-async function store(certificate: string, key: string, authority: string): Promise<void> {
+async function storeCertificate(certificate: string, key: string, authority: string): Promise<void> {
   const values = { "tls.crt": certificate, "tls.key": key, "ca.crt": authority };
   const data = Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, Buffer.from(value).toString("base64")]),
   );
-  const metadata = { name: TLS_SECRET, namespace: NAMESPACE };
+  const metadata = { name: WEBHOOK_TLS_SECRET, namespace: OPERATOR_NAMESPACE };
   await kube.apply({
     apiVersion: "v1",
     kind: "Secret",
@@ -116,22 +133,27 @@ interface Configuration extends KubeObject {
 const configurations = async () => {
   const apiVersion = "admissionregistration.k8s.io/v1";
   const found = await Promise.all(
-    WEBHOOK_KINDS.map((kind) => kube.get<Configuration>({ apiVersion, kind, name: MODULE })),
+    WEBHOOK_KINDS.map((kind) => kube.get<Configuration>({ apiVersion, kind, name: PEPR_MODULE_NAME })),
   );
   return found.flatMap((one) => one ?? []);
 };
 
 async function trust(...authorities: string[]): Promise<void> {
-  const caBundle = Buffer.from(bundleOf(authorities)).toString("base64");
-  const manager = kubeOf(api.kubeconfig, FIELD_MANAGER);
+  const caBundle = Buffer.from(joinPemCertificates(authorities)).toString("base64");
+  const manager = createKubeClientFromFile(api.kubeconfig, CERTIFICATE_FIELD_MANAGER);
   for (const { apiVersion, kind, webhooks } of await configurations()) {
     const ours = webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } }));
-    await manager.apply({ apiVersion, kind, metadata: { name: MODULE }, webhooks: ours } as KubeObject);
+    await manager.apply({
+      apiVersion,
+      kind,
+      metadata: { name: PEPR_MODULE_NAME },
+      webhooks: ours,
+    } as KubeObject);
   }
 }
 
 /** Returns the PEM certificate that the webhook port serves. */
-async function served(): Promise<string> {
+async function readServedCertificate(): Promise<string> {
   const [configuration] = await configurations();
   const { port, hostname: host } = new URL(configuration?.webhooks[0]?.clientConfig.url ?? "");
   return new Promise((resolve, reject) => {
@@ -144,49 +166,52 @@ async function served(): Promise<string> {
 }
 
 test("an expiring webhook certificate is renewed without failing any admission request", async () => {
-  const files = pkiIn(api.directory);
+  const files = getPkiFilePaths(api.directory);
   const first = {
     certificate: readFileSync(files.cert("webhooks"), "utf8"),
     key: readFileSync(files.key("webhooks"), "utf8"),
   };
   const mounted = mountSecret(first);
   const env = { SSL_CERT_PATH: join(mounted, "tls.crt"), SSL_KEY_PATH: join(mounted, "tls.key") };
-  porpoise = await startModule(api.kubeconfig, { webhooks: true, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, env });
   // Start from a certificate that was issued two months ago.
-  const old = await makePair(new Date(Date.now() - 61 * DAY_MS), [SERVICE_NAME, "127.0.0.1"]);
+  const old = await createWebhookCertificate(new Date(Date.now() - 61 * DAY_MS), [
+    WEBHOOK_SERVICE_HOST,
+    "127.0.0.1",
+  ]);
   const harness = readFileSync(files.cert("ca"), "utf8");
   await trust(harness, old.authority);
-  await store(old.leaf.certificate, old.leaf.key, old.authority);
+  await storeCertificate(old.leaf.certificate, old.leaf.key, old.authority);
   await waitUntil(
     "the old certificate to be served",
-    async () => (await served()).trim() === old.leaf.certificate.trim(),
+    async () => (await readServedCertificate()).trim() === old.leaf.certificate.trim(),
     30_000,
   );
   await trust(old.authority);
 
-  const writes = dryRuns(api.kubeconfig);
+  const writes = startAdmissionProbe(api.kubeconfig);
   // Run the renewal with the controller's permissions.
   const lines: string[] = [];
   const line = (_details: object, message: string) => void lines.push(message);
-  const certificates = new WebhookCertificates({
-    kube: kubeOf(porpoise.kubeconfig, FIELD_MANAGER),
+  const certificates = new WebhookCertificateRenewer({
+    kube: createKubeClientFromFile(porpoise.kubeconfig, CERTIFICATE_FIELD_MANAGER),
     log: { info: line, warn: line, error: line },
     now: () => new Date(),
     pause: sleep,
-    told: () => undefined,
+    onCertificate: () => undefined,
   });
   certificates.start();
-  ends.push(() => certificates.stop());
+  cleanups.push(() => certificates.stop());
   await waitUntil(
     "a new certificate to be served",
-    async () => (await served()).trim() !== old.leaf.certificate.trim(),
+    async () => (await readServedCertificate()).trim() !== old.leaf.certificate.trim(),
     90_000,
   );
   const stored = await storedSecret();
-  expect((await served()).trim()).toBe(valueOf(stored, "tls.crt").trim());
+  expect((await readServedCertificate()).trim()).toBe(decodeSecretValue(stored, "tls.crt").trim());
   expect(lines).toEqual(["issued a new webhook certificate"]);
   // A day later only the new CA is trusted, so new connections must work without the old CA.
-  await trust(valueOf(stored, "ca.crt"));
+  await trust(decodeSecretValue(stored, "ca.crt"));
   await sleep(3_000);
   const { answered, refused } = await writes.stop();
   expect(refused).toEqual([]);
@@ -194,13 +219,13 @@ test("an expiring webhook certificate is renewed without failing any admission r
 });
 
 /** Starts an API proxy that, after `cut()`, stops responding to watches and their list requests. */
-async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
-  const files = pkiIn(api.directory);
+async function startWatchStallingProxy(): Promise<{ readonly url: string; cut(): void }> {
+  const files = getPkiFilePaths(api.directory);
   const ca = readFileSync(files.cert("ca"));
   const agent = new https.Agent({ keepAlive: true, ca });
   let isCut = false;
   // Pepr's watches are identified by their user agent, and the informers' lists by their page size of 50.
-  const isOfWatches = ({ headers, url = "" }: http.IncomingMessage): boolean => {
+  const isWatchRequest = ({ headers, url = "" }: http.IncomingMessage): boolean => {
     const { searchParams } = new URL(url, "https://x");
     const isPeprs = headers["user-agent"] === "kubernetes-fluent-client";
     return isPeprs || searchParams.has("watch") || searchParams.get("limit") === "50";
@@ -208,7 +233,7 @@ async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
   const proxy = https.createServer(
     { cert: readFileSync(files.cert("apiserver")), key: readFileSync(files.key("apiserver")) },
     (request, response) => {
-      const hang = isOfWatches(request);
+      const hang = isWatchRequest(request);
       if (hang && isCut) return;
       const upstream = https.request(
         new URL(request.url ?? "/", api.url),
@@ -226,7 +251,7 @@ async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
     },
   );
   await new Promise<void>((up) => proxy.listen(0, "127.0.0.1", up));
-  ends.push(() => {
+  cleanups.push(() => {
     proxy.closeAllConnections();
     proxy.close();
     agent.destroy();
@@ -235,7 +260,7 @@ async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
   return { url: `https://127.0.0.1:${port}`, cut: () => void (isCut = true) };
 }
 
-function ask(url: string): Promise<{ readonly status: number; readonly body: string }> {
+function httpGet(url: string): Promise<{ readonly status: number; readonly body: string }> {
   return new Promise((resolve, reject) => {
     http
       .get(url, { agent: false }, (response) => {
@@ -248,7 +273,7 @@ function ask(url: string): Promise<{ readonly status: number; readonly body: str
 }
 
 /** Changes an object of every watched kind each second, so that every working watch receives events. */
-async function commotion(): Promise<void> {
+async function generateWatchEvents(): Promise<void> {
   const cluster = {
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLCluster",
@@ -320,26 +345,26 @@ async function commotion(): Promise<void> {
   const timer = setInterval(() => {
     count += 1;
     const change = { metadata: { annotations: { "example.com/count": String(count) } } };
-    for (const object of applied) kube.patch(refOf(object), change).catch(() => undefined);
+    for (const object of applied) kube.patch(toObjectRef(object), change).catch(() => undefined);
   }, 1_000);
-  ends.push(() => clearInterval(timer));
+  cleanups.push(() => clearInterval(timer));
 }
 
 test("stalled watches fail the liveness probe although other API requests succeed", async () => {
-  const proxy = await cuttable();
+  const proxy = await startWatchStallingProxy();
   const env = { PORPOISE_WATCH_LIMIT_SECONDS: "12" };
-  porpoise = await startModule(api.kubeconfig, { controller: true, server: proxy.url, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true, server: proxy.url, env });
   const healthz = porpoise.metrics.replace(/metrics$/, "healthz");
-  await commotion();
+  await generateWatchEvents();
   await sleep(20_000);
-  expect(await ask(healthz)).toEqual({ status: 200, body: "ok\n" });
+  expect(await httpGet(healthz)).toEqual({ status: 200, body: "ok\n" });
   proxy.cut();
   const reason = "cache of MySQLCluster has been inactive for";
-  await waitUntil("the probe to fail", async () => (await ask(healthz)).body.includes(reason));
-  const { status, body } = await ask(healthz);
+  await waitUntil("the probe to fail", async () => (await httpGet(healthz)).body.includes(reason));
+  const { status, body } = await httpGet(healthz);
   expect(status).toBe(503);
   expect(body).toContain("although the API server is available");
-  expect((await ask(porpoise.metrics)).body).toMatch(
+  expect((await httpGet(porpoise.metrics)).body).toMatch(
     /porpoise_watch_silent_seconds\{watch="[^"]+"\} [1-9]\d/,
   );
 });

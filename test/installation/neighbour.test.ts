@@ -4,19 +4,19 @@ import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import config from "../../package.json";
-import { binaryOf } from "../../sandbox/build";
-import { run } from "../../sandbox/run";
+import { getSandboxBinaryPath } from "../../sandbox/build";
+import { runHostCommand } from "../../sandbox/run";
 import { readCrds } from "../../scripts/build";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests } from "../../scripts/manifests";
-import { kubectl, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { commandsOf } from "../samples/page";
-import { generatedSample } from "../samples/peprBuild";
+import { parseInstallOptions } from "../../scripts/install/options";
+import { buildInstallManifests } from "../../scripts/manifests";
+import { runKubectlWithConfig, startApiServer, type TestApiServer } from "../../testkit/apiserver/start";
+import { readDocCommands } from "../samples/page";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 
-let api: ApiServer;
-const ask = (...args: string[]): Promise<string> => kubectl(api.kubeconfig, args);
+let api: TestApiServer;
+const runKubectl = (...args: string[]): Promise<string> => runKubectlWithConfig(api.kubeconfig, args);
 const create = (object: object): Promise<string> =>
-  kubectl(api.kubeconfig, ["-n", "pepr-system", "create", "-f", "-"], JSON.stringify(object));
+  runKubectlWithConfig(api.kubeconfig, ["-n", "pepr-system", "create", "-f", "-"], JSON.stringify(object));
 
 beforeAll(async () => {
   api = await startApiServer();
@@ -24,12 +24,12 @@ beforeAll(async () => {
 afterAll(() => api?.stop());
 
 /** Runs commands from docs/install.md. */
-async function type(lines: readonly string[]): Promise<void> {
+async function runShell(lines: readonly string[]): Promise<void> {
   expect(lines.length).toBeGreaterThan(0);
   const home = dirname(api.kubeconfig);
-  const path = `${dirname(binaryOf("kubectl"))}:${process.env["PATH"] ?? ""}`;
+  const path = `${dirname(getSandboxBinaryPath("kubectl"))}:${process.env["PATH"] ?? ""}`;
   for (const line of lines)
-    await run("bash", ["--norc", "-euo", "pipefail", "-c", line], {
+    await runHostCommand("bash", ["--norc", "-euo", "pipefail", "-c", line], {
       env: { HOME: home, KUBECONFIG: api.kubeconfig, PATH: path },
     });
 }
@@ -41,16 +41,16 @@ const pod = {
 const labels = { app: "pepr-uds-core" };
 
 test("another Pepr module can still create pods after installation, and survives the documented removal", async () => {
-  const manifests = installManifests({
-    generated: generatedSample(),
+  const manifests = buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: readCrds(),
     rbac: config.pepr,
     revision: "of a test",
-    options: readOptions({ PORPOISE_OPENSHIFT: "true" }),
+    options: parseInstallOptions({ PORPOISE_OPENSHIFT: "true" }),
   });
   const file = join(dirname(api.kubeconfig), "porpoise.yaml");
   writeFileSync(file, manifests.map((manifest) => dump(manifest, { noRefs: true })).join("---\n"));
-  await ask("create", "namespace", "pepr-system");
+  await runKubectl("create", "namespace", "pepr-system");
   await create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
   await create({
     apiVersion: "apps/v1",
@@ -59,18 +59,27 @@ test("another Pepr module can still create pods after installation, and survives
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
   });
 
-  await ask("apply", "--server-side", "--force-conflicts", "-f", file);
-  await type(commandsOf("kubectl").filter((line) => line.includes("pod-security")));
+  await runKubectl("apply", "--server-side", "--force-conflicts", "-f", file);
+  await runShell(readDocCommands("kubectl").filter((line) => line.includes("pod-security")));
   await create({ apiVersion: "v1", kind: "Pod", metadata: { name: "pepr-uds-core-1" }, spec: pod });
 
-  await type(commandsOf("remove"));
+  await runShell(readDocCommands("remove"));
   const kinds =
     "deployments,services,serviceaccounts,roles,rolebindings,networkpolicies,poddisruptionbudgets";
-  const left = await ask("-n", "pepr-system", "get", `${kinds},resourcequotas,secrets,pods`, "-o", "name");
+  const left = await runKubectl(
+    "-n",
+    "pepr-system",
+    "get",
+    `${kinds},resourcequotas,secrets,pods`,
+    "-o",
+    "name",
+  );
   expect(left.trim().split("\n").sort()).toEqual([
     "deployment.apps/pepr-uds-core",
     "pod/pepr-uds-core-1",
     "serviceaccount/default",
   ]);
-  expect(await ask("get", "namespace", "pepr-system", "-o", "jsonpath={.status.phase}")).toBe("Active");
+  expect(await runKubectl("get", "namespace", "pepr-system", "-o", "jsonpath={.status.phase}")).toBe(
+    "Active",
+  );
 });

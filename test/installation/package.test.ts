@@ -2,15 +2,15 @@
 import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { filesBelow } from "../../images/files";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { installPackage, packCheckout, type InstalledPackage } from "../../testkit/package";
+import { listFilesRecursively } from "../../images/files";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { installNpmPackage, packCheckout, type InstalledPackage } from "../../testkit/package";
 
 const LIMIT_MS = 3_600_000;
-const MOST_BYTES = 3_000_000;
+const MAX_PACKAGE_BYTES = 3_000_000;
 
 /** The package must have no dependencies and provide only its own commands, not Pepr's. */
-async function expectWhole({ folder, type }: InstalledPackage): Promise<void> {
+async function expectCompletePackage({ folder, runCommand: type }: InstalledPackage): Promise<void> {
   const modules = join(folder, "node_modules");
   expect(readdirSync(modules).filter((name) => !name.startsWith("."))).toEqual(["porpoise"]);
   expect(readdirSync(join(modules, ".bin")).sort()).toEqual([
@@ -18,7 +18,7 @@ async function expectWhole({ folder, type }: InstalledPackage): Promise<void> {
     "kubectl_complete-porpoise",
     "porpoise",
   ]);
-  const files = filesBelow(join(modules, "porpoise"));
+  const files = listFilesRecursively(join(modules, "porpoise"));
   expect(files.filter((file) => /\.tsx?$|\/test/.test(file.slice(modules.length)))).toEqual([]);
   expect(readFileSync(join(modules, "porpoise/dist/cli/licences.txt"), "utf8")).toContain("js-yaml");
   expect(await type("npx porpoise version --client")).toMatch(/^\d+\.\d+\.\d+\n$/);
@@ -31,15 +31,15 @@ async function expectWhole({ folder, type }: InstalledPackage): Promise<void> {
 describe("npm install in an empty folder", () => {
   test("installs a working package from the npm pack tarball", { timeout: LIMIT_MS }, async () => {
     const file = await packCheckout();
-    expect(statSync(file).size).toBeLessThan(MOST_BYTES);
-    const installed = await installPackage(file);
-    await expectWhole(installed);
+    expect(statSync(file).size).toBeLessThan(MAX_PACKAGE_BYTES);
+    const installed = await installNpmPackage(file);
+    await expectCompletePackage(installed);
     for (const folder of [dirname(file), installed.folder]) rmSync(folder, { recursive: true });
   });
 
   test("builds and installs a working package from a git URL", { timeout: LIMIT_MS }, async () => {
-    const installed = await installPackage(`git+file://${CHECKOUT}`);
-    await expectWhole(installed);
+    const installed = await installNpmPackage(`git+file://${CHECKOUT_ROOT}`);
+    await expectCompletePackage(installed);
     rmSync(installed.folder, { recursive: true });
   });
 });

@@ -10,12 +10,12 @@ import { build } from "esbuild";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import { loginsAlone } from "../../cli/plugin/loginsAlone";
+import { trimKubeClientPlugin } from "../../cli/plugin/loginsAlone";
 import type { KubeObject } from "../../kube/objects";
-import { CHECKOUT } from "../../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { TestInstallation } from "../../testkit/apiserver/installation";
 
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 const namespace = "retail";
 
 let installation: TestInstallation;
@@ -25,25 +25,30 @@ beforeAll(async () => {
   installation = await TestInstallation.start(0);
   const { kube, api } = installation;
   program = join(api.directory, "kubectl-porpoise.js");
-  const entryPoints = [join(CHECKOUT, "cli", "plugin", "main.ts")];
-  const form = { bundle: true, platform: "node", logLevel: "error", plugins: [loginsAlone] } as const;
+  const entryPoints = [join(CHECKOUT_ROOT, "cli", "plugin", "main.ts")];
+  const form = {
+    bundle: true,
+    platform: "node",
+    logLevel: "error",
+    plugins: [trimKubeClientPlugin],
+  } as const;
   await build({ entryPoints, outfile: program, ...form });
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-  const policies = readFileSync(join(CHECKOUT, "examples", "policies", "tenant.yaml"), "utf8");
+  const policies = readFileSync(join(CHECKOUT_ROOT, "examples", "policies", "tenant.yaml"), "utf8");
   for (const object of loadAll(policies) as KubeObject[]) await kube.apply(object);
   await kube.apply({ apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name: "shop", namespace } });
-  await installation.untilReady(1, PATIENCE_MS);
+  await installation.waitForReadyClusters(1, TIMEOUT_MS);
 }, 600_000);
 
 afterAll(() => installation?.stop());
 
-interface Answer {
+interface CommandResult {
   readonly out: string;
   readonly err: string;
   readonly code: number;
 }
 
-async function ann(...line: readonly string[]): Promise<Answer> {
+async function runAsTenant(...line: readonly string[]): Promise<CommandResult> {
   const who = ["--as=ann", "--as-group=retail-developers", `--kubeconfig=${installation.api.kubeconfig}`];
   const [verb = "", ...words] = line;
   const run = promisify(execFile)(process.execPath, [
@@ -64,23 +69,23 @@ async function ann(...line: readonly string[]): Promise<Answer> {
 }
 
 test("status shows a tenant's cluster and lists what is hidden by missing permissions", async () => {
-  const { out, err, code } = await ann("status", "shop");
+  const { out, err, code } = await runAsTenant("status", "shop");
   expect([err, code]).toEqual(["", 0]);
   expect(out).toMatch(/^Status +Ready, 3\/3 instances ready/m);
   expect(out).toMatch(/^shop-1 +(primary|replica) +yes/m);
   expect(out).toMatch(/Not shown\n {2}events: you do not have permission to list Events\n$/);
-  expect((await ann("status")).out).toMatch(/^shop +Ready/m);
+  expect((await runAsTenant("status")).out).toMatch(/^shop +Ready/m);
 });
 
 test("status in a forbidden namespace prints a one-line error", async () => {
-  const { err, code } = await ann("status", "shop", "-n", "default");
+  const { err, code } = await runAsTenant("status", "shop", "-n", "default");
   expect(err).toMatch(/^error: cannot get MySQLCluster default\/shop: .*forbidden.*\n$/);
   expect(code).toBe(3);
-  expect((await ann("status", "-A")).code).toBe(3);
+  expect((await runAsTenant("status", "-A")).code).toBe(3);
 });
 
 test("version reports forbidden components as unknown", async () => {
-  const { out, code } = await ann("version", "shop");
+  const { out, code } = await runAsTenant("version", "shop");
   expect(out).toMatch(/^Kubernetes +v1\./m);
   expect(out).toMatch(/^controller +unknown: .*forbidden/m);
   expect(out).toMatch(/^ {2}MySQL +9\./m);
@@ -88,9 +93,9 @@ test("version reports forbidden components as unknown", async () => {
 });
 
 test("explain shows admission's response to a value without changing the cluster", async () => {
-  const { out } = await ann("explain", "max_connections=900", "shop");
+  const { out } = await runAsTenant("explain", "max_connections=900", "shop");
   expect(out).toMatch(/The change would be accepted:\n {2}plan: online: .*max_connections/);
-  expect((await ann("explain", "max_connections=0", "shop")).out).toMatch(
+  expect((await runAsTenant("explain", "max_connections=0", "shop")).out).toMatch(
     /The change would be rejected:\n {2}spec\.config/,
   );
   const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: "shop" };
@@ -100,7 +105,7 @@ test("explain shows admission's response to a value without changing the cluster
 
 test("report lists what it omits because of missing permissions", async () => {
   const file = join(installation.api.directory, "report.tar.gz");
-  const { out, code } = await ann("report", "shop", `--file=${file}`);
+  const { out, code } = await runAsTenant("report", "shop", `--file=${file}`);
   expect(out).toContain("could not read Pods: permission denied");
   expect(code).toBe(0);
 });

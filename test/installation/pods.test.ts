@@ -4,22 +4,27 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import type { HttpKube } from "../../kube/client";
+import type { HttpKubeClient } from "../../kube/client";
 import type { StatefulSet } from "../../kube/objects";
-import { startMesh, type Mesh } from "../../testkit/apiserver/mesh";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
+import { startMeshWebhook, type MeshWebhook } from "../../testkit/apiserver/mesh";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 /** Covers two periodic resyncs, each of which reapplies any object that appears changed. */
-const REST_MS = 70_000;
+const IDLE_MS = 70_000;
 const namespace = "retail";
 
-let api: ApiServer;
-let kube: HttpKube;
-let porpoise: Module;
-let mesh: Mesh;
+let api: TestApiServer;
+let kube: HttpKubeClient;
+let porpoise: OperatorProcesses;
+let mesh: MeshWebhook;
 
 const sets = () => kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
 
@@ -59,13 +64,13 @@ const pod = {
 
 beforeAll(async () => {
   api = await startApiServer();
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-  mesh = await startMesh({ host: "127.0.0.1", namespace, image: "mesh:1" });
+  mesh = await startMeshWebhook({ host: "127.0.0.1", namespace, image: "mesh:1" });
   await kube.apply(mesh.configuration);
-  porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
+  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
 }, 600_000);
 
 afterAll(async () => {
@@ -78,7 +83,7 @@ test("custom pod settings and an injected sidecar are accepted and cause no repe
   const spec = { pod, overrides: [{ ordinals: [2], resources: { requests: { memory: "2Gi" } } }] };
   const metadata = { name: "shop", namespace };
   await kube.apply({ apiVersion: API_VERSION, kind: "MySQLCluster", metadata, spec } as never);
-  await waitUntil("its StatefulSets", async () => (await sets()).length === 3, PATIENCE_MS);
+  await waitUntil("its StatefulSets", async () => (await sets()).length === 3, TIMEOUT_MS);
   const found = await sets();
   for (const { spec: made } of found) {
     const { containers = [], initContainers = [] } = made?.template.spec ?? {};
@@ -86,9 +91,9 @@ test("custom pod settings and an injected sidecar are accepted and cause no repe
     expect(initContainers.map(({ name }) => name)).toEqual(["porpoise", "first"]);
   }
   // Wait for the cached result of the first apply to expire.
-  await new Promise((done) => setTimeout(done, REST_MS / 2));
+  await new Promise((done) => setTimeout(done, IDLE_MS / 2));
   const [before, written] = [await sets(), mesh.written.length];
-  await new Promise((done) => setTimeout(done, REST_MS));
+  await new Promise((done) => setTimeout(done, IDLE_MS));
   expect(mesh.written.slice(written)).toEqual([]);
   const generations = (all: readonly StatefulSet[]) => all.map(({ metadata: { generation } }) => generation);
   expect(generations(await sets())).toEqual(generations(before));

@@ -7,34 +7,40 @@ import { join } from "node:path";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import { deploymentOf } from "../../capabilities/backup/archive/deployment";
-import type { HttpKube } from "../../kube/client";
+import { buildArchiverDeployment } from "../../capabilities/backup/archive/deployment";
+import type { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { sample, settings } from "../../testkit/controller/fakes";
-import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
 /** Generous enough for two busy cores. */
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 const namespace = "retail";
 const CONTROLLER = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
 
-let api: ApiServer;
-let kube: HttpKube;
-let porpoise: Module;
+let api: TestApiServer;
+let kube: HttpKubeClient;
+let porpoise: OperatorProcesses;
 
-interface Set extends KubeObject {
+interface Workload extends KubeObject {
   readonly spec: { readonly template: { readonly spec: Readonly<Record<string, unknown>> } };
 }
 
 const examples = (name: string): KubeObject[] =>
-  loadAll(readFileSync(join(CHECKOUT, "examples", "policies", name), "utf8")) as KubeObject[];
+  loadAll(readFileSync(join(CHECKOUT_ROOT, "examples", "policies", name), "utf8")) as KubeObject[];
 
 /** Dry-runs a request as the account. Returns "accepted" or the error. */
-const asked = (account: string, verb: "create" | "replace", object: object): Promise<string> =>
-  kubectl(
+const dryRunAs = (account: string, verb: "create" | "replace", object: object): Promise<string> =>
+  runKubectlWithConfig(
     api.kubeconfig,
     [verb, "--dry-run=server", `--as=${account}`, "-f", "-"],
     JSON.stringify(object),
@@ -44,31 +50,31 @@ const asked = (account: string, verb: "create" | "replace", object: object): Pro
   );
 
 /** Returns a StatefulSet that the controller created, under an unused name. */
-async function ownSet(): Promise<Set> {
-  const [set] = await kube.list<Set>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
+async function copyStatefulSet(): Promise<Workload> {
+  const [set] = await kube.list<Workload>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
   if (!set) throw new Error("the controller has not created a StatefulSet");
   const { apiVersion, kind, metadata, spec } = set;
   return { apiVersion, kind, metadata: { name: "shop-7", namespace, labels: metadata.labels }, spec };
 }
 
-const changed = (set: Set, change: object): Set => ({
+const withPodSpec = (set: Workload, change: object): Workload => ({
   ...set,
   spec: { ...set.spec, template: { ...set.spec.template, spec: { ...set.spec.template.spec, ...change } } },
 });
 
 beforeAll(async () => {
   api = await startApiServer();
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const file of ["tenant.yaml", "controller.yaml", "endpointslices.yaml", "accounts.yaml"])
     for (const object of examples(file)) await kube.apply(object);
-  porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
+  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "probe", namespace }, type: "probe" };
-  const isInForce = async () =>
-    (await asked(CONTROLLER, "create", secret)).includes("porpoise-controller-secrets");
-  await waitUntil("the policies", isInForce, PATIENCE_MS);
+  const isEnforced = async () =>
+    (await dryRunAs(CONTROLLER, "create", secret)).includes("porpoise-controller-secrets");
+  await waitUntil("the policies", isEnforced, TIMEOUT_MS);
   const spec = { readReplicas: [{ name: "reports" }] };
   const shop = { apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name: "shop", namespace }, spec };
   await kube.apply(shop);
@@ -81,8 +87,8 @@ afterAll(async () => {
 
 test("the example policies allow the controller to create a cluster", async () => {
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
-  await waitUntil("its StatefulSets", async () => (await kube.list(query)).length === 4, PATIENCE_MS);
-  expect(await asked(CONTROLLER, "create", await ownSet())).toBe("accepted");
+  await waitUntil("its StatefulSets", async () => (await kube.list(query)).length === 4, TIMEOUT_MS);
+  expect(await dryRunAs(CONTROLLER, "create", await copyStatefulSet())).toBe("accepted");
 });
 
 describe("the controller's service account cannot create a StatefulSet", () => {
@@ -108,38 +114,45 @@ describe("the controller's service account cannot create a StatefulSet", () => {
     const bare = {
       containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
     };
-    const set = changed(await ownSet(), { ...bare, initContainers: [], ...change });
-    expect(await asked(CONTROLLER, "create", set)).toContain(says);
+    const set = withPodSpec(await copyStatefulSet(), { ...bare, initContainers: [], ...change });
+    expect(await dryRunAs(CONTROLLER, "create", set)).toContain(says);
   });
 
   test("in kube-system", async () => {
-    const { metadata, ...set } = await ownSet();
+    const { metadata, ...set } = await copyStatefulSet();
     const elsewhere = { ...set, metadata: { ...metadata, namespace: "kube-system" } };
-    expect(await asked(CONTROLLER, "create", elsewhere)).toContain("in a Kubernetes system namespace");
+    expect(await dryRunAs(CONTROLLER, "create", elsewhere)).toContain("in a Kubernetes system namespace");
   });
 
   test("for an account that may read Secrets", async () => {
     const at = ["-n", namespace];
-    await kubectl(api.kubeconfig, [...at, "create", "serviceaccount", "vault"]);
-    await kubectl(api.kubeconfig, [...at, "create", "role", "vault", "--verb=get", "--resource=secrets"]);
+    await runKubectlWithConfig(api.kubeconfig, [...at, "create", "serviceaccount", "vault"]);
+    await runKubectlWithConfig(api.kubeconfig, [
+      ...at,
+      "create",
+      "role",
+      "vault",
+      "--verb=get",
+      "--resource=secrets",
+    ]);
     const bind = ["create", "rolebinding", "vault", "--role=vault", `--serviceaccount=${namespace}:vault`];
-    await kubectl(api.kubeconfig, [...at, ...bind]);
-    const { metadata, ...set } = changed(await ownSet(), { serviceAccountName: "vault" });
+    await runKubectlWithConfig(api.kubeconfig, [...at, ...bind]);
+    const { metadata, ...set } = withPodSpec(await copyStatefulSet(), { serviceAccountName: "vault" });
     const labels = { ...metadata.labels, "porpoise.dev/cluster": "vault" };
     const posing = { ...set, metadata: { ...metadata, name: "vault-0", labels } };
     await waitUntil(
       "the refusal",
       async () =>
-        (await asked(CONTROLLER, "create", posing)).includes("must not have permission to read Secrets"),
-      PATIENCE_MS,
+        (await dryRunAs(CONTROLLER, "create", posing)).includes("must not have permission to read Secrets"),
+      TIMEOUT_MS,
     );
   });
 });
 
 describe("backup Jobs", () => {
   /** Returns a Job that the controller created, under an unused name. */
-  async function ownJob(change: object = {}): Promise<object> {
-    const [job] = await kube.list<Set>({ apiVersion: "batch/v1", kind: "Job", namespace });
+  async function copyJob(change: object = {}): Promise<object> {
+    const [job] = await kube.list<Workload>({ apiVersion: "batch/v1", kind: "Job", namespace });
     if (!job) throw new Error("the controller has not created a Job");
     const { containers, volumes } = job.spec.template.spec;
     const spec = { restartPolicy: "Never", containers, volumes, ...change };
@@ -155,9 +168,9 @@ describe("backup Jobs", () => {
     await waitUntil(
       "the store's health check Job",
       async () => (await kube.list(query)).length > 0,
-      PATIENCE_MS,
+      TIMEOUT_MS,
     );
-    expect(await asked(CONTROLLER, "create", await ownJob())).toBe("accepted");
+    expect(await dryRunAs(CONTROLLER, "create", await copyJob())).toBe("accepted");
   });
 
   test.each<{ name: string; change: object; says: string }>([
@@ -181,22 +194,22 @@ describe("backup Jobs", () => {
       says: "must not have permission to read Secrets",
     },
   ])("are denied $name", async ({ change, says }) => {
-    expect(await asked(CONTROLLER, "create", await ownJob(change))).toContain(says);
+    expect(await dryRunAs(CONTROLLER, "create", await copyJob(change))).toContain(says);
   });
 });
 
 test("the archive Deployment is allowed, but not with a hostPath volume", async () => {
   const input = {
-    cluster: sample(),
+    cluster: buildSampleCluster(),
     clusterId: "5e0c0000-0000-4000-8000-000000000001",
     asked: { intervalMs: 30_000, keepMs: 86_400_000 },
     place: { place: { nfs: { server: "nas", path: "/mysql" } } },
   };
-  const made = deploymentOf(input, settings);
-  expect(await asked(CONTROLLER, "create", made)).toBe("accepted");
+  const made = buildArchiverDeployment(input, SAMPLE_CONTROLLER_SETTINGS);
+  expect(await dryRunAs(CONTROLLER, "create", made)).toBe("accepted");
   const files = { name: "store", hostPath: { path: "/" } };
   const text = JSON.stringify(made).replace(/\{"name":"store","nfs":.*?\}\}/, JSON.stringify(files));
-  expect(await asked(CONTROLLER, "create", JSON.parse(text) as object)).toContain(
+  expect(await dryRunAs(CONTROLLER, "create", JSON.parse(text) as object)).toContain(
     "may not mount hostPath volumes",
   );
 });
@@ -204,13 +217,15 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
 test("the controller's service account cannot change a pod's image", async () => {
   const metadata = { name: "other", namespace };
   const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { containers: [{ name: "x", image: "x" }] } };
-  await kubectl(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", "default"]).catch(
+  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", "default"]).catch(
     () => undefined,
   );
   await kube.apply(pod);
   const patch = ["-n", namespace, "patch", "pod", "other", "--dry-run=server", `--as=${CONTROLLER}`];
   const change = '{"spec":{"containers":[{"name":"x","image":"y"}]}}';
-  await expect(kubectl(api.kubeconfig, [...patch, "-p", change])).rejects.toThrow("may not modify pods");
+  await expect(runKubectlWithConfig(api.kubeconfig, [...patch, "-p", change])).rejects.toThrow(
+    "may not modify pods",
+  );
 });
 
 const slice = (name: string, service: string) => ({
@@ -227,29 +242,31 @@ describe("a cluster's service account", () => {
   test.each(["shop-primary", "shop-replicas", "shop-reports"])(
     "can write the EndpointSlice %s",
     async (name) => {
-      expect(await asked(account, "create", slice(name, name))).toBe("accepted");
+      expect(await dryRunAs(account, "create", slice(name, name))).toBe("accepted");
     },
   );
 
   test("can write the EndpointSlice for its Service's second IP family", async () => {
-    expect(await asked(account, "create", slice("shop-primary.second", "shop-primary"))).toBe("accepted");
-    expect(await asked(account, "create", slice("shop-primary.second", "web"))).toContain("of the same name");
+    expect(await dryRunAs(account, "create", slice("shop-primary.second", "shop-primary"))).toBe("accepted");
+    expect(await dryRunAs(account, "create", slice("shop-primary.second", "web"))).toContain(
+      "of the same name",
+    );
   });
 
   test("cannot write any other EndpointSlice", async () => {
-    expect(await asked(account, "create", slice("web", "web"))).toContain(
+    expect(await dryRunAs(account, "create", slice("web", "web"))).toContain(
       "only the EndpointSlices of that cluster's Services",
     );
   });
 
   test("cannot attach its EndpointSlice to another Service", async () => {
-    expect(await asked(account, "create", slice("shop-primary", "web"))).toContain("of the same name");
+    expect(await dryRunAs(account, "create", slice("shop-primary", "web"))).toContain("of the same name");
   });
 });
 
 describe("custom service accounts for pods", () => {
   const at = ["-n", namespace];
-  const named = (name: string, spec: object) => ({
+  const buildCluster = (name: string, spec: object) => ({
     apiVersion: API_VERSION,
     kind: "MySQLCluster",
     metadata: { name, namespace },
@@ -257,8 +274,12 @@ describe("custom service accounts for pods", () => {
   });
   const cloud = { pod: { serviceAccountName: "cloud" } };
   const tenant = ["--as=ann", "--as-group=retail-developers", "--as-group=system:authenticated"];
-  const says = (verb: string, object: object): Promise<string> =>
-    kubectl(api.kubeconfig, [verb, "--dry-run=server", ...tenant, "-f", "-"], JSON.stringify(object)).then(
+  const dryRunAsTenant = (verb: string, object: object): Promise<string> =>
+    runKubectlWithConfig(
+      api.kubeconfig,
+      [verb, "--dry-run=server", ...tenant, "-f", "-"],
+      JSON.stringify(object),
+    ).then(
       () => "accepted",
       (error: unknown) => String(error),
     );
@@ -267,52 +288,74 @@ describe("custom service accounts for pods", () => {
     const refusal = "cloud requires permission to create pods";
     await waitUntil(
       "the policy",
-      async () => (await says("create", named("web", cloud))).includes(refusal),
-      PATIENCE_MS,
+      async () => (await dryRunAsTenant("create", buildCluster("web", cloud))).includes(refusal),
+      TIMEOUT_MS,
     );
-    expect(await says("create", named("web", {}))).toBe("accepted");
-    expect(await says("create", named("web", { readReplicas: [{ name: "eu", ...cloud }] }))).toContain(
-      refusal,
-    );
+    expect(await dryRunAsTenant("create", buildCluster("web", {}))).toBe("accepted");
+    expect(
+      await dryRunAsTenant("create", buildCluster("web", { readReplicas: [{ name: "eu", ...cloud }] })),
+    ).toContain(refusal);
     const backup = { stores: [{ name: "main", s3: { bucket: "mysql" }, serviceAccountName: "cloud" }] };
-    expect(await says("create", named("web", { backup }))).toContain(refusal);
+    expect(await dryRunAsTenant("create", buildCluster("web", { backup }))).toContain(refusal);
     const store = {
-      ...named("web", { s3: { bucket: "mysql" }, serviceAccountName: "cloud" }),
+      ...buildCluster("web", { s3: { bucket: "mysql" }, serviceAccountName: "cloud" }),
       kind: "MySQLBackupStore",
     };
-    expect(await says("create", store)).toContain(refusal);
-    await kubectl(api.kubeconfig, [...at, "create", "role", "pods", "--verb=create", "--resource=pods"]);
-    await kubectl(api.kubeconfig, [...at, "create", "rolebinding", "pods", "--role=pods", "--user=ann"]);
+    expect(await dryRunAsTenant("create", store)).toContain(refusal);
+    await runKubectlWithConfig(api.kubeconfig, [
+      ...at,
+      "create",
+      "role",
+      "pods",
+      "--verb=create",
+      "--resource=pods",
+    ]);
+    await runKubectlWithConfig(api.kubeconfig, [
+      ...at,
+      "create",
+      "rolebinding",
+      "pods",
+      "--role=pods",
+      "--user=ann",
+    ]);
     await waitUntil(
       "the permission to take effect",
-      async () => (await says("create", named("web", cloud))) === "accepted",
-      PATIENCE_MS,
+      async () => (await dryRunAsTenant("create", buildCluster("web", cloud))) === "accepted",
+      TIMEOUT_MS,
     );
-    await kubectl(api.kubeconfig, [...at, "delete", "rolebinding", "pods"]);
+    await runKubectlWithConfig(api.kubeconfig, [...at, "delete", "rolebinding", "pods"]);
   });
 
   test("work under the policies and can write only their cluster's EndpointSlices", async () => {
-    await kubectl(api.kubeconfig, [...at, "create", "serviceaccount", "cloud"]);
+    await runKubectlWithConfig(api.kubeconfig, [...at, "create", "serviceaccount", "cloud"]);
     const change = JSON.stringify({ spec: cloud });
-    await kubectl(api.kubeconfig, [...at, "patch", "mysqlcluster", "shop", "--type=merge", "-p", change]);
-    const isRunBy = ({ spec }: Set) => spec.template.spec["serviceAccountName"] === "cloud";
+    await runKubectlWithConfig(api.kubeconfig, [
+      ...at,
+      "patch",
+      "mysqlcluster",
+      "shop",
+      "--type=merge",
+      "-p",
+      change,
+    ]);
+    const isRunBy = ({ spec }: Workload) => spec.template.spec["serviceAccountName"] === "cloud";
     const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
     await waitUntil(
       "a StatefulSet to use the service account",
-      async () => (await kube.list<Set>(query)).some(isRunBy),
-      PATIENCE_MS,
+      async () => (await kube.list<Workload>(query)).some(isRunBy),
+      TIMEOUT_MS,
     );
     const account = `system:serviceaccount:${namespace}:cloud`;
-    expect(await asked(account, "create", slice("shop-primary", "shop-primary"))).toBe("accepted");
-    expect(await asked(account, "create", slice("web", "web"))).toContain(
+    expect(await dryRunAs(account, "create", slice("shop-primary", "shop-primary"))).toBe("accepted");
+    expect(await dryRunAs(account, "create", slice("web", "web"))).toContain(
       "only the EndpointSlices of that cluster's Services",
     );
     // A user who cannot create pods can still change the cluster's other fields.
     await waitUntil(
       "the permission to be revoked",
-      async () => (await says("create", named("web", cloud))) !== "accepted",
-      PATIENCE_MS,
+      async () => (await dryRunAsTenant("create", buildCluster("web", cloud))) !== "accepted",
+      TIMEOUT_MS,
     );
-    expect(await says("apply", named("shop", { ...cloud, instances: 5 }))).toBe("accepted");
+    expect(await dryRunAsTenant("apply", buildCluster("shop", { ...cloud, instances: 5 }))).toBe("accepted");
   });
 });

@@ -5,58 +5,58 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { FINALIZER, LABEL } from "../../api/kinds/labels";
+import { CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { TestInstallation } from "../../testkit/apiserver/installation";
 import type { KubeObject } from "../../kube/objects";
-import type { Declared } from "../../capabilities/users/kind";
-import { accounts, scopesOf } from "../../scripts/install/accounts";
-import type { Rule } from "../../scripts/install/rules";
-import { startModule, type Module } from "../../testkit/apiserver/module";
+import type { AccountResource } from "../../capabilities/users/kind";
+import { buildOperatorRbac, groupRbacRulesByScope } from "../../scripts/install/accounts";
+import type { RbacRule } from "../../scripts/install/rules";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
 import {
   installCrds,
-  kubectl,
+  runKubectlWithConfig,
   startApiServer,
-  type ApiServer,
+  type TestApiServer,
   type AuditEvent,
 } from "../../testkit/apiserver/start";
-import { BY_WEBHOOK } from "../samples/admission/byWebhook";
-import { manifestOf, pathOf, type Case } from "../samples/admission/things";
-import { WARNED } from "../samples/admission/warned";
-import { asker, type Ask } from "../samples/ask";
+import { WEBHOOK_REJECTION_CASES } from "../samples/admission/byWebhook";
+import { buildFixtureManifest, buildFixtureApiPath, type AdmissionCase } from "../samples/admission/things";
+import { ADMISSION_WARNING_CASES } from "../samples/admission/warned";
+import { createApiRequestSender, type SendApiServerRequest } from "../samples/ask";
 import { waitUntil } from "../../testkit/waits";
-import { backUp } from "./backups";
-import { HELD } from "./heldRights";
+import { exerciseBackupLifecycle } from "./backups";
+import { UNEXERCISED_PERMISSIONS } from "./heldRights";
 
 /** Generous enough for two busy cores. */
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 
 /** Returns each permission as "group/resource[/subresource] verb". */
-function granted(rules: readonly Rule[]): Set<string> {
+function expandRules(rules: readonly RbacRule[]): Set<string> {
   const all = rules.flatMap(({ apiGroups, resources, verbs }) =>
     apiGroups.flatMap((group) =>
-      resources.flatMap((resource) => verbs.map((verb) => nameOf(group, resource, verb))),
+      resources.flatMap((resource) => verbs.map((verb) => formatPermission(group, resource, verb))),
     ),
   );
   return new Set(all);
 }
 
-const nameOf = (group: string, resource: string, verb: string): string =>
+const formatPermission = (group: string, resource: string, verb: string): string =>
   `${group === "" ? "" : `${group}/`}${resource} ${verb}`;
 
 /** Returns the permissions that a request needed. A server-side apply of a new object also needs `create`. */
-function needed({ verb, objectRef, responseStatus }: AuditEvent): string[] {
+function listRequiredPermissions({ verb, objectRef, responseStatus }: AuditEvent): string[] {
   const { apiGroup = "", resource, subresource } = objectRef ?? {};
   if (resource === undefined) return [];
   const what = subresource === undefined ? resource : `${resource}/${subresource}`;
   const made = verb === "patch" && responseStatus?.code === 201 ? ["create"] : [];
-  return [verb, ...made].map((one) => nameOf(apiGroup, what, one));
+  return [verb, ...made].map((one) => formatPermission(apiGroup, what, one));
 }
 
-const ofAccount = (events: readonly AuditEvent[], account: string): AuditEvent[] =>
+const filterByAccount = (events: readonly AuditEvent[], account: string): AuditEvent[] =>
   events.filter(({ user }) => user.username === `system:serviceaccount:pepr-system:${account}`);
-const refusals = (events: readonly AuditEvent[]): string[] => [
+const listDeniedRequests = (events: readonly AuditEvent[]): string[] => [
   ...new Set(
     events
       .filter(({ responseStatus }) => responseStatus?.code === 403)
@@ -65,15 +65,17 @@ const refusals = (events: readonly AuditEvent[]): string[] => [
 ];
 
 /** Returns an account's permissions in all scopes. */
-function rightsOf(account: "admission" | "controller"): Set<string> {
+function listPermissions(account: "admission" | "controller"): Set<string> {
   const { rbac, rbacAdmission } = config.pepr;
-  const { cluster, watched, own } = scopesOf(account === "controller" ? rbac : rbacAdmission);
-  return granted([...cluster, ...watched, ...own]);
+  const { cluster, watched, own } = groupRbacRulesByScope(account === "controller" ? rbac : rbacAdmission);
+  return expandRules([...cluster, ...watched, ...own]);
 }
 
 /** Returns the permissions that no request used and that have no documented justification. */
-function unused(rights: ReadonlySet<string>, uses: ReadonlySet<string>): string[] {
-  return [...rights].filter((right) => !uses.has(right) && !(right in HELD)).sort();
+function findUnusedPermissions(permissions: ReadonlySet<string>, uses: ReadonlySet<string>): string[] {
+  return [...permissions]
+    .filter((permission) => !uses.has(permission) && !(permission in UNEXERCISED_PERMISSIONS))
+    .sort();
 }
 
 describe("the controller", () => {
@@ -81,8 +83,8 @@ describe("the controller", () => {
 
   beforeAll(async () => {
     installation = await TestInstallation.start(1);
-    await live(installation);
-    await declare(installation);
+    await exerciseClusterLifecycle(installation);
+    await exerciseUsersAndDatabases(installation);
     // The audit log records a watch only when it ends.
     await installation.module.stop();
   }, 600_000);
@@ -90,20 +92,20 @@ describe("the controller", () => {
   afterAll(() => installation?.stop());
 
   test("has every permission that it needs", () => {
-    const events = ofAccount(installation.api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(installation.api.audit(), "pepr-porpoise-watcher");
     expect(events.length).toBeGreaterThan(100);
-    expect(refusals(events)).toEqual([]);
+    expect(listDeniedRequests(events)).toEqual([]);
   });
 
   test("has only permissions that it uses or grants to a cluster's pods", () => {
-    const events = ofAccount(installation.api.audit(), "pepr-porpoise-watcher");
-    const uses = new Set([...events.flatMap(needed), ...handedOn]);
-    expect(unused(rightsOf("controller"), uses)).toEqual([]);
+    const events = filterByAccount(installation.api.audit(), "pepr-porpoise-watcher");
+    const uses = new Set([...events.flatMap(listRequiredPermissions), ...delegatedPermissions]);
+    expect(findUnusedPermissions(listPermissions("controller"), uses)).toEqual([]);
   });
 });
 
 /** Kubernetes only lets an account create a Role whose permissions it holds itself. */
-let handedOn: ReadonlySet<string> = new Set();
+let delegatedPermissions: ReadonlySet<string> = new Set();
 
 const CERT_MANAGER = "cert-manager.io/v1";
 
@@ -124,75 +126,81 @@ function buildCertManagerCrd(kind: string): KubeObject {
 const CLUSTER = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "bench-0", name: "shop" };
 
 /** Creates, changes, restarts and scales in a cluster, then deletes it with its data. */
-async function live(installation: TestInstallation): Promise<void> {
+async function exerciseClusterLifecycle(installation: TestInstallation): Promise<void> {
   const { kube } = installation;
-  const apply = (spec: object) => kube.apply({ ...place(CLUSTER), spec } as KubeObject);
+  const apply = (spec: object) => kube.apply({ ...buildObject(CLUSTER), spec } as KubeObject);
   const names = async (kind: string, apiVersion = "v1") =>
     (await kube.list<KubeObject>({ apiVersion, kind, namespace: CLUSTER.namespace })).map(
       ({ metadata }) => metadata.name,
     );
   const deletion = { volumes: "delete" };
-  const whole = { instances: 3, deletion, readReplicas: [{ name: "reports" }], networkPolicy: {} };
-  await apply(whole);
-  await installation.untilReady(1, PATIENCE_MS);
-  const roles = await kube.list<KubeObject & { readonly rules: readonly Rule[] }>({
+  const fullSpec = { instances: 3, deletion, readReplicas: [{ name: "reports" }], networkPolicy: {} };
+  await apply(fullSpec);
+  await installation.waitForReadyClusters(1, TIMEOUT_MS);
+  const roles = await kube.list<KubeObject & { readonly rules: readonly RbacRule[] }>({
     apiVersion: "rbac.authorization.k8s.io/v1",
     kind: "Role",
     namespace: CLUSTER.namespace,
   });
-  handedOn = granted(roles.flatMap(({ rules }) => rules));
+  delegatedPermissions = expandRules(roles.flatMap(({ rules }) => rules));
 
   // The operation deletes a replica's pod and then expires.
   await kube.apply({
-    ...place({ ...CLUSTER, kind: "MySQLOperation", name: "again" }),
+    ...buildObject({ ...CLUSTER, kind: "MySQLOperation", name: "again" }),
     spec: { cluster: "shop", type: "restart", ttl: "5s", timeout: "60s", restart: { instances: ["shop-2"] } },
   } as KubeObject);
   await waitUntil(
     "the operation to expire",
     async () => !(await names("MySQLOperation", API_VERSION)).includes("again"),
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
-  await backUp({ kube, namespace: CLUSTER.namespace, patienceMs: PATIENCE_MS });
+  await exerciseBackupLifecycle({ kube, namespace: CLUSTER.namespace, patienceMs: TIMEOUT_MS });
 
   // Request a certificate from cert-manager and report that it is being issued.
   for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(buildCertManagerCrd(kind));
-  await apply({ ...whole, tls: { issuer: { name: "company" } } });
+  await apply({ ...fullSpec, tls: { issuer: { name: "company" } } });
   const certificate = { ...CLUSTER, apiVersion: CERT_MANAGER, kind: "Certificate", name: "shop-issued" };
-  await waitUntil("the Certificate", async () => (await kube.get(certificate)) !== undefined, PATIENCE_MS);
+  await waitUntil("the Certificate", async () => (await kube.get(certificate)) !== undefined, TIMEOUT_MS);
   await kube.patch(certificate, { status: { conditions: [{ type: "Issuing", status: "True" }] } });
-  const isAsked = ({ objectRef }: AuditEvent): boolean => objectRef?.resource === "certificaterequests";
+  const isRequestLookup = ({ objectRef }: AuditEvent): boolean =>
+    objectRef?.resource === "certificaterequests";
   await waitUntil(
     "the CertificateRequest to be read",
-    () => installation.api.audit().some(isAsked),
-    PATIENCE_MS,
+    () => installation.api.audit().some(isRequestLookup),
+    TIMEOUT_MS,
   );
-  await apply(whole);
+  await apply(fullSpec);
   await waitUntil(
     "the Certificate to be deleted",
     async () => (await kube.get(certificate)) === undefined,
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   // A restore of a missing backup stays Pending and can be deleted.
   const restore = { ...CLUSTER, kind: "MySQLRestore", name: "back" };
   await kube.apply({
-    ...place(restore),
-    metadata: { ...place(restore).metadata, finalizers: [FINALIZER] },
+    ...buildObject(restore),
+    metadata: { ...buildObject(restore).metadata, finalizers: [CLEANUP_FINALIZER] },
     spec: { cluster: "shop", backup: "nobody-made-it", confirm: "shop" },
   } as KubeObject);
   await waitUntil(
     "the restore to wait",
     async () => (await kube.get<MySQLRestore & KubeObject>(restore))?.status?.phase === "Pending",
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   await kube.delete(restore);
-  await waitUntil("the restore to be deleted", async () => !(await kube.get(restore)), PATIENCE_MS);
+  await waitUntil("the restore to be deleted", async () => !(await kube.get(restore)), TIMEOUT_MS);
 
   // Remove the pool, whose EndpointSlice the primary's agent would have written, and scale to one instance,
   // which needs no disruption budget.
   await kube.apply({
-    ...place({ ...CLUSTER, apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", name: "shop-reports" }),
+    ...buildObject({
+      ...CLUSTER,
+      apiVersion: "discovery.k8s.io/v1",
+      kind: "EndpointSlice",
+      name: "shop-reports",
+    }),
     metadata: { name: "shop-reports", namespace: CLUSTER.namespace, labels: { [LABEL.cluster]: "shop" } },
     addressType: "IPv4",
     endpoints: [],
@@ -203,7 +211,7 @@ async function live(installation: TestInstallation): Promise<void> {
     async () =>
       (await names("StatefulSet", "apps/v1")).length === 1 &&
       !(await names("EndpointSlice", "discovery.k8s.io/v1")).includes("shop-reports"),
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   await kube.delete(CLUSTER);
@@ -221,7 +229,7 @@ async function live(installation: TestInstallation): Promise<void> {
       }
       return (await kube.get(CLUSTER)) === undefined;
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 }
 
@@ -229,44 +237,40 @@ async function live(installation: TestInstallation): Promise<void> {
  * Creates and deletes a user and a database that have no cluster. It uses kube-system, which bypasses the
  * webhooks.
  */
-async function declare({ kube }: TestInstallation): Promise<void> {
+async function exerciseUsersAndDatabases({ kube }: TestInstallation): Promise<void> {
   for (const kind of ["MySQLUser", "MySQLDatabase"]) {
     const ref = { ...CLUSTER, kind, namespace: "kube-system", name: "early" };
-    const { metadata, ...rest } = place(ref);
-    const held = { ...metadata, finalizers: [FINALIZER] };
+    const { metadata, ...rest } = buildObject(ref);
+    const held = { ...metadata, finalizers: [CLEANUP_FINALIZER] };
     await kube.apply({ ...rest, metadata: held, spec: { cluster: "shop" } } as KubeObject);
     const reasons = async () =>
-      (await kube.get<Declared>(ref))?.status?.conditions?.map((condition) => condition.reason);
+      (await kube.get<AccountResource>(ref))?.status?.conditions?.map((condition) => condition.reason);
     await waitUntil(
       `the ${kind} to report ClusterMissing`,
       async () => (await reasons())?.[0] === "ClusterMissing",
-      PATIENCE_MS,
+      TIMEOUT_MS,
     );
     await kube.delete(ref);
-    await waitUntil(
-      `the ${kind} to be deleted`,
-      async () => (await kube.get(ref)) === undefined,
-      PATIENCE_MS,
-    );
+    await waitUntil(`the ${kind} to be deleted`, async () => (await kube.get(ref)) === undefined, TIMEOUT_MS);
   }
 }
 
-function place({ apiVersion, kind, namespace, name }: typeof CLUSTER): KubeObject {
+function buildObject({ apiVersion, kind, namespace, name }: typeof CLUSTER): KubeObject {
   return { apiVersion, kind, metadata: { name, namespace } };
 }
 
 describe("admission", () => {
-  let api: ApiServer;
-  let porpoise: Module;
+  let api: TestApiServer;
+  let porpoise: OperatorProcesses;
 
   beforeAll(async () => {
     api = await startApiServer({ audit: true });
     await installCrds(api.kubeconfig);
-    const ask = asker(api.kubeconfig);
-    const cases = [...BY_WEBHOOK, ...WARNED];
+    const ask = createApiRequestSender(api.kubeconfig);
+    const cases = [...WEBHOOK_REJECTION_CASES, ...ADMISSION_WARNING_CASES];
     for (const one of cases) await prepare(ask, one, cases);
-    porpoise = await startModule(api.kubeconfig, { webhooks: true });
-    for (const one of cases) await put(ask, one, cases);
+    porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
+    for (const one of cases) await dryRunCase(ask, one, cases);
     await porpoise.stop();
   }, 600_000);
 
@@ -276,18 +280,18 @@ describe("admission", () => {
   });
 
   test("has every permission that it needs", () => {
-    const events = ofAccount(api.audit(), "pepr-porpoise");
+    const events = filterByAccount(api.audit(), "pepr-porpoise");
     expect(events.length).toBeGreaterThan(20);
-    expect(refusals(events)).toEqual([]);
+    expect(listDeniedRequests(events)).toEqual([]);
   });
 
   test("has only permissions that it uses", () => {
-    const uses = new Set(ofAccount(api.audit(), "pepr-porpoise").flatMap(needed));
-    expect(unused(rightsOf("admission"), uses)).toEqual([]);
+    const uses = new Set(filterByAccount(api.audit(), "pepr-porpoise").flatMap(listRequiredPermissions));
+    expect(findUnusedPermissions(listPermissions("admission"), uses)).toEqual([]);
   });
 
   test("has only read permissions outside its own namespace", () => {
-    const { cluster, watched } = scopesOf(config.pepr.rbacAdmission);
+    const { cluster, watched } = groupRbacRulesByScope(config.pepr.rbacAdmission);
     // Creating an access review stores nothing.
     const verbs = [...cluster, ...watched]
       .filter(({ resources }) => resources.join() !== "localsubjectaccessreviews")
@@ -296,44 +300,59 @@ describe("admission", () => {
   });
 });
 
-const whereOf = (one: Case, cases: readonly Case[]): string => one.namespace ?? `case-${cases.indexOf(one)}`;
+const getCaseNamespace = (one: AdmissionCase, cases: readonly AdmissionCase[]): string =>
+  one.namespace ?? `case-${cases.indexOf(one)}`;
 
 /** Creates the objects that an admission test case depends on. */
-async function prepare(ask: Ask, one: Case, cases: readonly Case[]): Promise<void> {
-  const namespace = whereOf(one, cases);
+async function prepare(
+  ask: SendApiServerRequest,
+  one: AdmissionCase,
+  cases: readonly AdmissionCase[],
+): Promise<void> {
+  const namespace = getCaseNamespace(one, cases);
   const space = (name: string) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   for (const name of new Set([namespace, ...(one.there ?? []).flatMap((thing) => thing.namespace ?? [])]))
     await ask({ method: "POST", path: "/api/v1/namespaces", body: space(name) });
   for (const thing of one.there ?? [])
-    await ask({ method: "POST", path: pathOf(thing, thing.namespace ?? namespace), body: manifestOf(thing) });
+    await ask({
+      method: "POST",
+      path: buildFixtureApiPath(thing, thing.namespace ?? namespace),
+      body: buildFixtureManifest(thing),
+    });
 }
 
 /** Sends the test case's request as a dry run. */
-async function put(ask: Ask, one: Case, cases: readonly Case[]): Promise<void> {
-  const namespace = whereOf(one, cases);
+async function dryRunCase(
+  ask: SendApiServerRequest,
+  one: AdmissionCase,
+  cases: readonly AdmissionCase[],
+): Promise<void> {
+  const namespace = getCaseNamespace(one, cases);
   const { create, there: [first] = [], patch, remove } = one;
   if (create) {
-    const path = pathOf(create, namespace);
-    await ask({ method: "POST", path, body: manifestOf(create), dryRun: true });
+    const path = buildFixtureApiPath(create, namespace);
+    await ask({ method: "POST", path, body: buildFixtureManifest(create), dryRun: true });
   } else if (first) {
-    const path = pathOf(first, namespace, first.name);
+    const path = buildFixtureApiPath(first, namespace, first.name);
     if (remove === true) await ask({ method: "DELETE", path, dryRun: true });
     else await ask({ method: "PATCH", path, body: patch ?? {}, dryRun: true });
   }
 }
 
 describe("a controller that watches one namespace", () => {
-  let api: ApiServer;
-  let porpoise: Module;
+  let api: TestApiServer;
+  let porpoise: OperatorProcesses;
   const env = { PORPOISE_NAMESPACES: "retail" };
-  const shop = (namespace: string) => JSON.stringify({ ...place({ ...CLUSTER, namespace }), spec: {} });
+  const shop = (namespace: string) => JSON.stringify({ ...buildObject({ ...CLUSTER, namespace }), spec: {} });
 
   beforeAll(async () => {
     api = await startApiServer({ audit: true });
     await installCrds(api.kubeconfig);
-    for (const name of ["retail", "outside"]) await kubectl(api.kubeconfig, ["create", "namespace", name]);
-    porpoise = await startModule(api.kubeconfig, { controller: true, env });
-    for (const name of ["retail", "outside"]) await kubectl(api.kubeconfig, ["apply", "-f", "-"], shop(name));
+    for (const name of ["retail", "outside"])
+      await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", name]);
+    porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true, env });
+    for (const name of ["retail", "outside"])
+      await runKubectlWithConfig(api.kubeconfig, ["apply", "-f", "-"], shop(name));
   }, 300_000);
 
   afterAll(async () => {
@@ -342,11 +361,11 @@ describe("a controller that watches one namespace", () => {
   });
 
   const json = async (...args: string[]): Promise<unknown> =>
-    JSON.parse(await kubectl(api.kubeconfig, [...args, "-o", "json"]));
+    JSON.parse(await runKubectlWithConfig(api.kubeconfig, [...args, "-o", "json"]));
 
   test("reconciles a cluster in that namespace", async () => {
     const sets = () => json("-n", "retail", "get", "statefulsets") as Promise<{ items: unknown[] }>;
-    await waitUntil("its StatefulSets", async () => (await sets()).items.length === 3, PATIENCE_MS);
+    await waitUntil("its StatefulSets", async () => (await sets()).items.length === 3, TIMEOUT_MS);
   });
 
   test("neither reads nor changes a cluster in another namespace", async () => {
@@ -356,13 +375,13 @@ describe("a controller that watches one namespace", () => {
     };
     expect(found.status).toBeUndefined();
     expect(found.metadata.finalizers).toBeUndefined();
-    const events = ofAccount(api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
     expect(events.filter(({ objectRef }) => objectRef?.namespace === "outside")).toEqual([]);
   });
 
   test("makes no denied request, and none cluster-wide except for its webhook configurations", () => {
-    const events = ofAccount(api.audit(), "pepr-porpoise-watcher");
-    expect(refusals(events)).toEqual([]);
+    const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
+    expect(listDeniedRequests(events)).toEqual([]);
     const elsewhere = events.filter(
       ({ objectRef }) => objectRef && !["retail", "pepr-system"].includes(objectRef.namespace ?? ""),
     );
@@ -374,7 +393,7 @@ describe("a controller that watches one namespace", () => {
 
   test("has no permissions in other namespaces", async () => {
     const may = (verb: string, what: string, namespace: string) =>
-      kubectl(api.kubeconfig, [
+      runKubectlWithConfig(api.kubeconfig, [
         ...["auth", "can-i", verb, what, "-n", namespace],
         ...["--as", "system:serviceaccount:pepr-system:pepr-porpoise-watcher"],
       ]).then(
@@ -389,11 +408,11 @@ describe("a controller that watches one namespace", () => {
 });
 
 test("namespaced and cluster-wide installations grant the same permissions", () => {
-  const rights = (namespaces: readonly string[]) =>
-    granted(
-      accounts(config.pepr, namespaces)
+  const permissions = (namespaces: readonly string[]) =>
+    expandRules(
+      buildOperatorRbac(config.pepr, namespaces)
         .filter(({ kind, metadata }) => /Role$/.test(kind) && metadata.namespace !== "shop")
-        .flatMap((role) => role["rules"] as Rule[]),
+        .flatMap((role) => role["rules"] as RbacRule[]),
     );
-  expect(rights(["retail", "shop"])).toEqual(rights([]));
+  expect(permissions(["retail", "shop"])).toEqual(permissions([]));
 });

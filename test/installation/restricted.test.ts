@@ -7,20 +7,26 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { PublishRequest } from "../../api/wire/publish";
+import type { PublishEndpointsRequest } from "../../api/wire/publish";
 import { API_VERSION } from "../../api/kinds/names";
-import { ConditionalWriter } from "../../agent/publish/conditionalWrite";
-import { createKubeTarget, type PublishTarget } from "../../agent/publish";
-import type { HttpKube } from "../../kube/client";
-import type { KubeObject, Ref } from "../../kube/objects";
-import type { Slice } from "../../capabilities/services/staleEndpoint";
-import { pkiIn } from "../../sandbox/pki";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
+import { ConditionalSliceWriter } from "../../agent/publish/conditionalWrite";
+import { createKubePublishTarget, type EndpointPublishTarget } from "../../agent/publish";
+import type { HttpKubeClient } from "../../kube/client";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
+import type { EndpointSlice } from "../../capabilities/services/staleEndpoint";
+import { getPkiFilePaths } from "../../sandbox/pki";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
 /** Allows for a busy machine and the 30 s resync interval. */
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 const namespace = "retail";
 
 const POLICY = {
@@ -57,11 +63,11 @@ const BINDING = {
   spec: { policyName: POLICY.metadata.name, validationActions: ["Deny"] },
 };
 
-let api: ApiServer;
-let kube: HttpKube;
-let porpoise: Module;
-let board: PublishTarget;
-let writer: ConditionalWriter;
+let api: TestApiServer;
+let kube: HttpKubeClient;
+let porpoise: OperatorProcesses;
+let publishTarget: EndpointPublishTarget;
+let writer: ConditionalSliceWriter;
 
 const shop = {
   apiVersion: API_VERSION,
@@ -69,32 +75,32 @@ const shop = {
   metadata: { name: "shop", namespace },
   spec: {},
 };
-const refTo = (apiVersion: string, kind: string, name: string): Ref => ({
+const refTo = (apiVersion: string, kind: string, name: string): KubeObjectRef => ({
   apiVersion,
   kind,
   namespace,
   name,
 });
-const sliceRef = (name: string): Ref => refTo("discovery.k8s.io/v1", "EndpointSlice", name);
+const sliceRef = (name: string): KubeObjectRef => refTo("discovery.k8s.io/v1", "EndpointSlice", name);
 
 beforeAll(async () => {
   api = await startApiServer({ plugins: ["OwnerReferencesPermissionEnforcement"] });
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const object of [POLICY, BINDING]) await kube.apply(object);
   await untilRestricted();
-  porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
+  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
   await kube.apply(shop);
   const binding = refTo("rbac.authorization.k8s.io/v1", "RoleBinding", "shop");
-  await waitUntil("the pods' RoleBinding", async () => (await kube.get(binding)) !== undefined, PATIENCE_MS);
-  board = await boardOf("shop");
-  writer = new ConditionalWriter(board.slices);
+  await waitUntil("the pods' RoleBinding", async () => (await kube.get(binding)) !== undefined, TIMEOUT_MS);
+  publishTarget = await createTargetForAccount("shop");
+  writer = new ConditionalSliceWriter(publishTarget.slices);
 }, 600_000);
 
 afterAll(async () => {
-  board?.close();
+  publishTarget?.close();
   await porpoise?.stop();
   await api?.stop();
 });
@@ -102,11 +108,16 @@ afterAll(async () => {
 /** A policy takes effect shortly after it is stored. */
 async function untilRestricted(): Promise<void> {
   const account = "bystander";
-  await kubectl(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", account]);
+  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", account]);
   const grant = ["create", "role", account, "--verb=create", "--resource=endpointslices.discovery.k8s.io"];
-  await kubectl(api.kubeconfig, ["-n", namespace, ...grant]);
+  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, ...grant]);
   const bind = ["create", "rolebinding", account, `--role=${account}`];
-  await kubectl(api.kubeconfig, ["-n", namespace, ...bind, `--serviceaccount=${namespace}:${account}`]);
+  await runKubectlWithConfig(api.kubeconfig, [
+    "-n",
+    namespace,
+    ...bind,
+    `--serviceaccount=${namespace}:${account}`,
+  ]);
   const slice = JSON.stringify({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -116,26 +127,32 @@ async function untilRestricted(): Promise<void> {
   });
   const as = `--as=system:serviceaccount:${namespace}:${account}`;
   const refused = () =>
-    kubectl(api.kubeconfig, ["create", "--dry-run=server", as, "-f", "-"], slice).then(
+    runKubectlWithConfig(api.kubeconfig, ["create", "--dry-run=server", as, "-f", "-"], slice).then(
       () => false,
       (error: unknown) => String(error).includes("endpoint address is not allowed"),
     );
-  await waitUntil("the policy", refused, PATIENCE_MS);
+  await waitUntil("the policy", refused, TIMEOUT_MS);
 }
 
 /** Creates the Kubernetes client that an agent with this service account would use. */
-async function boardOf(account: string): Promise<PublishTarget> {
+async function createTargetForAccount(account: string): Promise<EndpointPublishTarget> {
   const directory = join(api.directory, "service-account");
   await mkdir(directory);
-  const token = await kubectl(api.kubeconfig, ["-n", namespace, "create", "token", account]);
+  const token = await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "token", account]);
   await writeFile(join(directory, "token"), token);
-  await writeFile(join(directory, "ca.crt"), await readFile(pkiIn(api.directory).cert("ca")));
+  await writeFile(join(directory, "ca.crt"), await readFile(getPkiFilePaths(api.directory).cert("ca")));
   const { hostname: host, port } = new URL(api.url);
   const pod = { cluster: "shop", namespace, pod: "shop-0-0", podIp: "10.0.0.1", instance: "shop-0" };
-  return createKubeTarget({ ...pod, host, port: Number(port), serviceAccount: directory, timeoutMs: 15_000 });
+  return createKubePublishTarget({
+    ...pod,
+    host,
+    port: Number(port),
+    serviceAccount: directory,
+    timeoutMs: 15_000,
+  });
 }
 
-const request = (service: string, term: number, instances: readonly string[]): PublishRequest => ({
+const request = (service: string, term: number, instances: readonly string[]): PublishEndpointsRequest => ({
   service,
   term,
   leader: "shop-0.a",
@@ -146,7 +163,9 @@ const request = (service: string, term: number, instances: readonly string[]): P
   })),
 });
 const addresses = async (name: string): Promise<string[]> =>
-  ((await kube.get<Slice>(sliceRef(name)))?.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
+  ((await kube.get<EndpointSlice>(sliceRef(name)))?.endpoints ?? []).flatMap(
+    (endpoint) => endpoint.addresses,
+  );
 
 test("the primary's agent can publish its address", async () => {
   expect(await writer.write(request("primary", 1, ["shop-0"]))).toEqual({ result: "written" });
@@ -176,15 +195,23 @@ test("the controller removes only the addresses of deleted pods", async () => {
   await waitUntil(
     "only the existing pod's address to remain",
     async () => (await addresses("shop-replicas")).join() === "10.0.0.1",
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   expect(await addresses("shop-primary")).toEqual(["10.0.0.1"]);
   const since = Date.now();
-  await kubectl(api.kubeconfig, ["-n", namespace, "delete", "pod", pod.name, "--force", "--grace-period=0"]);
+  await runKubectlWithConfig(api.kubeconfig, [
+    "-n",
+    namespace,
+    "delete",
+    "pod",
+    pod.name,
+    "--force",
+    "--grace-period=0",
+  ]);
   await waitUntil(
     "both Services to have no endpoints",
     async () => [...(await addresses("shop-replicas")), ...(await addresses("shop-primary"))].length === 0,
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   // The pod's deletion event must trigger the removal, rather than the next resync.
   expect(Date.now() - since).toBeLessThan(20_000);
@@ -196,7 +223,7 @@ test("a restarted controller removes the addresses of pods that were deleted whi
   await waitUntil(
     "the Service to have no endpoints",
     async () => (await addresses("shop-primary")).length === 0,
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
@@ -216,5 +243,5 @@ test("objects restored from a Kubernetes backup get their owner references back"
       .filter((object) => object?.metadata.ownerReferences === undefined)
       .map((object) => object?.kind);
   };
-  await waitUntil("the owner references", async () => (await ownerless()).length === 0, PATIENCE_MS);
+  await waitUntil("the owner references", async () => (await ownerless()).length === 0, TIMEOUT_MS);
 });

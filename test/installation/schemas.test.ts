@@ -4,15 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dump } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { buildTool } from "../../sandbox/build";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { run } from "../../sandbox/run";
-import { peprStores } from "../../scripts/install/peprStores";
+import { buildGoTestTool } from "../../sandbox/build";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { runHostCommand } from "../../sandbox/run";
+import { PEPR_STORE_CRD } from "../../scripts/install/peprStores";
 
 /** Each validator is built from Go modules once, which takes a minute on two cores. */
 const BUILD_MS = 900_000;
 
-const kindWith = (rule: string): string =>
+const buildCrdWithRule = (rule: string): string =>
   dump({
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -43,22 +43,22 @@ describe.each(["oldest", "newest"])("the %s Kubernetes", (which) => {
   test(
     "accepts all Porpoise CRDs and rejects unsupported CEL rules",
     async () => {
-      const check = await buildTool(`schemas-${which}`);
+      const check = await buildGoTestTool(`schemas-${which}`);
       const directory = mkdtempSync(join(tmpdir(), "porpoise-schemas-"));
       try {
         const file = (name: string, text: string): string => {
           writeFileSync(join(directory, name), text);
           return join(directory, name);
         };
-        const crds = readdirSync(join(CHECKOUT, "crds")).filter((name) => name.endsWith(".yaml"));
+        const crds = readdirSync(join(CHECKOUT_ROOT, "crds")).filter((name) => name.endsWith(".yaml"));
         expect(crds.length).toBeGreaterThan(6);
-        const ours = crds.map((name) => join(CHECKOUT, "crds", name));
-        expect(await run(check, [...ours, file("stores.yaml", dump(peprStores))])).toBe("");
-        const bad = file("bad.yaml", kindWith("self.noSuchThing() == 1"));
-        await expect(run(check, [bad])).rejects.toThrow("noSuchThing");
+        const ours = crds.map((name) => join(CHECKOUT_ROOT, "crds", name));
+        expect(await runHostCommand(check, [...ours, file("stores.yaml", dump(PEPR_STORE_CRD))])).toBe("");
+        const bad = file("bad.yaml", buildCrdWithRule("self.noSuchThing() == 1"));
+        await expect(runHostCommand(check, [bad])).rejects.toThrow("noSuchThing");
         // The format library was added in Kubernetes 1.32.
-        const late = run(check, [
-          file("late.yaml", kindWith("!format.dns1123Label().validate(self).hasValue()")),
+        const late = runHostCommand(check, [
+          file("late.yaml", buildCrdWithRule("!format.dns1123Label().validate(self).hasValue()")),
         ]);
         if (which === "newest") expect(await late).toBe("");
         else await expect(late).rejects.toThrow("undeclared reference to 'format'");

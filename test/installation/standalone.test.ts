@@ -6,24 +6,29 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { bundleStandalone } from "../../images/standalone";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
+import { bundleStandaloneModule } from "../../images/standalone";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
-let api: ApiServer;
-let porpoise: Module;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
 let directory: string;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-standalone-"));
   const bundle = join(directory, "pepr-porpoise.js");
-  await bundleStandalone(CHECKOUT, bundle);
+  await bundleStandaloneModule(CHECKOUT_ROOT, bundle);
   api = await startApiServer();
   await installCrds(api.kubeconfig);
   const env = { NODE_PATH: "" };
-  porpoise = await startModule(api.kubeconfig, { bundle, env, webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { bundle, env, webhooks: true, controller: true });
 });
 
 afterAll(async () => {
@@ -33,7 +38,7 @@ afterAll(async () => {
 });
 
 test("the standalone bundle admits a cluster and creates its StatefulSets", async () => {
-  const kube = kubeOf(api.kubeconfig);
+  const kube = createKubeClientFromFile(api.kubeconfig);
   const metadata = { name: "shop", namespace: "default" };
   const made = await kube.create({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata });
   expect(made && made.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop" });

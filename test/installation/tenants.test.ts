@@ -7,21 +7,31 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import { TestInstallation, clusterOf, isOurs, nameOf } from "../../testkit/apiserver/installation";
+import {
+  TestInstallation,
+  buildNumberedCluster,
+  isOperatorRequest,
+  getNumberedClusterName,
+} from "../../testkit/apiserver/installation";
 import type { KubeObject } from "../../kube/objects";
-import { asker } from "../samples/ask";
+import { createApiRequestSender } from "../samples/ask";
 import { sleep, waitUntil } from "../../testkit/waits";
 
 /** Generous enough for two busy cores. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const HOME = "bench-0";
-const SHOP = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: HOME, name: nameOf(0) };
+const SHOP = {
+  apiVersion: API_VERSION,
+  kind: "MySQLCluster",
+  namespace: HOME,
+  name: getNumberedClusterName(0),
+};
 const MIB = 2 ** 20;
 
 let installation: TestInstallation;
 
 /** Kubernetes stores each of these quantities in a different form. */
-const WRITTEN: MySQLClusterSpec = {
+const NON_CANONICAL_SPEC: MySQLClusterSpec = {
   resources: { requests: { cpu: 0.5, memory: "1024Mi" }, limits: { cpu: "1000m", memory: "2048Mi" } },
   storage: { size: "10240Mi" },
   pod: {
@@ -36,13 +46,13 @@ beforeAll(async () => {
   installation = await TestInstallation.start(1);
   for (const name of ["sales", "web"])
     await installation.kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
-  await installation.kube.create(clusterOf(0, WRITTEN));
-  await installation.untilReady(1, PATIENCE_MS);
+  await installation.kube.create(buildNumberedCluster(0, NON_CANONICAL_SPEC));
+  await installation.waitForReadyClusters(1, TIMEOUT_MS);
 }, 300_000);
 
 afterAll(() => installation?.stop());
 
-const lines = (message: string): string[] =>
+const findControllerLogLines = (message: string): string[] =>
   readFileSync(installation.module.controller?.log ?? "", "utf8")
     .split("\n")
     .filter((line) => line.includes(message));
@@ -52,14 +62,14 @@ const spec = async () =>
 
 test("an idle cluster with non-canonical quantities causes no applies and no watch errors", async () => {
   await sleep(10_000);
-  const before = installation.costs();
+  const before = installation.sampleUsage();
   // This is longer than the watch idle timeout and than two resyncs.
   await sleep(100_000);
   const writes = installation
-    .calls(before, installation.costs(), isOurs)
+    .listApiCalls(before, installation.sampleUsage(), isOperatorRequest)
     .filter(({ verb, objectRef }) => verb === "patch" && objectRef?.subresource === undefined);
   expect(writes.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);
-  expect(lines("watch lost")).toEqual([]);
+  expect(findControllerLogLines("watch lost")).toEqual([]);
 });
 
 test("an operation from another namespace is rejected even if its status is forged as Running", async () => {
@@ -73,13 +83,13 @@ test("an operation from another namespace is rejected even if its status is forg
   await installation.kube.patch(SHOP, { metadata: { annotations: { "porpoise.dev/quiet": "true" } } });
   const status = async () =>
     (await installation.kube.get<KubeObject & { status?: { phase?: string; result?: string } }>(ref))?.status;
-  await waitUntil("the operation to fail", async () => (await status())?.phase === "Failed", PATIENCE_MS);
+  await waitUntil("the operation to fail", async () => (await status())?.phase === "Failed", TIMEOUT_MS);
   expect((await status())?.result).toMatch(/does not allow namespace kube-system/);
   expect((await spec()).stopped ?? false).toBe(false);
 });
 
 test("admission rejects a cross-namespace operation on a missing cluster and survives many large objects", async () => {
-  const ask = asker(installation.api.kubeconfig);
+  const ask = createApiRequestSender(installation.api.kubeconfig);
   const body = (cluster: string, clusterNamespace?: string) => ({
     apiVersion: API_VERSION,
     kind: "MySQLOperation",
@@ -94,7 +104,7 @@ test("admission rejects a cross-namespace operation on a missing cluster and sur
     const each = Array.from({ length: 5 }, () => ask({ method: "POST", path, body: body("own") }));
     for (const { code } of await Promise.all(each)) expect(code).toBe(201);
   }
-  expect(installation.module.admission?.ended()).toBeUndefined();
+  expect(installation.module.admission?.getExitStatus()).toBeUndefined();
   const { code } = await ask({ method: "POST", path, body: body("own"), dryRun: true });
   expect(code).toBe(201);
 });
@@ -115,12 +125,12 @@ test("the controller survives a flood of large labelled objects and keeps reconc
   // Restart the controller so that it lists the objects instead of receiving individual events.
   await installation.module.restartController();
   await installation.kube.patch(SHOP, { spec: { config: { max_connections: "300" } } });
-  await installation.untilReady(1, PATIENCE_MS);
-  expect(installation.module.controller?.ended()).toBeUndefined();
+  await installation.waitForReadyClusters(1, TIMEOUT_MS);
+  expect(installation.module.controller?.getExitStatus()).toBeUndefined();
   expect(installation.module.controller?.pid).not.toBe(pid);
   const secrets = installation.api
     .audit()
-    .filter(isOurs)
+    .filter(isOperatorRequest)
     .filter(({ objectRef }) => objectRef?.resource === "secrets" && objectRef.namespace === "sales");
   expect(secrets.map(({ requestURI }) => requestURI)).toEqual([]);
 });

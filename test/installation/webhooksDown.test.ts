@@ -4,36 +4,43 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
-import type { HttpKube } from "../../kube/client";
+import type { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { readOptions } from "../../scripts/install/options";
-import { installManifests } from "../../scripts/manifests";
+import { parseInstallOptions } from "../../scripts/install/options";
+import { buildInstallManifests } from "../../scripts/manifests";
 import config from "../../package.json";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubeOf, kubectl, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { generatedSample } from "../samples/peprBuild";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  runKubectlWithConfig,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
+import { readSamplePeprBuild } from "../samples/peprBuild";
 
-let api: ApiServer;
-let porpoise: Module;
-let admin: HttpKube;
-let controller: HttpKube;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
+let admin: HttpKubeClient;
+let controller: HttpKubeClient;
 
 const FINALIZER = "porpoise.dev/cleanup";
 const ref = (name: string) => ({ apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "retail", name });
-const patch = (as: HttpKube, name: string, change: object) => as.patch<KubeObject>(ref(name), change);
+const patch = (as: HttpKubeClient, name: string, change: object) => as.patch<KubeObject>(ref(name), change);
 
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  admin = kubeOf(api.kubeconfig);
-  await kubectl(api.kubeconfig, ["create", "namespace", "retail"]);
-  const options = readOptions({});
-  const input = { generated: generatedSample(), crds: [], rbac: config.pepr, revision: "", options };
-  const manifests = installManifests(input);
-  porpoise = await startModule(api.kubeconfig, { webhooks: true, manifests });
-  controller = kubeOf(porpoise.kubeconfig, "porpoise");
-  for (const name of ["shop", "leaving"]) await admin.apply({ ...place(name), spec: {} } as KubeObject);
-  await admin.apply({ ...place("guarded"), spec: { deletion: { protect: true } } } as KubeObject);
+  admin = createKubeClientFromFile(api.kubeconfig);
+  await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", "retail"]);
+  const options = parseInstallOptions({});
+  const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
+  const manifests = buildInstallManifests(input);
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, manifests });
+  controller = createKubeClientFromFile(porpoise.kubeconfig, "porpoise");
+  for (const name of ["shop", "leaving"])
+    await admin.apply({ ...buildCluster(name), spec: {} } as KubeObject);
+  await admin.apply({ ...buildCluster("guarded"), spec: { deletion: { protect: true } } } as KubeObject);
   await porpoise.stop();
 }, 180_000);
 
@@ -42,14 +49,14 @@ afterAll(async () => {
   await api?.stop();
 });
 
-function place(name: string, namespace = "retail"): KubeObject {
+function buildCluster(name: string, namespace = "retail"): KubeObject {
   return { apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name, namespace } };
 }
 
 describe("with no admission pod", () => {
   test("a user's change is rejected instead of skipping validation", async () => {
     await expect(patch(admin, "shop", { spec: { instances: 5 } })).rejects.toThrow("failed calling webhook");
-    await expect(admin.apply(place("new"))).rejects.toThrow("failed calling webhook");
+    await expect(admin.apply(buildCluster("new"))).rejects.toThrow("failed calling webhook");
     await expect(admin.delete(ref("shop"))).rejects.toThrow("failed calling webhook");
   });
 
@@ -78,7 +85,7 @@ describe("with no admission pod", () => {
   });
 
   test("requests in kube-system are not blocked", async () => {
-    await admin.apply(place("new", "kube-system"));
+    await admin.apply(buildCluster("new", "kube-system"));
     await admin.delete({ ...ref("new"), namespace: "kube-system" });
   });
 });
@@ -87,5 +94,13 @@ describe("with no admission pod", () => {
 async function controllerDeletes(name: string): Promise<void> {
   const account = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
   const who = ["--as", account, "--as-group", "system:masters"];
-  await kubectl(api.kubeconfig, ["-n", "retail", "delete", "mysqlcluster", name, "--wait=false", ...who]);
+  await runKubectlWithConfig(api.kubeconfig, [
+    "-n",
+    "retail",
+    "delete",
+    "mysqlcluster",
+    name,
+    "--wait=false",
+    ...who,
+  ]);
 }

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatWarnings } from "../../api/kinds/problem";
-import { reviewChange } from "../../webhooks/mysqlcluster/validate";
+import { formatAdmissionWarnings } from "../../api/kinds/problem";
+import { reviewClusterChange } from "../../webhooks/mysqlcluster/validate";
 
 const ROOT = join(__dirname, "../..");
 const text = readFileSync(join(ROOT, "docs/changes.md"), "utf8");
@@ -28,12 +28,12 @@ const shop: MySQLCluster = {
   },
 };
 
-function merged(target: unknown, patch: unknown): unknown {
+function applyMergePatch(target: unknown, patch: unknown): unknown {
   if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
   const result: Record<string, unknown> = { ...(target as Record<string, unknown> | undefined) };
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = merged(result[key], value);
+    else result[key] = applyMergePatch(result[key], value);
   }
   return result;
 }
@@ -45,9 +45,11 @@ test("docs/changes.md has five plan examples", () => expect(examples).toHaveLeng
 
 test.each(examples)("the documented plan matches admission's for $patch", ({ patch, warnings }) => {
   const { spec } = JSON.parse(patch) as { spec: MySQLClusterSpec };
-  const next = { ...shop, spec: merged(shop.spec, spec) as MySQLClusterSpec };
-  const said = formatWarnings(reviewChange(next, shop)).filter((line) => line.startsWith("plan: "));
-  expect(said.map((line) => `Warning: ${line}\n`).join("")).toBe(warnings);
+  const next = { ...shop, spec: applyMergePatch(shop.spec, spec) as MySQLClusterSpec };
+  const planLines = formatAdmissionWarnings(reviewClusterChange(next, shop)).filter((line) =>
+    line.startsWith("plan: "),
+  );
+  expect(planLines.map((line) => `Warning: ${line}\n`).join("")).toBe(warnings);
 });
 
 test("the table in docs/changes.md lists exactly the kinds of plan line that admission prints", () => {

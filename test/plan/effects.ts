@@ -1,17 +1,17 @@
 /** Converts the planned and the observed effects of a change to one format for comparison. */
-import { CLOSING } from "../../capabilities/cluster/cleanStop";
-import type { Intent } from "../../api/wire/intent";
-import { withDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import { canonicalQuantity } from "../../api/kinds/quantity";
-import { imageOf } from "../../api/mysql/images";
-import { planOf, type Step } from "../../api/plan/plan";
-import { changeOf } from "../../api/plan/state";
-import type { Cluster } from "../../capabilities/cluster/cluster";
-import { settings } from "../../testkit/controller/fakes";
-import { SettledCluster } from "./settledCluster";
+import { PRE_UPGRADE_FLUSH_OPTIONS } from "../../capabilities/cluster/cleanStop";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { applyClusterDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { resourceNames } from "../../api/kinds/names";
+import { canonicaliseQuantity } from "../../api/kinds/quantity";
+import { resolveComponentImage } from "../../api/mysql/images";
+import { computeChangePlan, type ChangePlanStep } from "../../api/plan/plan";
+import { buildUpdatePlanInput } from "../../api/plan/state";
+import type { DefaultedCluster } from "../../capabilities/cluster/cluster";
+import { SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
+import { ConvergingClusterSimulation } from "./settledCluster";
 
-export interface Effects {
+export interface ChangeEffects {
   /**
    * The actions in order, such as "switchover shop-1", "restart shop-0", "renew shop-2", "leaves shop-3" and
    * "down shop-1+shop-2".
@@ -35,27 +35,35 @@ export interface Effects {
   readonly renewed: readonly string[];
 }
 
-const KUBERNETES = 34;
+const KUBERNETES_MINOR_VERSION = 34;
 
-export type Announce = typeof planOf;
+export type ChangePlanner = typeof computeChangePlan;
 
 /**
  * Plans the change from `before` to `after`, applies it to a settled cluster, and returns both sets of
  * effects.
  */
-export async function announceAndApply(
-  played: SettledCluster,
+export async function planAndApplyChange(
+  cluster: ConvergingClusterSimulation,
   { before, after }: { readonly before: MySQLClusterSpec; readonly after: MySQLClusterSpec },
-  announce: Announce = planOf,
-): Promise<{ readonly steps: readonly Step[]; readonly announced: Effects; readonly happened: Effects }> {
-  const { primary } = played.cluster().status ?? {};
-  const specs = { before: withDefaults(before), after: withDefaults(after) };
-  const engine = (spec: Cluster["spec"]): string => imageOf("engine", spec, settings.images);
-  const steps = announce({ ...changeOf("shop", specs, engine, KUBERNETES), primary });
-  const start = snapshot(played);
-  await played.applied(after);
-  const happened = difference(start, snapshot(played), steps);
-  return { steps, announced: expected(steps, { happened, old: start.old }), happened };
+  planner: ChangePlanner = computeChangePlan,
+): Promise<{
+  readonly steps: readonly ChangePlanStep[];
+  readonly announced: ChangeEffects;
+  readonly happened: ChangeEffects;
+}> {
+  const { primary } = cluster.cluster().status ?? {};
+  const specs = { before: applyClusterDefaults(before), after: applyClusterDefaults(after) };
+  const engine = (spec: DefaultedCluster["spec"]): string =>
+    resolveComponentImage("engine", spec, SAMPLE_CONTROLLER_SETTINGS.images);
+  const steps = planner({
+    ...buildUpdatePlanInput("shop", specs, engine, KUBERNETES_MINOR_VERSION),
+    primary,
+  });
+  const start = snapshot(cluster);
+  await cluster.applyAndSettle(after);
+  const happened = computeObservedEffects(start, snapshot(cluster), steps);
+  return { steps, announced: computePlannedEffects(steps, { happened, old: start.old }), happened };
 }
 
 interface Snapshot {
@@ -66,16 +74,16 @@ interface Snapshot {
   readonly pods: ReadonlyMap<string, string>;
   readonly calls: readonly string[];
   /** Every intent, by member. */
-  readonly intents: ReadonlyMap<string, readonly Intent[]>;
+  readonly intents: ReadonlyMap<string, readonly ClusterIntent[]>;
 }
 
-function snapshot({ kube, agents }: SettledCluster): Snapshot {
+function snapshot({ kube, agents }: ConvergingClusterSimulation): Snapshot {
   const named = (kind: string): string[] => kube.all(kind).map(({ metadata }) => metadata.name);
   // An instance that was added to a stopped cluster does not count until it has run.
   const isThere = (key: string): boolean => kube.find(key) !== undefined;
   const hasRun = (set: string): boolean =>
-    isThere(`PersistentVolumeClaim retail/${names.dataVolume(set)}`) ||
-    isThere(`Pod retail/${names.pod(set)}`);
+    isThere(`PersistentVolumeClaim retail/${resourceNames.dataVolume(set)}`) ||
+    isThere(`Pod retail/${resourceNames.pod(set)}`);
   return {
     old: new Set([...agents.bundles].flatMap(([name, sha256]) => (sha256 === "old" ? [name] : []))),
     sets: named("StatefulSet").filter(hasRun),
@@ -89,12 +97,16 @@ function snapshot({ kube, agents }: SettledCluster): Snapshot {
 const without = (of: readonly string[], list: readonly string[]): string[] =>
   of.filter((one) => !list.includes(one)).sort();
 
-function difference(from: Snapshot, to: Snapshot, steps: readonly Step[]): Effects {
+function computeObservedEffects(
+  from: Snapshot,
+  to: Snapshot,
+  steps: readonly ChangePlanStep[],
+): ChangeEffects {
   const calls = to.calls.slice(from.calls.length);
   const stays = [...from.pods.keys()].filter((pod) => to.pods.has(pod));
-  const told = stays.flatMap((pod) => toldTo(pod, from, to));
+  const told = stays.flatMap((pod) => diffIntents(pod, from, to));
   return {
-    acts: actsOf(calls, steps),
+    acts: extractActions(calls, steps),
     added: without(to.sets, from.sets),
     removed: without(from.sets, to.sets),
     services: [
@@ -111,7 +123,7 @@ function difference(from: Snapshot, to: Snapshot, steps: readonly Step[]): Effec
 }
 
 /** Compares the first intent after the change with the last one before it. */
-function toldTo(pod: string, from: Snapshot, to: Snapshot): { options: string[]; fields: string[] }[] {
+function diffIntents(pod: string, from: Snapshot, to: Snapshot): { options: string[]; fields: string[] }[] {
   const [before, after] = [from.intents.get(pod) ?? [], to.intents.get(pod) ?? []];
   const [was, is] = [before.at(-1), after[before.length]];
   if (was === undefined || is === undefined) return [];
@@ -119,7 +131,7 @@ function toldTo(pod: string, from: Snapshot, to: Snapshot): { options: string[];
   const all = [...new Set([...Object.keys(was.onlineConfig), ...Object.keys(is.onlineConfig)])];
   // Options that prepare mysqld for an upgrade count as part of the restart.
   const changed = all
-    .filter((name) => CLOSING[name] === undefined)
+    .filter((name) => PRE_UPGRADE_FLUSH_OPTIONS[name] === undefined)
     .filter((name) => was.onlineConfig[name] !== is.onlineConfig[name]);
   const parts = ["timing", "autoFailover", "rebuildDiverged", "lossy", "maxLagMs", "usePrimary"] as const;
   const differs = (part: (typeof parts)[number]) => JSON.stringify(was[part]) !== JSON.stringify(is[part]);
@@ -139,7 +151,7 @@ const resizesIn = (calls: readonly string[]): string[] =>
   calls.flatMap((call) => /^resize Pod retail\/(.*)-0$/.exec(call)?.[1] ?? []).sort();
 
 /** Extracts the actions from the recorded calls. Instances that stop together count as one action. */
-function actsOf(calls: readonly string[], steps: readonly Step[]): string[] {
+function extractActions(calls: readonly string[], steps: readonly ChangePlanStep[]): string[] {
   const acts = calls.flatMap((call) => {
     const pod = /^delete Pod retail\/(.*)-0$/.exec(call)?.[1];
     if (pod !== undefined) return [`restart ${pod}`];
@@ -156,7 +168,7 @@ function actsOf(calls: readonly string[], steps: readonly Step[]): string[] {
   ];
 }
 
-const FIELDS: Readonly<Record<string, string>> = {
+const INTENT_FIELD_BY_SPEC_PATH: Readonly<Record<string, string>> = {
   "failover.heartbeat": "timing",
   "failover.electionTimeout": "timing",
   "failover.auto": "autoFailover",
@@ -172,20 +184,25 @@ const FIELDS: Readonly<Record<string, string>> = {
 
 interface EffectFacts {
   /** Used only to identify the primary where the plan cannot predict it. */
-  readonly happened: Effects;
+  readonly happened: ChangeEffects;
   /** The instances whose agent is from the previous release, which the specs do not show. */
   readonly old: ReadonlySet<string>;
 }
 
-function expected(steps: readonly Step[], { happened, old }: EffectFacts): Effects {
+function computePlannedEffects(
+  steps: readonly ChangePlanStep[],
+  { happened, old }: EffectFacts,
+): ChangeEffects {
   const waits = steps.findIndex((step) => step.do === "wait");
   const now = waits < 0 ? steps : steps.slice(0, waits);
   const members = (kind: "add" | "remove") =>
     now.flatMap((step) => (step.do === kind ? step.members.map(({ name }) => name) : [])).sort();
   return {
     acts: [
-      ...now.flatMap((step) => actsIn(step, happened.acts)),
-      ...now.flatMap((step) => (step.do === "renew" ? renewals(step, { steps: now, happened, old }) : [])),
+      ...now.flatMap((step) => listStepActions(step, happened.acts)),
+      ...now.flatMap((step) =>
+        step.do === "renew" ? listAgentUpdates(step, { steps: now, happened, old }) : [],
+      ),
     ],
     added: members("add"),
     removed: members("remove"),
@@ -198,7 +215,7 @@ function expected(steps: readonly Step[], { happened, old }: EffectFacts): Effec
         if (step.do === "exchange") return step.steps.filter((one) => one.do === "exchange");
         return step.do === "remove" && step.volumes === "delete" ? step.members : [];
       })
-      .map(({ name }) => names.dataVolume(name))
+      .map(({ name }) => resourceNames.dataVolume(name))
       .sort(),
     resized: now.flatMap((step) => (step.do === "resize" ? step.members.map(({ name }) => name) : [])).sort(),
     told: now
@@ -206,29 +223,31 @@ function expected(steps: readonly Step[], { happened, old }: EffectFacts): Effec
       .sort(),
     grown: now
       .flatMap((step) =>
-        step.do === "grow" ? step.members.map((name) => `${name} ${canonicalQuantity(step.toBytes)}`) : [],
+        step.do === "grow" ? step.members.map((name) => `${name} ${canonicaliseQuantity(step.toBytes)}`) : [],
       )
       .sort(),
-    fields: [...new Set(now.flatMap((step) => (step.do === "set" ? fieldOf(step.field) : [])))].sort(),
+    fields: [
+      ...new Set(now.flatMap((step) => (step.do === "set" ? mapToIntentField(step.field) : []))),
+    ].sort(),
     renewed: now
       .flatMap((step) =>
         step.do === "exchange" || (step.do === "restart" && !step.byHand) ? step.steps : [],
       )
-      .flatMap((step) => (step.do === "switchover" ? [] : [names.pod(step.name)]))
+      .flatMap((step) => (step.do === "switchover" ? [] : [resourceNames.pod(step.name)]))
       .sort(),
   };
 }
 
-function fieldOf(field: string): string[] {
+function mapToIntentField(field: string): string[] {
   const pool = /^readReplicas\[(.*)\]\.delay$/.exec(field)?.[1];
   if (pool !== undefined) return [`delay of ${pool}`];
-  return FIELDS[field] === undefined ? [] : [FIELDS[field]];
+  return INTENT_FIELD_BY_SPEC_PATH[field] === undefined ? [] : [INTENT_FIELD_BY_SPEC_PATH[field]];
 }
 
 /** Only outdated agents are updated, and none while manual restarts are pending. */
-function renewals(
-  step: Extract<Step, { readonly do: "renew" }>,
-  { steps, happened, old }: EffectFacts & { readonly steps: readonly Step[] },
+function listAgentUpdates(
+  step: Extract<ChangePlanStep, { readonly do: "renew" }>,
+  { steps, happened, old }: EffectFacts & { readonly steps: readonly ChangePlanStep[] },
 ): string[] {
   if (steps.some((one) => one.do === "restart" && one.byHand)) return [];
   const acts = step.steps.filter(({ name }) => old.has(name)).map(({ do: act, name }) => `${act} ${name}`);
@@ -242,7 +261,7 @@ function leaderLast(acts: readonly string[], act: string, happened: readonly str
   return [...acts.filter((one) => one !== `${act} ${leader}`), `switchover ${leader}`, `${act} ${leader}`];
 }
 
-function actsIn(step: Step, happened: readonly string[]): string[] {
+function listStepActions(step: ChangePlanStep, happened: readonly string[]): string[] {
   // The primary after a start is unpredictable. If it is being removed, it switches over.
   if (step.do === "start") return happened.filter((act) => act.startsWith("leaves "));
   if (step.do === "stop") return step.waves.map((wave) => `down ${[...wave].sort().join("+")}`);

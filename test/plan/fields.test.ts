@@ -7,40 +7,44 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { schemaOf, type Crd, type Schema } from "../../scripts/generate/schema";
-import { shop } from "../../webhooks/mysqlcluster/sample";
-import { reviewChange } from "../../webhooks/mysqlcluster/validate";
-import { ELSEWHERE, FIELDS } from "./fields";
-import { SettledCluster } from "./settledCluster";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
+import { buildShopCluster } from "../../webhooks/mysqlcluster/sample";
+import { reviewClusterChange } from "../../webhooks/mysqlcluster/validate";
+import { FIELDS_TESTED_ELSEWHERE, SPEC_FIELD_CASES } from "./fields";
+import { ConvergingClusterSimulation } from "./settledCluster";
 
 /** Objects that the controller does not create, or that it rewrites on every reconcile. */
-const NOT_MADE = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
+const IGNORED_KINDS = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
 /** Keys whose values are unique to each cluster. The `applied` annotation is a digest that includes them. */
-const OWN =
+const PER_CLUSTER_KEYS =
   /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied)|creationTimestamp)$/;
 const CLUSTER_ID = /"clusterId":"[-\w]+"/;
 /** These kinds inherit labels and annotations only at creation, as api.md documents. */
 const INHERIT_ONCE = /^(Secret|PersistentVolumeClaim) /;
 
 /** Removes the values that differ between two clusters with the same spec. */
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
+function normalise(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(normalise);
   if (typeof value === "string") return value.replace(CLUSTER_ID, "");
   if (typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).filter(([key, inner]) => !OWN.test(key) && inner !== undefined);
-  return Object.fromEntries(entries.map(([key, inner]) => [key, plain(inner)]));
+  const entries = Object.entries(value).filter(
+    ([key, inner]) => !PER_CLUSTER_KEYS.test(key) && inner !== undefined,
+  );
+  return Object.fromEntries(entries.map(([key, inner]) => [key, normalise(inner)]));
 }
 
-function made(played: SettledCluster): Readonly<Record<string, unknown>> {
-  const volumes = played.instancesOf("Pod", "").map((name) => `PersistentVolumeClaim retail/data-${name}-0`);
-  const objects = [...played.kube.objects].filter(
+function snapshotManagedState(cluster: ConvergingClusterSimulation): Readonly<Record<string, unknown>> {
+  const volumes = cluster
+    .listInstancesWith("Pod", "")
+    .map((name) => `PersistentVolumeClaim retail/data-${name}-0`);
+  const objects = [...cluster.kube.objects].filter(
     // Ignore the retained volumes of removed instances, and objects that garbage collection would delete.
     ([name, object]) =>
-      !NOT_MADE.test(name) &&
+      !IGNORED_KINDS.test(name) &&
       (!name.startsWith("PersistentVolumeClaim ") || volumes.includes(name)) &&
       (object.metadata.ownerReferences ?? []).every(({ kind, name: owner }) =>
-        played.kube.objects.has(`${kind} retail/${owner}`),
+        cluster.kube.objects.has(`${kind} retail/${owner}`),
       ),
   );
   const shown = objects.map(([name, object]): [string, unknown] => {
@@ -49,48 +53,50 @@ function made(played: SettledCluster): Readonly<Record<string, unknown>> {
     // Passwords and certificates are random, so compare only the keys of Secrets.
     return [
       name,
-      plain(name.startsWith("Secret ") ? { ...rest, data: Object.keys(data ?? {}) } : { ...rest, data }),
+      normalise(name.startsWith("Secret ") ? { ...rest, data: Object.keys(data ?? {}) } : { ...rest, data }),
     ];
   });
-  const told = played
-    .instancesOf("Pod", "")
-    .map((name): [string, unknown] => [`intent of ${name}`, plain(played.agents.intentOf(name))]);
-  return Object.fromEntries([...shown, ...told].sort(([a], [b]) => (a < b ? -1 : 1)));
+  const intents = cluster
+    .listInstancesWith("Pod", "")
+    .map((name): [string, unknown] => [`intent of ${name}`, normalise(cluster.agents.getLatestIntent(name))]);
+  return Object.fromEntries([...shown, ...intents].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** Caches the snapshots of new clusters, because many cases share a base spec. */
-const known = new Map<string, Readonly<Record<string, unknown>>>();
+const snapshotsBySpec = new Map<string, Readonly<Record<string, unknown>>>();
 
-async function fresh(spec: MySQLClusterSpec): Promise<Readonly<Record<string, unknown>>> {
+async function snapshotNewCluster(spec: MySQLClusterSpec): Promise<Readonly<Record<string, unknown>>> {
   const key = JSON.stringify(spec);
-  const played = new SettledCluster([0]);
-  if (!known.has(key)) await played.settled(spec).then(() => known.set(key, made(played)));
-  return known.get(key) ?? {};
+  const cluster = new ConvergingClusterSimulation([0]);
+  if (!snapshotsBySpec.has(key))
+    await cluster.createAndSettle(spec).then(() => snapshotsBySpec.set(key, snapshotManagedState(cluster)));
+  return snapshotsBySpec.get(key) ?? {};
 }
 
-const refusals = (after: MySQLClusterSpec, before: MySQLClusterSpec): string[] =>
-  reviewChange(shop(after), shop(before))
+const listAdmissionErrors = (after: MySQLClusterSpec, before: MySQLClusterSpec): string[] =>
+  reviewClusterChange(buildShopCluster(after), buildShopCluster(before))
     .filter(({ severity }) => severity === "error")
-    .map(formatProblem);
+    .map(formatValidationProblem);
 
-test.each(FIELDS)(
+test.each(SPEC_FIELD_CASES)(
   "setting, changing and removing $name gives the same state as a new cluster",
   { timeout: 60_000 },
   async ({ base = {}, one, other, isState }) => {
-    const played = new SettledCluster([0]);
-    await played.settled(base);
+    const cluster = new ConvergingClusterSimulation([0]);
+    await cluster.createAndSettle(base);
     let before = base;
     for (const spec of [{ ...base, ...one }, { ...base, ...other }, base]) {
-      expect(refusals(spec, before)).toEqual([]);
-      await played.applied(spec);
-      if (isState !== true || spec === base) expect(made(played)).toEqual(await fresh(spec));
+      expect(listAdmissionErrors(spec, before)).toEqual([]);
+      await cluster.applyAndSettle(spec);
+      if (isState !== true || spec === base)
+        expect(snapshotManagedState(cluster)).toEqual(await snapshotNewCluster(spec));
       before = spec;
     }
   },
 );
 
 /** Every leaf of the schema. */
-function leaves({ properties = {}, items }: Schema, here: string): string[] {
+function leaves({ properties = {}, items }: CrdSchema, here: string): string[] {
   if (items?.properties) return leaves(items, `${here}[]`);
   const names = Object.entries(properties);
   return names.length === 0
@@ -108,16 +114,17 @@ function has(value: unknown, [part, ...rest]: readonly string[]): boolean {
 }
 
 test("every supported spec field has a test case or is listed as tested elsewhere", () => {
-  const crd = load(readFileSync(join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
-  const all = leaves(schemaOf(crd).properties?.["spec"] ?? {}, "");
+  const crd = load(readFileSync(join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
+  const all = leaves(getCrdSchema(crd).properties?.["spec"] ?? {}, "");
   const isBelow = (leaf: string, entry: string): boolean =>
     leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
   // Admission rejects logs.resources, which is not supported.
-  const left = ["logs.resources", ...ELSEWHERE];
+  const left = ["logs.resources", ...FIELDS_TESTED_ELSEWHERE];
   const missing = all
     .filter((leaf) => !left.some((entry) => isBelow(leaf, entry)))
     .filter(
-      (leaf) => !FIELDS.some(({ one, other }) => [one, other].some((spec) => has(spec, leaf.split(".")))),
+      (leaf) =>
+        !SPEC_FIELD_CASES.some(({ one, other }) => [one, other].some((spec) => has(spec, leaf.split(".")))),
     );
   expect(missing).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** Two different values for every field of a MySQLCluster spec, grouped into fields that are set together. */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
-export interface Field {
+export interface SpecFieldCase {
   readonly name: string;
   /** The spec that `one` and `other` are merged into. */
   readonly base?: MySQLClusterSpec;
@@ -24,7 +24,7 @@ const peers = (app: string) => ({
 });
 
 /** Builds the extra containers, volumes and Kubernetes settings that a user can add to a pod. */
-const beside = (n: number): Pod => ({
+const buildPodExtras = (n: number): Pod => ({
   runtimeClassName: `class${n}`,
   dnsConfig: { searches: [`s${n}.example.com`] },
   securityContext: { supplementalGroups: [n] },
@@ -61,7 +61,7 @@ const pod = (n: number): Pod => ({
     { name: "NODE", valueFrom: { fieldRef: { fieldPath: n === 1 ? "spec.nodeName" : "status.hostIP" } } },
   ],
   serviceAccountName: `account${n}`,
-  ...beside(n),
+  ...buildPodExtras(n),
 });
 
 const service = (n: number): Service => ({
@@ -83,7 +83,11 @@ const resources = (n: number): Resources => ({
   limits: { cpu: `${n + 1}`, memory: `${n + 1}Gi`, "ephemeral-storage": `${n + 1}Gi` },
 });
 
-const both = (name: string, make: (n: number) => MySQLClusterSpec, base?: MySQLClusterSpec): Field => ({
+const buildCase = (
+  name: string,
+  make: (n: number) => MySQLClusterSpec,
+  base?: MySQLClusterSpec,
+): SpecFieldCase => ({
   name,
   one: make(1),
   other: make(2),
@@ -93,20 +97,20 @@ const both = (name: string, make: (n: number) => MySQLClusterSpec, base?: MySQLC
 const pool = { name: "reports" };
 const store = (n: number) => ({ name: "s3", secretName: `keys${n}` });
 
-export const FIELDS: readonly Field[] = [
+export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   { name: "instances", one: { instances: 5 }, other: { instances: 1 } },
   { name: "skipOrdinals", one: { skipOrdinals: [1] }, other: { skipOrdinals: [0, 2] } },
   { name: "version", one: { version: "9.7.4" }, other: { version: "9.7" } },
-  both("image", (n) => ({ image: `mirror/mysql:9.7.${n}` })),
+  buildCase("image", (n) => ({ image: `mirror/mysql:9.7.${n}` })),
   { name: "imagePullPolicy", one: { imagePullPolicy: "Always" }, other: { imagePullPolicy: "Never" } },
-  both("imagePullSecrets", (n) => ({ imagePullSecrets: [{ name: `registry${n}` }] })),
-  both("resources", (n) => ({ resources: resources(n) })),
+  buildCase("imagePullSecrets", (n) => ({ imagePullSecrets: [{ name: `registry${n}` }] })),
+  buildCase("resources", (n) => ({ resources: resources(n) })),
   {
     name: "storage.scaleIn",
     one: { storage: { scaleIn: "delete" } },
     other: { storage: { scaleIn: "retain" } },
   },
-  both("storage.extra", (n) => ({
+  buildCase("storage.extra", (n) => ({
     storage: { extra: [{ name: "logs", size: "20Gi", storageClass: "cheap", mountPath: `/logs${n}` }] },
   })),
   {
@@ -149,19 +153,19 @@ export const FIELDS: readonly Field[] = [
     one: { group: { multiPrimary: true } },
     other: { group: { multiPrimary: true, writers: "all" } },
   },
-  both("services.primary", (n) => ({ services: { primary: service(n) } })),
-  both("services.instances", (n) => ({ services: { instances: withoutPort(service(n)) } })),
+  buildCase("services.primary", (n) => ({ services: { primary: service(n) } })),
+  buildCase("services.instances", (n) => ({ services: { instances: withoutPort(service(n)) } })),
   {
     name: "services.instances.enabled",
     one: { services: { instances: { enabled: true } } },
     other: { services: { instances: { enabled: false } } },
   },
-  both("services.replicas", (n) => ({
+  buildCase("services.replicas", (n) => ({
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
   })),
-  both("pod", (n) => ({ pod: pod(n) })),
-  both("witness", (n) => ({ witness: { pod: pod(n) } }), { instances: 2 }),
-  both("readReplicas", (n) => ({
+  buildCase("pod", (n) => ({ pod: pod(n) })),
+  buildCase("witness", (n) => ({ witness: { pod: pod(n) } }), { instances: 2 }),
+  buildCase("readReplicas", (n) => ({
     readReplicas: [
       {
         name: "reports",
@@ -174,15 +178,19 @@ export const FIELDS: readonly Field[] = [
       },
     ],
   })),
-  both("readReplicas[].fields", (n) => ({ readReplicas: [{ ...pool, pod: pod(n), service: service(n) }] }), {
-    readReplicas: [pool],
-  }),
+  buildCase(
+    "readReplicas[].fields",
+    (n) => ({ readReplicas: [{ ...pool, pod: pod(n), service: service(n) }] }),
+    {
+      readReplicas: [pool],
+    },
+  ),
   {
     name: "update",
     one: { update: { strategy: "onDelete", agent: "now", canary: 1, settle: "5m", primary: "manual" } },
     other: { update: { strategy: "rolling", agent: "now", settle: "1h" } },
   },
-  both("maintenance", (n) => ({
+  buildCase("maintenance", (n) => ({
     maintenance: {
       windows: [{ schedule: `0 ${n} * * 0`, duration: `${n}h`, timeZone: n === 1 ? "UTC" : "Europe/Berlin" }],
       hours: [{ schedule: `0 0 * * *`, duration: "24h", timeZone: n === 1 ? "UTC" : "Europe/Berlin" }],
@@ -204,7 +212,7 @@ export const FIELDS: readonly Field[] = [
     other: { tls: { sans: ["db2.example.com"], minVersion: "1.2" } },
   },
   { name: "rootAccess", one: { rootAccess: "remote" }, other: { rootAccess: "local" } },
-  both("passwords", (n) => ({
+  buildCase("passwords", (n) => ({
     passwords: {
       length: 20 + n,
       symbols: n === 1 ? "-_" : "+",
@@ -220,7 +228,7 @@ export const FIELDS: readonly Field[] = [
       },
     },
   })),
-  both("backup.stores", (n) => ({
+  buildCase("backup.stores", (n) => ({
     backup: {
       stores: [
         {
@@ -247,7 +255,7 @@ export const FIELDS: readonly Field[] = [
       archive: { enabled: true, store: n === 1 ? "s3" : "disk", interval: `${n}m`, keep: `${n}d` },
     },
   })),
-  both("backup", (n) => ({
+  buildCase("backup", (n) => ({
     backup: {
       from: n === 1 ? "primary" : "shop-2",
       compression: n === 1 ? "none" : "zstd",
@@ -269,7 +277,7 @@ export const FIELDS: readonly Field[] = [
           env: pod(n).env,
           topologySpreadConstraints: pod(n).topologySpreadConstraints,
           serviceAccountName: `account${n}`,
-          ...beside(n),
+          ...buildPodExtras(n),
           antiAffinity: n === 1 ? "required" : "preferred",
           topologyKey: `zone${n}`,
           terminationGracePeriodSeconds: 20 + n,
@@ -277,7 +285,7 @@ export const FIELDS: readonly Field[] = [
       },
     },
   })),
-  both("monitoring", (n) => ({
+  buildCase("monitoring", (n) => ({
     monitoring: {
       enabled: true,
       exporter: {
@@ -293,7 +301,7 @@ export const FIELDS: readonly Field[] = [
       queriesFrom: [n === 1 ? { configMap: "queries" } : { secret: "queries", key: "a.yaml" }],
     },
   })),
-  both("logs", (n) => ({
+  buildCase("logs", (n) => ({
     logs: {
       error: n === 1,
       general: n === 1,
@@ -303,7 +311,7 @@ export const FIELDS: readonly Field[] = [
       format: n === 1 ? "text" : "json",
     },
   })),
-  both("networkPolicy", (n) => ({
+  buildCase("networkPolicy", (n) => ({
     networkPolicy: {
       enabled: true,
       clients: [
@@ -316,7 +324,7 @@ export const FIELDS: readonly Field[] = [
       ],
     },
   })),
-  both(
+  buildCase(
     "proxy",
     (n) => ({
       proxy: {
@@ -332,8 +340,8 @@ export const FIELDS: readonly Field[] = [
     }),
     { proxy: { type: "haproxy" } },
   ),
-  both("pdb", (n) => ({ pdb: { maxUnavailable: n + 1 } })),
-  both("overrides", (n) => ({
+  buildCase("pdb", (n) => ({ pdb: { maxUnavailable: n + 1 } })),
+  buildCase("overrides", (n) => ({
     overrides: [{ ordinals: [1], weight: 60 * n - 50, resources: resources(n), pod: pod(n) }],
   })),
   { name: "readOnly", one: { readOnly: true }, other: { readOnly: false } },
@@ -345,8 +353,8 @@ export const FIELDS: readonly Field[] = [
     one: { deletion: { protect: true, volumes: "delete", finalBackup: true } },
     other: { deletion: { protect: false, volumes: "delete" } },
   },
-  both("allowedNamespaces", (n) => ({ allowedNamespaces: [`n${n}`], trustedNamespaces: [`t${n}`] })),
-  both("inheritedMetadata", (n) => ({
+  buildCase("allowedNamespaces", (n) => ({ allowedNamespaces: [`n${n}`], trustedNamespaces: [`t${n}`] })),
+  buildCase("inheritedMetadata", (n) => ({
     inheritedMetadata: { labels: { cost: `c${n}` }, annotations: { owner: `o${n}` } },
   })),
 ];
@@ -355,7 +363,7 @@ export const FIELDS: readonly Field[] = [
  * These fields are immutable, change in only one direction, or need something that the simulation lacks: an
  * issuer, a Secret, a backup or a filling disk.
  */
-export const ELSEWHERE: readonly string[] = [
+export const FIELDS_TESTED_ELSEWHERE: readonly string[] = [
   ...[
     "storage.size",
     "storage.storageClass",

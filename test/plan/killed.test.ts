@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { MortalCluster, type Fault } from "./mortal";
+import { CrashInjectingCluster, type CrashAtWrite } from "./mortal";
 
 const BEFORE: MySQLClusterSpec = {
   instances: 3,
@@ -26,30 +26,30 @@ const AFTER: MySQLClusterSpec = {
   pdb: { maxUnavailable: 2 },
 };
 
-async function played(fault?: Fault): Promise<MortalCluster> {
-  const cluster = new MortalCluster([1, 0, 2]);
-  await cluster.settled(BEFORE);
-  await cluster.changed(AFTER, fault);
+async function simulateChange(fault?: CrashAtWrite): Promise<CrashInjectingCluster> {
+  const cluster = new CrashInjectingCluster([1, 0, 2]);
+  await cluster.createAndSettle(BEFORE);
+  await cluster.applyWithCrash(AFTER, fault);
   return cluster;
 }
 
-const HITS = ["controller", "primary's node", "replica's node"] as const;
-const MOMENTS = ["before", "after"] as const;
+const CRASH_TARGETS = ["controller", "primary's node", "replica's node"] as const;
+const CRASH_TIMINGS = ["before", "after"] as const;
 /** The distance between the writes that are tried. */
 const STEP = process.env["KILLS"] === "all" ? 1 : 12;
 
 test("a change converges to the same state after a crash at any write", { timeout: 600_000 }, async () => {
-  const undisturbed = await played();
-  const expected = undisturbed.outcome();
+  const undisturbed = await simulateChange();
+  const expected = undisturbed.snapshotOutcome();
   expect(undisturbed.writes).toBeGreaterThan(50);
   let tried = 0;
-  for (const [i, hits] of HITS.entries())
-    for (const [j, moment] of MOMENTS.entries())
+  for (const [i, hits] of CRASH_TARGETS.entries())
+    for (const [j, moment] of CRASH_TIMINGS.entries())
       for (let at = (2 * i + j) % STEP; at < undisturbed.writes; at += STEP) {
         const fault = { at, hits, moment };
-        const cluster = await played(fault);
+        const cluster = await simulateChange(fault);
         expect(cluster.struck, JSON.stringify(fault)).toBe(true);
-        expect(cluster.outcome(), JSON.stringify(fault)).toEqual(expected);
+        expect(cluster.snapshotOutcome(), JSON.stringify(fault)).toEqual(expected);
         tried += 1;
       }
   expect(tried).toBeGreaterThan(10);

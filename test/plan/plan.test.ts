@@ -6,49 +6,52 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { planOf, type Outdated, type Step } from "../../api/plan/plan";
-import { announceAndApply, type Announce } from "./effects";
-import { pairs, pairsInPods, type Pair } from "./specs";
-import { SettledCluster } from "./settledCluster";
+import { computeChangePlan, type OutdatedMember, type ChangePlanStep } from "../../api/plan/plan";
+import { planAndApplyChange, type ChangePlanner } from "./effects";
+import { arbitrarySpecPairs, arbitraryEmptyDirSpecPairs, type ClusterSpecPair } from "./specs";
+import { ConvergingClusterSimulation } from "./settledCluster";
 
 const RUNS = Number(process.env["PLAN_RUNS"] ?? 50);
 const SEED = Number(process.env["PLAN_SEED"] ?? 5);
 const choices = fc.array(fc.nat({ max: 7 }), { minLength: 3, maxLength: 6 });
 
 /** A settled cluster with the spec `before`; it is paused or stopped only after it has run. */
-async function atRest(before: MySQLClusterSpec, chosen: readonly number[]): Promise<SettledCluster> {
-  const played = new SettledCluster(chosen);
+async function createSettledCluster(
+  before: MySQLClusterSpec,
+  chosen: readonly number[],
+): Promise<ConvergingClusterSimulation> {
+  const cluster = new ConvergingClusterSimulation(chosen);
   const running = { ...before, paused: false, stopped: false };
-  await played.settled(running);
-  await played.released();
-  if (before.stopped === true) await played.applied({ ...running, stopped: true });
-  if (before.paused === true) await played.applied(before);
-  return played;
+  await cluster.createAndSettle(running);
+  await cluster.upgradeOperator();
+  if (before.stopped === true) await cluster.applyAndSettle({ ...running, stopped: true });
+  if (before.paused === true) await cluster.applyAndSettle(before);
+  return cluster;
 }
 
-async function isTrue(
-  { before, after }: Pair,
+async function expectPlanMatchesEffects(
+  { before, after }: ClusterSpecPair,
   chosen: readonly number[],
-  announce?: Announce,
+  planner?: ChangePlanner,
 ): Promise<void> {
-  const played = await atRest(before, chosen);
-  const now = await announceAndApply(played, { before, after }, announce);
+  const cluster = await createSettledCluster(before, chosen);
+  const now = await planAndApplyChange(cluster, { before, after }, planner);
   expect(now.happened, JSON.stringify(now.steps)).toEqual(now.announced);
   if (after.paused !== true) return;
   // After resuming, the deferred changes must also match their plan.
   const resumed = { ...after, paused: false };
-  const then = await announceAndApply(
-    played,
+  const then = await planAndApplyChange(
+    cluster,
     { before: { ...before, paused: true }, after: resumed },
-    announce,
+    planner,
   );
   expect(then.happened, JSON.stringify(then.steps)).toEqual(then.announced);
 }
 
 const limited = (memory: string) => ({ resources: { requests: { memory }, limits: { memory } } });
 
-const property = (announce?: Announce, of: fc.Arbitrary<Pair> = pairs) =>
-  fc.asyncProperty(of, choices, (pair, chosen) => isTrue(pair, chosen, announce));
+const property = (planner?: ChangePlanner, of: fc.Arbitrary<ClusterSpecPair> = arbitrarySpecPairs) =>
+  fc.asyncProperty(of, choices, (pair, chosen) => expectPlanMatchesEffects(pair, chosen, planner));
 
 describe("the plan matches the controller's actions exactly", () => {
   test("for generated pairs of specs", { timeout: 600_000 }, async () => {
@@ -56,7 +59,10 @@ describe("the plan matches the controller's actions exactly", () => {
   });
 
   test("for generated pairs of specs with emptyDir storage", { timeout: 600_000 }, async () => {
-    await fc.assert(property(planOf, pairsInPods), { numRuns: Math.ceil(RUNS / 5), seed: SEED });
+    await fc.assert(property(computeChangePlan, arbitraryEmptyDirSpecPairs), {
+      numRuns: Math.ceil(RUNS / 5),
+      seed: SEED,
+    });
   });
 
   test.each<[string, MySQLClusterSpec, MySQLClusterSpec]>([
@@ -132,17 +138,17 @@ describe("the plan matches the controller's actions exactly", () => {
     ["larger volumes of a paused cluster", {}, { paused: true, storage: { size: "20Gi" } }],
     ["starting a cluster with a changed option", { stopped: true }, { config: { innodb_page_cleaners: 2 } }],
   ])("for %s", async (_, before, after) => {
-    for (const chosen of [[0], [1], [2]]) await isTrue({ before, after }, chosen);
+    for (const chosen of [[0], [1], [2]]) await expectPlanMatchesEffects({ before, after }, chosen);
   });
 });
 
 describe("the comparison detects a wrong plan with", () => {
-  const restarts: fc.Arbitrary<Pair> = fc.constantFrom(
+  const restarts: fc.Arbitrary<ClusterSpecPair> = fc.constantFrom(
     { before: {}, after: { config: { innodb_page_cleaners: 2 } } },
     { before: { instances: 5 }, after: { instances: 5, image: "mirror/mysql:9.7" } },
     { before: {}, after: { update: { agent: "now" } } },
   );
-  const mutants: Readonly<Record<string, (steps: readonly Step[]) => readonly Step[]>> = {
+  const mutants: Readonly<Record<string, (steps: readonly ChangePlanStep[]) => readonly ChangePlanStep[]>> = {
     "the restart order reversed": (steps) =>
       steps.map((step) => (step.do === "restart" ? { ...step, steps: [...step.steps].reverse() } : step)),
     "no switchover": (steps) =>
@@ -151,10 +157,10 @@ describe("the comparison detects a wrong plan with", () => {
       ),
     "the agent updates omitted": (steps) => steps.filter((step) => step.do !== "renew"),
     "a static option treated as dynamic": (steps) =>
-      steps.map((step): Step => {
+      steps.map((step): ChangePlanStep => {
         const isFor =
           (option: string) =>
-          ({ need }: Outdated) =>
+          ({ need }: OutdatedMember) =>
             need.options.includes(option);
         if (step.do !== "restart" || !step.outdated.some(isFor("innodb_page_cleaners"))) return step;
         const members = step.steps.flatMap((one) => (one.do === "restart" ? [one.name] : []));
@@ -162,7 +168,7 @@ describe("the comparison detects a wrong plan with", () => {
       }),
   };
   test.each(Object.keys(mutants))("%s", async (name) => {
-    const mutant: Announce = (input) => mutants[name](planOf(input));
+    const mutant: ChangePlanner = (input) => mutants[name](computeChangePlan(input));
     const found = await fc.check(property(mutant, restarts), { numRuns: 10, seed: 5, endOnFailure: true });
     expect(found.failed).toBe(true);
     expect(String(found.errorInstance)).toContain("deeply equal");

@@ -103,13 +103,13 @@ const FIELDS = {
   stopped: fc.constantFrom(false, false, false, true),
 } satisfies Partial<Record<keyof MySQLClusterSpec, fc.Arbitrary<unknown>>>;
 
-export interface Pair {
+export interface ClusterSpecPair {
   readonly before: MySQLClusterSpec;
   readonly after: MySQLClusterSpec;
 }
 
 /** The schema allows a witness only with an even number of instances. */
-function allowed(spec: MySQLClusterSpec): MySQLClusterSpec {
+function dropInvalidWitness(spec: MySQLClusterSpec): MySQLClusterSpec {
   const { witness, ...rest } = spec;
   const fits = witness !== undefined && (rest.instances ?? 3) % 2 === 0;
   return JSON.parse(JSON.stringify(fits ? spec : rest)) as MySQLClusterSpec;
@@ -118,11 +118,15 @@ function allowed(spec: MySQLClusterSpec): MySQLClusterSpec {
 /**
  * Converts a spec to emptyDir, with enough instances to clone from and no fields that admission would reject.
  */
-const inPods = ({ stopped: _, storage, ...spec }: MySQLClusterSpec): MySQLClusterSpec =>
-  allowed({ ...spec, instances: Math.max(3, spec.instances ?? 3), storage: { ...storage, emptyDir: {} } });
+const withEmptyDir = ({ stopped: _, storage, ...spec }: MySQLClusterSpec): MySQLClusterSpec =>
+  dropInvalidWitness({
+    ...spec,
+    instances: Math.max(3, spec.instances ?? 3),
+    storage: { ...storage, emptyDir: {} },
+  });
 
 /** Generates a spec and a copy in which up to four fields are changed or removed. */
-export const pairs: fc.Arbitrary<Pair> = fc
+export const arbitrarySpecPairs: fc.Arbitrary<ClusterSpecPair> = fc
   .record({
     before: fc.record(FIELDS, { requiredKeys: [] }),
     written: fc.record(FIELDS, { requiredKeys: [] }),
@@ -131,10 +135,12 @@ export const pairs: fc.Arbitrary<Pair> = fc
   .map(({ before, written, touched }) => {
     const changed = touched.map((field) => [field, (written as Record<string, unknown>)[field]]);
     const after = { ...before, ...(Object.fromEntries(changed) as object) };
-    return { before: allowed(before), after: allowed(after) };
+    return { before: dropInvalidWitness(before), after: dropInvalidWitness(after) };
   });
 
-export const pairsInPods: fc.Arbitrary<Pair> = pairs.map(({ before, after }) => ({
-  before: inPods(before),
-  after: inPods(after),
-}));
+export const arbitraryEmptyDirSpecPairs: fc.Arbitrary<ClusterSpecPair> = arbitrarySpecPairs.map(
+  ({ before, after }) => ({
+    before: withEmptyDir(before),
+    after: withEmptyDir(after),
+  }),
+);

@@ -5,51 +5,63 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { phaseSentence } from "../../agent/raftTopology/phase";
-import { changeWaitsFor } from "../../agent/raft";
-import type { Change, LeaderPhase, MysqldPhase } from "../../agent/raft/types";
+import { describeRaftPhase } from "../../agent/raftTopology/phase";
+import { describeConfigChangeWait } from "../../agent/raft";
+import type { ConfigurationChange, LeaderPhase, MysqldPhase } from "../../agent/raft/types";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import type { Observed } from "../../capabilities/run/observed";
+import type { ObservedClusterState } from "../../capabilities/run/observed";
 import type { ObservedInstance } from "../../capabilities/cluster/instance";
-import { member, sample, settings } from "../../testkit/controller/fakes";
-import { statusOf } from "../../testkit/controller/status";
-import { leading, member as core } from "../samples/raft";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../testkit/controller/fakes";
+import { computeTestClusterStatus } from "../../testkit/controller/status";
+import { sampleLeaderRole, sampleRaftState as core } from "../samples/raft";
 
 const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewed: [] };
 const pod = { uid: "u", ip: "10.0.0.1", node: "node1", phase: "Running", terminating: false };
 
-const instance = (ordinal: number, said: Partial<MemberStatus> = {}): ObservedInstance => {
+const instance = (ordinal: number, status: Partial<MemberStatus> = {}): ObservedInstance => {
   const name = `shop-${ordinal}`;
-  return { name, wanted: true, kind: "voter", group: "", pod, member: member(name, said) };
+  return { name, wanted: true, kind: "voter", group: "", pod, member: buildSampleMemberStatus(name, status) };
 };
 const primary = instance(0, { role: "primary" });
-const without = ({ member: _, ...rest }: ObservedInstance): ObservedInstance => rest;
+const withoutAgentStatus = ({ member: _, ...rest }: ObservedInstance): ObservedInstance => rest;
 
 /** Returns the Stalled message after the cluster has been in this state for `seconds`. */
-function stalled(observed: Partial<Observed>, seconds: number): string {
-  const cluster = sample({ instances: observed.instances?.length ?? 1 });
-  const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings };
+function getStalledMessage(observed: Partial<ObservedClusterState>, seconds: number): string {
+  const cluster = buildSampleCluster({ instances: observed.instances?.length ?? 1 });
+  const input = {
+    clusterId: "c",
+    formerClusterIds: [],
+    initialised: true,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+  };
   const all = { tls, options: {}, ...observed };
   const [begin, end] = [
     Date.parse("2026-11-21T12:00:00Z"),
     Date.parse("2026-11-21T12:00:00Z") + seconds * 1_000,
   ];
-  const before = statusOf(cluster, { ...input, observed: all, now: new Date(begin) });
-  const after = statusOf({ ...cluster, status: before }, { ...input, observed: all, now: new Date(end) });
+  const before = computeTestClusterStatus(cluster, { ...input, observed: all, now: new Date(begin) });
+  const after = computeTestClusterStatus(
+    { ...cluster, status: before },
+    { ...input, observed: all, now: new Date(end) },
+  );
   return after.conditions?.find(({ type }) => type === "Stalled")?.message ?? "";
 }
 
-const NOTHING = "Nothing is blocking progress.";
-const says = (observed: Partial<Observed>, what: string): void => {
-  expect(stalled(observed, 61)).toContain(what);
+const NOT_STALLED = "Nothing is blocking progress.";
+const expectStalledMessage = (observed: Partial<ObservedClusterState>, what: string): void => {
+  expect(getStalledMessage(observed, 61)).toContain(what);
 };
 
 test("a healthy or briefly degraded cluster is not reported as stalled", () => {
-  const well = { instances: [primary, instance(1), instance(2)] };
-  expect([stalled(well, 600), stalled({ instances: [primary, instance(1, { ready: false })] }, 30)]).toEqual([
-    NOTHING,
-    NOTHING,
-  ]);
+  const healthy = { instances: [primary, instance(1), instance(2)] };
+  expect([
+    getStalledMessage(healthy, 600),
+    getStalledMessage({ instances: [primary, instance(1, { ready: false })] }, 30),
+  ]).toEqual([NOT_STALLED, NOT_STALLED]);
 });
 
 describe("the Stalled condition reports a member", () => {
@@ -57,11 +69,11 @@ describe("the Stalled condition reports a member", () => {
   const held =
     "is waiting for a lock on table shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica";
   test.each<[string, ObservedInstance, string]>([
-    ["has no pod", { ...without(instance(1)), pod: undefined }, "pod does not exist yet"],
+    ["has no pod", { ...withoutAgentStatus(instance(1)), pod: undefined }, "pod does not exist yet"],
     [
       "cannot get a pod because of a quota",
       {
-        ...without(instance(1)),
+        ...withoutAgentStatus(instance(1)),
         pod: undefined,
         refused: { reason: "QuotaExceeded", message: "exceeded quota" },
       },
@@ -70,20 +82,20 @@ describe("the Stalled condition reports a member", () => {
     [
       "has a container that does not start",
       {
-        ...without(instance(1)),
+        ...withoutAgentStatus(instance(1)),
         pod: { ...pod, trouble: { reason: "CreateContainerError", message: "no such file" } },
       },
       "pod: no such file",
     ],
     [
       "has a pod stuck in termination",
-      { ...without(instance(1)), pod: { ...pod, terminating: true } },
+      { ...withoutAgentStatus(instance(1)), pod: { ...pod, terminating: true } },
       "pod is terminating",
     ],
-    ["has an unresponsive agent", without(instance(1)), "agent is not responding"],
+    ["has an unresponsive agent", withoutAgentStatus(instance(1)), "agent is not responding"],
     [
       "is being restored from a backup",
-      { ...without(instance(1)), pod: undefined, fillsFrom: "nightly" },
+      { ...withoutAgentStatus(instance(1)), pod: undefined, fillsFrom: "nightly" },
       "populating the volume from MySQLBackup nightly",
     ],
     ["is blocked by a lock", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
@@ -103,7 +115,7 @@ describe("the Stalled condition reports a member", () => {
       "not yet been confirmed by shop-1",
     ],
     ["has not received the spec", instance(1, { generation: 0 }), "not yet been confirmed by shop-1"],
-  ])("that %s", (_, one, what) => says({ instances: [primary, one, instance(2)] }, what));
+  ])("that %s", (_, one, what) => expectStalledMessage({ instances: [primary, one, instance(2)] }, what));
 });
 
 describe("the Stalled condition reports a primary", () => {
@@ -112,12 +124,15 @@ describe("the Stalled condition reports a primary", () => {
       since: "2026-11-21T12:00:00.000Z",
       by: "the global read lock of connection 9 (x from y)",
     };
-    says({ instances: [instance(0, { role: "primary", writesBlocked }), instance(1)] }, writesBlocked.by);
+    expectStalledMessage(
+      { instances: [instance(0, { role: "primary", writesBlocked }), instance(1)] },
+      writesBlocked.by,
+    );
   });
   test("that has run out of connections", () => {
     const crowd =
       "the connection limit has been reached (40 in use by user app), so new connections are rejected";
-    says({ instances: [instance(0, { role: "primary", crowd }), instance(1)] }, crowd);
+    expectStalledMessage({ instances: [instance(0, { role: "primary", crowd }), instance(1)] }, crowd);
   });
 
   const PHASES = {
@@ -134,9 +149,9 @@ describe("the Stalled condition reports a primary", () => {
   test.each(Object.entries(PHASES).filter(([, what]) => what !== undefined))(
     "in the %s phase",
     (phase, what = "") => {
-      const state = core({ state: { role: leading({ phase: phase as LeaderPhase }) } });
-      const one = instance(0, { role: "unknown", ready: false, phase: phaseSentence(state) });
-      says({ instances: [one, instance(1), instance(2)] }, what);
+      const state = core({ state: { role: sampleLeaderRole({ phase: phase as LeaderPhase }) } });
+      const one = instance(0, { role: "unknown", ready: false, phase: describeRaftPhase(state) });
+      expectStalledMessage({ instances: [one, instance(1), instance(2)] }, what);
     },
   );
 
@@ -148,14 +163,14 @@ describe("the Stalled condition reports a primary", () => {
     spreading: "to persist the new membership",
     silencing: "to stop acknowledging",
     lowering: "to lower the number",
-  } satisfies Record<Change["stage"], string>;
+  } satisfies Record<ConfigurationChange["stage"], string>;
   test.each(Object.entries(STAGES))("that is adding a voter, in the %s stage", (stage, what) => {
-    const waitsFor = changeWaitsFor({
+    const waitsFor = describeConfigChangeWait({
       kind: "add",
       member: "shop-2.1",
       stage,
       since: 0,
-    } as Change);
+    } as ConfigurationChange);
     const membership = {
       kind: "add",
       member: "shop-2.1",
@@ -165,7 +180,7 @@ describe("the Stalled condition reports a primary", () => {
     } as const;
     const configuration = { term: 1, version: 1, voters: ["shop-0.1", "shop-1.1"], witnesses: [], k: 1 };
     const one = instance(0, { role: "primary", membership, configuration });
-    says({ instances: [one, instance(1), instance(2)] }, what);
+    expectStalledMessage({ instances: [one, instance(1), instance(2)] }, what);
   });
 });
 
@@ -178,14 +193,14 @@ describe("the Stalled condition reports a mysqld", () => {
     running: "no primary is reachable",
   } satisfies Record<MysqldPhase, string>;
   test.each(Object.entries(STATES))("that is %s", (mysqld, what) => {
-    const phase = phaseSentence(core({ state: { mysqld: mysqld as MysqldPhase } }));
-    says({ instances: [primary, instance(1, { ready: false, phase }), instance(2)] }, what);
+    const phase = describeRaftPhase(core({ state: { mysqld: mysqld as MysqldPhase } }));
+    expectStalledMessage({ instances: [primary, instance(1, { ready: false, phase }), instance(2)] }, what);
   });
 });
 
 describe("the Stalled condition for the controller's next step", () => {
   /** The wait descriptions in the source of these modules, with their placeholders unexpanded. */
-  const words = [
+  const waitDescriptions = [
     "capabilities/rollout/decide.ts",
     "capabilities/rollout/renewal.ts",
     "capabilities/run/pendingEffects.ts",
@@ -197,20 +212,20 @@ describe("the Stalled condition for the controller's next step", () => {
   });
 
   test("is tested with wait descriptions extracted from the source", () => {
-    expect(words).toContain("a primary");
-    expect(words.length).toBeGreaterThan(7);
+    expect(waitDescriptions).toContain("a primary");
+    expect(waitDescriptions.length).toBeGreaterThan(7);
   });
-  test.each(words)("reports a wait for %s", (waitsFor) => {
+  test.each(waitDescriptions)("reports a wait for %s", (waitsFor) => {
     const instances = [primary, instance(1), instance(2)];
     const outdated = [{ name: "shop-1", why: "image" }];
-    says({ instances, rollout: { outdated, byHand: false, waitsFor } }, waitsFor);
-    says({ instances, rollout: { outdated, byHand: true, waitsFor } }, "delete the pods");
-    says({ instances, rollout: { outdated: [], byHand: false, waitsFor } }, waitsFor);
+    expectStalledMessage({ instances, rollout: { outdated, byHand: false, waitsFor } }, waitsFor);
+    expectStalledMessage({ instances, rollout: { outdated, byHand: true, waitsFor } }, "delete the pods");
+    expectStalledMessage({ instances, rollout: { outdated: [], byHand: false, waitsFor } }, waitsFor);
   });
   test("reports a member that is waiting to be removed", () => {
     const instances = [primary, instance(1), instance(2)];
     const waiting = [{ name: "shop-3", waitsFor: "shop-0 to remove its vote" }];
-    says(
+    expectStalledMessage(
       { instances, retirement: { waiting, removed: [] } },
       "Removing shop-3: waiting for shop-0 to remove its vote",
     );

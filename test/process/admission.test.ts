@@ -3,61 +3,88 @@
  * schemas and then with the webhooks. These requests are dry runs.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startModule, type Module } from "../../testkit/apiserver/module";
-import { installCrds, kubectl, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
-import { BESIDE } from "../samples/admission/beside";
-import { BY_SCHEMA } from "../samples/admission/bySchema";
-import { BY_WEBHOOK } from "../samples/admission/byWebhook";
-import { manifestOf, pathOf, type Case, type Thing } from "../samples/admission/things";
-import { WARNED } from "../samples/admission/warned";
-import { EXAMPLES } from "../samples/examples";
-import { asker, type Ask, type Reply } from "../samples/ask";
+import { startOperatorProcesses, type OperatorProcesses } from "../../testkit/apiserver/module";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  startApiServer,
+  type TestApiServer,
+} from "../../testkit/apiserver/start";
+import { UNLISTED_SCHEMA_CASES } from "../samples/admission/beside";
+import { SCHEMA_REJECTION_CASES } from "../samples/admission/bySchema";
+import { WEBHOOK_REJECTION_CASES } from "../samples/admission/byWebhook";
+import {
+  buildFixtureManifest,
+  buildFixtureApiPath,
+  type AdmissionCase,
+  type ResourceFixture,
+} from "../samples/admission/things";
+import { ADMISSION_WARNING_CASES } from "../samples/admission/warned";
+import { EXAMPLE_MANIFESTS } from "../samples/examples";
+import { createApiRequestSender, type SendApiServerRequest, type ApiServerReply } from "../samples/ask";
 
-let api: ApiServer;
-let ask: Ask;
-let porpoise: Module | undefined;
+let api: TestApiServer;
+let sendRequest: SendApiServerRequest;
+let porpoise: OperatorProcesses | undefined;
 
-const ALL = [...BY_SCHEMA, ...BY_WEBHOOK, ...WARNED, ...BESIDE];
-const namespaceOf = (one: Case): string => one.namespace ?? `case-${ALL.indexOf(one)}`;
+const ALL = [
+  ...SCHEMA_REJECTION_CASES,
+  ...WEBHOOK_REJECTION_CASES,
+  ...ADMISSION_WARNING_CASES,
+  ...UNLISTED_SCHEMA_CASES,
+];
+const getNamespace = (one: AdmissionCase): string => one.namespace ?? `case-${ALL.indexOf(one)}`;
 
-async function stored(what: string, reply: Promise<Reply>): Promise<void> {
+async function expectStored(what: string, reply: Promise<ApiServerReply>): Promise<void> {
   const { code, denied } = await reply;
   if (code >= 300 && code !== 409) throw new Error(`${what}: ${code} ${denied.join("\n")}`);
 }
 
 /** Creates a resource with its status, as if it had already been reconciled. */
-async function put(thing: Thing, namespace: string): Promise<void> {
-  const here = thing.namespace ?? namespace;
-  const create = { method: "POST", path: pathOf(thing, here), body: manifestOf(thing) } as const;
-  await stored(thing.name, ask({ ...create, manager: thing.manager }));
-  if (thing.status === undefined) return;
-  const path = `${pathOf(thing, here, thing.name)}/status`;
-  await stored(`${thing.name}'s status`, ask({ method: "PATCH", path, body: { status: thing.status } }));
+async function put(resource: ResourceFixture, namespace: string): Promise<void> {
+  const here = resource.namespace ?? namespace;
+  const create = {
+    method: "POST",
+    path: buildFixtureApiPath(resource, here),
+    body: buildFixtureManifest(resource),
+  } as const;
+  await expectStored(resource.name, sendRequest({ ...create, manager: resource.manager }));
+  if (resource.status === undefined) return;
+  const path = `${buildFixtureApiPath(resource, here, resource.name)}/status`;
+  await expectStored(
+    `${resource.name}'s status`,
+    sendRequest({ method: "PATCH", path, body: { status: resource.status } }),
+  );
 }
 
-async function answer(one: Case): Promise<Reply> {
-  const namespace = namespaceOf(one);
+async function submitCase(one: AdmissionCase): Promise<ApiServerReply> {
+  const namespace = getNamespace(one);
   const { create, there: [first] = [], patch, remove } = one;
   if (create !== undefined)
-    return ask({ method: "POST", path: pathOf(create, namespace), body: manifestOf(create), dryRun: true });
+    return sendRequest({
+      method: "POST",
+      path: buildFixtureApiPath(create, namespace),
+      body: buildFixtureManifest(create),
+      dryRun: true,
+    });
   if (first === undefined) throw new Error(`the case "${one.says}" defines no request`);
-  const path = pathOf(first, namespace, first.name);
+  const path = buildFixtureApiPath(first, namespace, first.name);
   return remove === true
-    ? ask({ method: "DELETE", path, dryRun: true })
-    : ask({ method: "PATCH", path, body: patch ?? {}, dryRun: true });
+    ? sendRequest({ method: "DELETE", path, dryRun: true })
+    : sendRequest({ method: "PATCH", path, body: patch ?? {}, dryRun: true });
 }
 
 beforeAll(async () => {
   api = await startApiServer();
-  ask = asker(api.kubeconfig);
+  sendRequest = createApiRequestSender(api.kubeconfig);
   await installCrds(api.kubeconfig);
-  const namespaces = new Set([...ALL.map(namespaceOf), "platform"]);
+  const namespaces = new Set([...ALL.map(getNamespace), "platform"]);
   for (const name of namespaces) {
     const body = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
-    await stored(name, ask({ method: "POST", path: "/api/v1/namespaces", body }));
+    await expectStored(name, sendRequest({ method: "POST", path: "/api/v1/namespaces", body }));
   }
   // Create these before the webhooks start, because a resource that they would reject may already exist.
-  for (const one of ALL) for (const thing of one.there ?? []) await put(thing, namespaceOf(one));
+  for (const one of ALL) for (const resource of one.there ?? []) await put(resource, getNamespace(one));
 }, 180_000);
 
 afterAll(async () => {
@@ -65,46 +92,54 @@ afterAll(async () => {
   await api?.stop();
 });
 
-const titled = (cases: readonly Case[]) => cases.map((one) => ({ ...one, one, title: one.says }));
+const titled = (cases: readonly AdmissionCase[]) => cases.map((one) => ({ ...one, one, title: one.says }));
 
 describe("schema validation without webhooks", () => {
-  test.each(titled([...BY_SCHEMA, ...BESIDE]))("$title", async ({ one, says }) => {
-    const { code, denied } = await answer(one);
-    expect(denied, denied.join("\n")).toContain(says);
-    expect(code).toBe(422);
-  });
+  test.each(titled([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]))(
+    "$title",
+    async ({ one, says }) => {
+      const { code, denied } = await submitCase(one);
+      expect(denied, denied.join("\n")).toContain(says);
+      expect(code).toBe(422);
+    },
+  );
 });
 
 describe("with the webhooks", () => {
   beforeAll(async () => {
-    porpoise = await startModule(api.kubeconfig, { webhooks: true });
+    porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
   }, 120_000);
 
-  test.each(titled(BY_SCHEMA))("$title", async ({ one, says }) => {
-    const { denied } = await answer(one);
+  test.each(titled(SCHEMA_REJECTION_CASES))("$title", async ({ one, says }) => {
+    const { denied } = await submitCase(one);
     expect(denied, denied.join("\n")).toContain(says);
   });
 
-  test.each(titled(BY_WEBHOOK))("$title", async ({ one, says }) => {
-    const { code, denied } = await answer(one);
+  test.each(titled(WEBHOOK_REJECTION_CASES))("$title", async ({ one, says }) => {
+    const { code, denied } = await submitCase(one);
     expect(denied, denied.join("\n")).toContain(says);
     expect(code).toBe(422);
   });
 
-  test.each(titled(WARNED))("$title", async ({ one, says }) => {
-    const { warnings } = await answer(one);
+  test.each(titled(ADMISSION_WARNING_CASES))("$title", async ({ one, says }) => {
+    const { warnings } = await submitCase(one);
     expect(warnings, warnings.join("\n")).toContain(says);
   });
 
   test("requested-by is set to the authenticated user, overriding a supplied value", async () => {
-    const thing: Thing = {
+    const resource: ResourceFixture = {
       kind: "MySQLOperation",
       name: "signed",
       spec: { cluster: "shop", type: "restart" },
       annotations: { "porpoise.dev/requested-by": "bob" },
     };
-    const path = pathOf(thing, "default");
-    const { body } = await ask({ method: "POST", path, body: manifestOf(thing), dryRun: true });
+    const path = buildFixtureApiPath(resource, "default");
+    const { body } = await sendRequest({
+      method: "POST",
+      path,
+      body: buildFixtureManifest(resource),
+      dryRun: true,
+    });
     expect((body as { metadata?: object }).metadata).toMatchObject({
       annotations: { "porpoise.dev/requested-by": "test-admin" },
       labels: { "porpoise.dev/cluster": "shop" },
@@ -112,7 +147,7 @@ describe("with the webhooks", () => {
   });
 
   test("the dry-run requests created no cluster", async () => {
-    const { body } = await ask({ method: "GET", path: "/apis/porpoise.dev/v1/mysqlclusters" });
+    const { body } = await sendRequest({ method: "GET", path: "/apis/porpoise.dev/v1/mysqlclusters" });
     const names = (body as { items: { metadata: { name: string } }[] }).items.map((one) => one.metadata.name);
     const before = ALL.flatMap(({ there = [] }) => there).map(({ name }) => name);
     expect(names.filter((name) => !before.includes(name))).toEqual([]);
@@ -120,26 +155,27 @@ describe("with the webhooks", () => {
 
   // These tests store resources, so they run last.
   describe("applying an example twice changes nothing", () => {
-    const asked = async (namespace: string, objects: readonly object[]) => {
-      await kubectl(api.kubeconfig, ["create", "namespace", namespace]);
+    const prepareKubectl = async (namespace: string, objects: readonly object[]) => {
+      await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", namespace]);
       const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
-      return (...words: string[]) => kubectl(api.kubeconfig, ["-n", namespace, ...words, "-f", "-"], input);
+      return (...args: string[]) =>
+        runKubectlWithConfig(api.kubeconfig, ["-n", namespace, ...args, "-f", "-"], input);
     };
 
-    test.each(EXAMPLES.map((one, at) => ({ ...one, at })))(
+    test.each(EXAMPLE_MANIFESTS.map((one, at) => ({ ...one, at })))(
       "with client-side apply: $name",
       async ({ objects, at }) => {
-        const run = await asked(`merged-${at}`, objects);
+        const run = await prepareKubectl(`merged-${at}`, objects);
         await run("apply");
         const again = (await run("apply")).trim().split("\n");
         expect(again).toEqual(objects.map(() => expect.stringMatching(/ unchanged$/)));
       },
     );
 
-    test.each(EXAMPLES.map((one, at) => ({ ...one, at })))(
+    test.each(EXAMPLE_MANIFESTS.map((one, at) => ({ ...one, at })))(
       "with server-side apply: $name",
       async ({ objects, at }) => {
-        const run = await asked(`owned-${at}`, objects);
+        const run = await prepareKubectl(`owned-${at}`, objects);
         const asTool = ["--server-side", "--field-manager=argocd-controller"];
         await run("apply", ...asTool);
         // kubectl diff exits with code 1 when there is a difference.

@@ -1,15 +1,18 @@
 /** Identifies the member that a proxy routes a connection to. */
 import { createConnection, type Connection } from "mysql2/promise";
-import { ACCOUNTS, type Cluster } from "../../testkit/process/cluster";
-import type { Door } from "./knocking";
+import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster } from "../../testkit/process/cluster";
+import type { ClientEndpoint } from "./knocking";
 
-const { username: user, password, database } = ACCOUNTS.app;
+const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 
-export const connected = (door: Door): Promise<Connection> =>
-  createConnection({ ...door, user, password, database, connectTimeout: 15_000 });
+export const connectToEndpoint = (endpoint: ClientEndpoint): Promise<Connection> =>
+  createConnection({ ...endpoint, user, password, database, connectTimeout: 15_000 });
 
 /** The member that this connection's next statement goes to. */
-export async function memberBehind(cluster: Cluster, connection: Connection): Promise<string> {
+export async function identifyConnectedMember(
+  cluster: LoopbackCluster,
+  connection: Connection,
+): Promise<string> {
   const [rows] = await connection.query("SELECT @@server_uuid AS id");
   const id = String((rows as { id: string }[])[0]?.id);
   const all = await Promise.all(cluster.instances.map((one) => one.status()));
@@ -17,10 +20,13 @@ export async function memberBehind(cluster: Cluster, connection: Connection): Pr
 }
 
 /** Returns the member that a new connection is routed to. */
-export async function whoAnswers(cluster: Cluster, door: Door): Promise<string> {
-  const connection = await connected(door);
+export async function identifyRoutedMember(
+  cluster: LoopbackCluster,
+  endpoint: ClientEndpoint,
+): Promise<string> {
+  const connection = await connectToEndpoint(endpoint);
   try {
-    return await memberBehind(cluster, connection);
+    return await identifyConnectedMember(cluster, connection);
   } finally {
     connection.destroy();
   }

@@ -1,15 +1,15 @@
 /** Writes directly to a replica, bypassing replication and super_read_only. */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
-import { ACCOUNTS, type Instance } from "../../testkit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../testkit/process/cluster";
 
 /** With `isLogged`, the statement becomes an errant transaction. */
-export async function behindItsBack(
-  instance: Pick<Instance, "directory"> | undefined,
+export async function writeDirectlyToReplica(
+  instance: Pick<LoopbackInstance, "directory"> | undefined,
   statement: string,
   { isLogged = false } = {},
 ): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(instance?.directory ?? "", "run/mysqld.sock");
   const connection = await createConnection({ socketPath, user, password });
   const all = [

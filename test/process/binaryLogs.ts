@@ -3,18 +3,18 @@ import { execFile } from "node:child_process";
 import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Event } from "../../agent/raft/types";
-import type { Member } from "./mysqld";
-import { program } from "../../testkit/process/mysqlPackage";
+import type { RaftEvent } from "../../agent/raft/types";
+import type { LabMember } from "./mysqld";
+import { buildMysqlProgramCommand } from "../../testkit/process/mysqlPackage";
 
 /** Returns the last file in the member's binary log index. */
-export async function lastLog(member: Member): Promise<string> {
+export async function readLastBinlogName(member: LabMember): Promise<string> {
   const index = await readFile(join(member.directory, "mysql/binlog.index"), "utf8");
   return index.trim().split("\n").at(-1) ?? "";
 }
 
 /** Zeroes the first `bytes` of a file, or the last if `bytes` is negative. */
-export async function overwrite(path: string, bytes: number): Promise<void> {
+export async function overwriteWithZeros(path: string, bytes: number): Promise<void> {
   const file = await open(path, "r+");
   const { size } = await file.stat();
   await file.write(Buffer.alloc(Math.abs(bytes)), 0, Math.abs(bytes), bytes < 0 ? size + bytes : 0);
@@ -22,9 +22,12 @@ export async function overwrite(path: string, bytes: number): Promise<void> {
 }
 
 /** Returns the `mysqlbinlog` output for the file that a `discarded` event names. */
-export async function rowsIn(member: Member, told: Event | undefined): Promise<string> {
-  const file = /discarded\/[^\s:]+/.exec(told?.type === "discarded" ? told.kept : "")?.[0] ?? "none";
-  const [command, ...leading] = program("usr/bin/mysqlbinlog");
+export async function decodeDiscardedBinlog(
+  member: LabMember,
+  event: RaftEvent | undefined,
+): Promise<string> {
+  const file = /discarded\/[^\s:]+/.exec(event?.type === "discarded" ? event.kept : "")?.[0] ?? "none";
+  const [command, ...leading] = buildMysqlProgramCommand("usr/bin/mysqlbinlog");
   const options = ["--no-defaults", "--verbose", "--base64-output=decode-rows"];
   const args = [...leading, ...options, join(member.directory, file)];
   // mysqlbinlog fails at a corrupt transaction, after printing the ones before it.

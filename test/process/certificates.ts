@@ -2,10 +2,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { issue } from "../../capabilities/cluster/certificates";
+import { issueCertificate } from "../../capabilities/cluster/certificates";
 
 /** Creates `<directory>/{ca.crt,tls.crt,tls.key}`. */
-export function makeCertificates(directory: string, addresses: readonly string[]): void {
+export function createLoopbackCertificates(directory: string, addresses: readonly string[]): void {
   mkdirSync(directory, { recursive: true });
   const openssl = (...args: string[]): void =>
     void execFileSync("openssl", args, { cwd: directory, stdio: "pipe" });
@@ -30,7 +30,7 @@ export function makeCertificates(directory: string, addresses: readonly string[]
 }
 
 /** Replaces the certificate with a new one from the same CA for the same addresses. */
-export async function renewCertificate(
+export async function renewLoopbackCertificate(
   directory: string,
   { commonName, forMs = 86_400_000 }: { readonly commonName: string; readonly forMs?: number },
 ): Promise<void> {
@@ -43,14 +43,23 @@ export async function renewCertificate(
     notBefore: new Date(Date.now() - 86_400_000),
     notAfter: new Date(Date.now() + forMs),
   };
-  const { certificate, key } = await issue({ certificate: text("ca.crt"), key: text("ca.key") }, leaf);
+  const { certificate, key } = await issueCertificate(
+    { certificate: text("ca.crt"), key: text("ca.key") },
+    leaf,
+  );
   writeFileSync(join(directory, "tls.crt"), certificate);
   writeFileSync(join(directory, "tls.key"), key);
 }
 
 /** Returns the common name of the certificate that mysqld presents to a new connection. */
-export function shownCertificate({ host, port }: { readonly host: string; readonly port: number }): string {
-  const ask = ["s_client", "-starttls", "mysql", "-connect", `${host}:${port}`];
-  const { stdout } = spawnSync("openssl", ask, { input: "", encoding: "utf8", timeout: 10_000 });
+export function readPresentedCommonName({
+  host,
+  port,
+}: {
+  readonly host: string;
+  readonly port: number;
+}): string {
+  const args = ["s_client", "-starttls", "mysql", "-connect", `${host}:${port}`];
+  const { stdout } = spawnSync("openssl", args, { input: "", encoding: "utf8", timeout: 10_000 });
   return /^subject=CN ?= ?(.*)$/m.exec(stdout)?.[1] ?? stdout;
 }

@@ -4,33 +4,36 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { FOREIGN_DATA, Mysqld } from "../../backup/copy/mysqld";
-import { CLIENT } from "../../cli/plugin/sql/session";
-import { HOME, LOGIN, SETUP } from "../../cli/plugin/toolbox/setup";
-import { mysqldScript } from "../../testkit/process/backupJob";
-import { ACCOUNTS } from "../../testkit/process/instance";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { fromTemplate } from "../../testkit/process/template";
-import { clientPrograms } from "../dumps/clients";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../backup/copy/mysqld";
+import { MYSQL_CLIENT_SCRIPT } from "../../cli/plugin/sql/session";
+import { TOOLBOX_HOME, TOOLBOX_CREDENTIALS_PATH, TOOLBOX_SETUP_SCRIPT } from "../../cli/plugin/toolbox/setup";
+import { writeMysqldWrapperScript } from "../../testkit/process/backupJob";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/instance";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { copyDataDirectoryTemplate } from "../../testkit/process/template";
+import { resolveMysqlClientCommands } from "../dumps/clients";
 
 const TEXT = "é 東京 😀";
 const directory = mkdtempSync(join(tmpdir(), "porpoise-charset-"));
 const [bin, login, home] = ["bin", "login", "home"].map((name) => join(directory, name));
-let server: Mysqld;
+let server: JobMysqld;
 
 beforeAll(async () => {
-  const install = mysqlPackage();
-  await fromTemplate(join(directory, "data"), ACCOUNTS, install);
-  const program = { command: [mysqldScript(directory, install)], signal: new AbortController().signal };
-  server = await Mysqld.start(program, join(directory, "data"), FOREIGN_DATA);
+  const install = prepareMysqlPackage();
+  await copyDataDirectoryTemplate(join(directory, "data"), TEST_MYSQL_ACCOUNTS, install);
+  const program = {
+    command: [writeMysqldWrapperScript(directory, install)],
+    signal: new AbortController().signal,
+  };
+  server = await JobMysqld.start(program, join(directory, "data"), COPIED_DATA_MYSQLD_OPTIONS);
   await server.query("CREATE DATABASE IF NOT EXISTS app");
   await server.query("CREATE TABLE app.customers (id SERIAL PRIMARY KEY, name TEXT)");
   for (const folder of [bin, login, home]) mkdirSync(folder);
-  for (const [key, value] of Object.entries(ACCOUNTS.app)) writeFileSync(join(login, key), value);
+  for (const [key, value] of Object.entries(TEST_MYSQL_ACCOUNTS.app)) writeFileSync(join(login, key), value);
   // Without apt-get on the PATH, the toolbox's script installs nothing.
   for (const tool of ["basename", "cat", "grep", "id", "sed", "touch"])
     symlinkSync(`/usr/bin/${tool}`, join(bin, tool));
-  const client = `exec ${(await clientPrograms()).mysql.join(" ")} "$@" --socket=${server.socket}`;
+  const client = `exec ${(await resolveMysqlClientCommands()).mysql.join(" ")} "$@" --socket=${server.socket}`;
   writeFileSync(join(bin, "mysql"), `#!/bin/sh\n${client}\n`, { mode: 0o755 });
 });
 beforeEach(async () => void (await server.query("TRUNCATE app.customers")));
@@ -47,10 +50,14 @@ const shell = (script: string, args: string[], input: string, env = {}): string 
     encoding: "utf8",
   });
 
-const sql = (input: string, ...options: string[]) => shell(CLIENT, [login, "> ", "-N", ...options], input);
+const sql = (input: string, ...options: string[]) =>
+  shell(MYSQL_CLIENT_SCRIPT, [login, "> ", "-N", ...options], input);
 
 function toolbox(input: string): string {
-  const setup = SETUP.replaceAll(HOME, home).replaceAll(LOGIN, login);
+  const setup = TOOLBOX_SETUP_SCRIPT.replaceAll(TOOLBOX_HOME, home).replaceAll(
+    TOOLBOX_CREDENTIALS_PATH,
+    login,
+  );
   return shell(`${setup}\nmysql -N`, [], input, { HOME: home, PRIMARY: "localhost" });
 }
 

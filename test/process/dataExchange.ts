@@ -3,26 +3,28 @@
  * member.
  */
 import { expect } from "vitest";
-import type { RestoreRequest } from "../../api/wire/restore";
-import type { Cluster, Instance } from "../../testkit/process/cluster";
+import type { InPlaceRestoreRequest } from "../../api/wire/restore";
+import type { LoopbackCluster, LoopbackInstance } from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
 
-export class DataExchange {
+export class InPlaceRestoreDriver {
   private next = 0;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: LoopbackCluster,
     /** The instance whose volume holds the staged data. */
-    private readonly chosen: Instance,
+    private readonly chosen: LoopbackInstance,
   ) {}
 
-  async ask(request: RestoreRequest): Promise<{ readonly status: number; readonly answer: unknown }> {
-    const { status, body } = await this.chosen.ask("POST", "/v1/restore", request, 60_000);
+  async sendRequest(
+    request: InPlaceRestoreRequest,
+  ): Promise<{ readonly status: number; readonly answer: unknown }> {
+    const { status, body } = await this.chosen.requestAgent("POST", "/v1/restore", request, 60_000);
     return { status, answer: JSON.parse(body) };
   }
 
   /** Stops the cluster, waits until it has no primary and requests the swap. Returns the new cluster ID. */
-  async order(take: "prepared" | "former"): Promise<string> {
+  async requestSwap(take: "prepared" | "former"): Promise<string> {
     this.next += 1;
     const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.next).padStart(2, "0")}`;
     await this.cluster.putIntent({ stopped: true });
@@ -30,13 +32,13 @@ export class DataExchange {
       const all = await Promise.all(this.cluster.instances.map((each) => each.status()));
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
-    const ordered = await this.ask({ step: "swap", take, clusterId });
+    const ordered = await this.sendRequest({ step: "swap", take, clusterId });
     expect(ordered).toEqual({ status: 200, answer: { done: false, keepsAccounts: true } });
     return clusterId;
   }
 
   /** Waits for the chosen member to become the new cluster's primary, then has the others clone it. */
-  async adopted(clusterId: string): Promise<void> {
+  async completeSwap(clusterId: string): Promise<void> {
     const { cluster, chosen } = this;
     await waitUntil(
       "the restored cluster to accept writes",
@@ -48,13 +50,13 @@ export class DataExchange {
     );
     const { clusterId: former, formerClusterIds } = cluster.intent;
     await cluster.putIntent({ clusterId, formerClusterIds: [...formerClusterIds, former], stopped: false });
-    await cluster.configured(
+    await cluster.waitForVoters(
       cluster.instances.map(({ name }) => name),
       400_000,
     );
   }
 
   async swap(take: "prepared" | "former"): Promise<void> {
-    await this.adopted(await this.order(take));
+    await this.completeSwap(await this.requestSwap(take));
   }
 }

@@ -5,10 +5,10 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../sandbox/run";
-import { jarOf, rootOf } from "../../testkit/applications/packages";
+import { runHostCommand } from "../../sandbox/run";
+import { fetchMavenJar, prepareDebianChroot } from "../../testkit/applications/packages";
 import { setUpPhp } from "../../testkit/applications/php";
-import type { Login } from "../../testkit/applications/target";
+import type { ApplicationLogin } from "../../testkit/applications/target";
 import { waitUntil } from "../../testkit/waits";
 
 const ROOT = join(__dirname, "../..");
@@ -23,12 +23,13 @@ const [CONNECTOR, MARIADB] = ["9.7.0", "4.0.0"];
 /** Long enough for eight programs to compile and connect concurrently. */
 const START_MS = 180_000;
 
-export const TABLES = [
+export const CREATE_DRIVER_TABLES = [
   "CREATE TABLE IF NOT EXISTS app.orders (id VARCHAR(40) PRIMARY KEY)",
   "CREATE TABLE IF NOT EXISTS app.written (driver VARCHAR(20), n INT, PRIMARY KEY (driver, n))",
 ];
 /** Selects each row as "<driver> <number>". */
-export const ROWS = "SELECT id FROM app.orders UNION ALL SELECT CONCAT(driver, ' ', n) FROM app.written";
+export const SELECT_DRIVER_ROWS =
+  "SELECT id FROM app.orders UNION ALL SELECT CONCAT(driver, ' ', n) FROM app.written";
 
 interface Line {
   readonly at: number;
@@ -38,7 +39,7 @@ interface Line {
 }
 
 /** One running client program. */
-export class Writer {
+export class DriverProcess {
   readonly lines: Line[] = [];
   private rest = "";
   private complaints = "";
@@ -54,10 +55,10 @@ export class Writer {
     child.stdout?.setEncoding("utf8").on("data", (text: string) => this.read(text));
     child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.complaints += text));
     child.stdin?.on("error", () => undefined); // `gaveUp` reports why the program exited.
-    this.give(1);
+    this.sendNextId(1);
   }
 
-  private give(n: number): void {
+  private sendNextId(n: number): void {
     if (this.pauseMs !== undefined) this.child.stdin?.write(`${this.name} ${n}\n`);
   }
 
@@ -86,13 +87,13 @@ export class Writer {
         continue;
       }
       this.lines.push({ at: Date.now(), n });
-      setTimeout(() => this.give(n + 1), this.pauseMs);
+      setTimeout(() => this.sendNextId(n + 1), this.pauseMs);
     }
   }
 }
 
 /** Returns the code block under a heading in docs/drivers.md. */
-function snippet(heading: string, language: string): string {
+function readDocSnippet(heading: string, language: string): string {
   const page = readFileSync(join(ROOT, "docs/drivers.md"), "utf8");
   const section = page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   const found = new RegExp(`\`\`\`${language}\n([\\s\\S]*?)\`\`\``).exec(section)?.[1];
@@ -104,7 +105,7 @@ function snippet(heading: string, language: string): string {
 /** Makes the CA path relative, for programs that run outside the chroot. */
 const withCa = (code: string): string => code.replaceAll("/etc/shop/ca.crt", "shop/ca.crt");
 
-export interface StartOptions {
+export interface DriverStartOptions {
   /** Additional host names for the same address. */
   readonly hosts?: readonly string[];
   /** A prefix for the writers' names, because other runs write to the same tables. */
@@ -113,8 +114,8 @@ export interface StartOptions {
   readonly pauseMs?: number;
 }
 
-export class Drivers {
-  readonly writers: Writer[] = [];
+export class DriverSuite {
+  readonly writers: DriverProcess[] = [];
   /** Inside the checkout, so that Node.js can resolve mysql2. */
   private readonly folder: string;
 
@@ -127,8 +128,8 @@ export class Drivers {
   }
 
   /** `name` is the working directory under out/. The first call needs network access. */
-  static async of(name: string): Promise<Drivers> {
-    return new Drivers(await rootOf("drivers", PACKAGES), name);
+  static async of(name: string): Promise<DriverSuite> {
+    return new DriverSuite(await prepareDebianChroot("drivers", PACKAGES), name);
   }
 
   /** Downloads the drivers and compiles the programs. Needs network access. */
@@ -140,27 +141,33 @@ export class Drivers {
       mkdirSync(one, { recursive: true });
     writeFileSync(join(root, "etc/hosts"), "", { flag: "a" });
     setUpPhp(root);
-    writeFileSync(own("tmp/save.php"), snippet("PHP", "php"));
-    writeFileSync(own("tmp/save.py"), snippet("Python", "python"));
-    writeFileSync(own("tmp/Save.java"), snippet("Java", "java"));
+    writeFileSync(own("tmp/save.php"), readDocSnippet("PHP", "php"));
+    writeFileSync(own("tmp/save.py"), readDocSnippet("Python", "python"));
+    writeFileSync(own("tmp/Save.java"), readDocSnippet("Java", "java"));
     for (const name of ["writer.py", "with_sqlalchemy.py", "with_django.py", "Address.java"])
       copyFileSync(join(PROGRAMS, name), own(`tmp/${name}`));
-    copyFileSync(await jarOf(`com.mysql:mysql-connector-j:${CONNECTOR}`), own("tmp/mysql.jar"));
-    copyFileSync(await jarOf(`org.mariadb.jdbc:mariadb-java-client:${MARIADB}`), own("tmp/mariadb.jar"));
-    writeFileSync(own("save.mjs"), withCa(snippet("Node.js", "js")));
-    writeFileSync(own("main.go"), withCa(snippet("Go", "go")));
+    copyFileSync(await fetchMavenJar(`com.mysql:mysql-connector-j:${CONNECTOR}`), own("tmp/mysql.jar"));
+    copyFileSync(
+      await fetchMavenJar(`org.mariadb.jdbc:mariadb-java-client:${MARIADB}`),
+      own("tmp/mariadb.jar"),
+    );
+    writeFileSync(own("save.mjs"), withCa(readDocSnippet("Node.js", "js")));
+    writeFileSync(own("main.go"), withCa(readDocSnippet("Go", "go")));
     writeFileSync(own("go.mod"), "module written\n\ngo 1.24\n");
     const options = { cwd: folder, timeoutMs: 300_000 };
-    await run("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
-    await run("go", ["build", "-buildvcs=false", "-o", "written", "."], options);
+    await runHostCommand("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
+    await runHostCommand("go", ["build", "-buildvcs=false", "-o", "written", "."], options);
   }
 
   /** Starts all programs and waits for each one's first row. */
-  async start(login: Login, { hosts = [], prefix = "", pauseMs = 200 }: StartOptions = {}): Promise<void> {
+  async start(
+    login: ApplicationLogin,
+    { hosts = [], prefix = "", pauseMs = 200 }: DriverStartOptions = {},
+  ): Promise<void> {
     const { ip, host, port, username, password, database, ca } = login;
     writeFileSync(join(this.folder, "hosts"), `127.0.0.1 localhost\n${[ip, host, ...hosts].join(" ")}\n`);
     writeFileSync(join(this.folder, "shop/ca.crt"), ca);
-    await this.java(snippet("Java", "sh").trim().split(" "));
+    await this.java(readDocSnippet("Java", "sh").trim().split(" "));
     const env = {
       PATH: process.env["PATH"] ?? "",
       DB_host: host,
@@ -170,17 +177,17 @@ export class Drivers {
       DB_database: database,
       DB_uri: `mysql://${username}:${password}@${host}:${port}/${database}`,
     };
-    for (const [name, words] of Object.entries(this.commands())) {
+    for (const [name, args] of Object.entries(this.commands())) {
       const own = { ...env, WRITER: prefix + name, PAUSE_MS: String(pauseMs) };
-      const child = spawn("unshare", words, { env: own, cwd: this.folder });
-      const isOfPage = name !== "sqlalchemy" && name !== "django";
-      this.writers.push(new Writer(own.WRITER, child, isOfPage ? pauseMs : undefined));
+      const child = spawn("unshare", args, { env: own, cwd: this.folder });
+      const isDocumented = name !== "sqlalchemy" && name !== "django";
+      this.writers.push(new DriverProcess(own.WRITER, child, isDocumented ? pauseMs : undefined));
     }
-    await this.goOn(1, START_MS);
+    await this.waitForMoreRows(1, START_MS);
   }
 
   /** Waits until each program has written `more` further rows. Throws if one exits or stalls. */
-  async goOn(more: number, limitMs?: number): Promise<void> {
+  async waitForMoreRows(more: number, limitMs?: number): Promise<void> {
     const until = this.writers.map(({ written }) => written.length + more);
     for (const [at, writer] of this.writers.entries()) {
       const isOver = (): boolean => writer.gaveUp !== undefined || writer.written.length >= (until[at] ?? 0);
@@ -195,8 +202,8 @@ export class Drivers {
   }
 
   /** Runs a JDK tool to completion. */
-  java([program = "", ...words]: readonly string[]): Promise<string> {
-    return run("unshare", this.inRoot(`${JAVA}/${program}`, ...words));
+  java([program = "", ...args]: readonly string[]): Promise<string> {
+    return runHostCommand("unshare", this.inRoot(`${JAVA}/${program}`, ...args));
   }
 
   stop(): void {

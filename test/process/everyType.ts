@@ -41,7 +41,7 @@ const all = Object.entries(COLUMNS).map(([type, values], at) => ({ name: `c${at}
 const row = (id: number, of: 0 | 1): string => `(${id}, ${all.map(({ values }) => values[of]).join(", ")})`;
 
 /** Creates and fills the tables in the session's default database. */
-export const TABLES: readonly string[] = [
+export const CREATE_ALL_TYPE_TABLES: readonly string[] = [
   `CREATE TABLE types (id INT PRIMARY KEY, ${all.map(({ name, type }) => `${name} ${type} NULL`).join(", ")})`,
   `INSERT INTO types VALUES ${row(1, 0)}, ${row(2, 1)}, ${row(3, 0)}`,
   "INSERT INTO types (id) VALUES (4)",
@@ -58,7 +58,7 @@ export const TABLES: readonly string[] = [
 ];
 
 /** Each statement is one transaction. */
-export const CHANGES: readonly string[] = [
+export const ALL_TYPE_ROW_CHANGES: readonly string[] = [
   `UPDATE types SET ${all.map(({ name, values }) => `${name} = ${values[1]}`).join(", ")} WHERE id IN (1, 4)`,
   "DELETE FROM types WHERE id IN (2, 3)",
   `INSERT INTO types VALUES ${row(2, 0)}, ${row(5, 1)}`,
@@ -74,7 +74,7 @@ export const CHANGES: readonly string[] = [
 ];
 
 /** Changes that cascade through foreign keys. */
-export const CASCADING: readonly string[] = [
+export const CASCADING_ROW_CHANGES: readonly string[] = [
   "DELETE FROM parents WHERE id = 1",
   "UPDATE parents SET id = 9 WHERE id = 2",
 ];

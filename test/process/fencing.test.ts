@@ -3,28 +3,28 @@
  * remaining cases are in test/process/long/semisync.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { CLUSTER, Lab, SECRETS, type Member } from "./mysqld";
-import { openLeader, waiters, type OpenLeader } from "./openLeader";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "./mysqld";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "./openLeader";
 
-let lab: Lab;
-let pair: OpenLeader;
-let a: Member;
-let b: Member;
+let lab: MysqldLab;
+let pair: SemiSyncPair;
+let a: LabMember;
+let b: LabMember;
 
 beforeEach(async () => {
-  lab = await Lab.open();
-  pair = await openLeader(lab);
+  lab = await MysqldLab.open();
+  pair = await startSemiSyncPair(lab);
   ({ leader: a, replica: b } = pair);
 }, 300_000);
 afterEach(() => lab.close());
 
 test("I2: fencing with waiting commits disconnects all clients, including root, without an OK and kills mysqld", async () => {
   const clients = [
-    await a.connect(SECRETS.app),
-    await a.connect(SECRETS.app),
-    await a.connect(SECRETS.root, true),
+    await a.connect(LAB_SECRETS.app),
+    await a.connect(LAB_SECRETS.app),
+    await a.connect(LAB_SECRETS.root, true),
   ];
-  const { answers, done } = await waiters(pair, clients);
+  const { answers, done } = await startBlockedCommits(pair, clients);
   const from = a.events.length;
   const started = performance.now();
   expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: true });
@@ -35,7 +35,7 @@ test("I2: fencing with waiting commits disconnects all clients, including root, 
 });
 
 test("fencing without waiting commits keeps mysqld running, and it can then replicate", async () => {
-  const root = await a.connect(SECRETS.root, true);
+  const root = await a.connect(LAB_SECRETS.root, true);
   const fenced = await a.run(2, { verb: "fence" });
   expect(fenced, a.logged.at(-1)).toEqual({ type: "fenced", term: 2, killed: false });
   await expect(root.query("SELECT 1")).rejects.toThrow();
@@ -46,7 +46,13 @@ test("fencing without waiting commits keeps mysqld running, and it can then repl
   await b.run(2, { verb: "drain" });
   await b.run(2, { verb: "arm", k: 1 });
   const electedSet = stopped.type === "receiverStopped" ? stopped.received : "";
-  const verb = { leader: b.id, electedSet, leaderUuid: await b.uuid(), clusterId: CLUSTER, markers: "" };
+  const verb = {
+    leader: b.id,
+    electedSet,
+    leaderUuid: await b.uuid(),
+    clusterId: LAB_CLUSTER_ID,
+    markers: "",
+  };
   const followed = await a.run(2, { verb: "follow", ...verb, acknowledge: true });
   expect(followed).toEqual({ type: "followed", term: 2 });
   const row = await a.sql("SELECT @@super_read_only r, @@rpl_semi_sync_source_enabled s");

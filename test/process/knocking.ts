@@ -3,19 +3,20 @@
  */
 import { connect as connectTcp, type Socket } from "node:net";
 import { createConnection, type Connection } from "mysql2/promise";
-import { ACCOUNTS } from "../../testkit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
 import { sleep, waitUntil } from "../../testkit/waits";
 
-export interface Door {
+export interface ClientEndpoint {
   readonly host: string;
   readonly port: number;
   /** Omit for an unencrypted connection. */
   readonly ssl?: { readonly rejectUnauthorized: boolean };
 }
 
-export const TABLE = "CREATE TABLE IF NOT EXISTS app.knocks (id BIGINT AUTO_INCREMENT PRIMARY KEY)";
+export const CREATE_RECONNECTING_WRITERS_TABLE =
+  "CREATE TABLE IF NOT EXISTS app.knocks (id BIGINT AUTO_INCREMENT PRIMARY KEY)";
 
-export interface Knocked {
+export interface WriteAvailabilityReport {
   /** The longest period without an acknowledged commit. */
   readonly gapMs: number;
   /** The number of new connections that were routed to a read-only or offline member. */
@@ -26,29 +27,29 @@ export interface Knocked {
 const WRITERS = 4;
 /** Pausing between commits lets replicas keep up on a busy machine. */
 const THINK_MS = 50;
-const AGAIN_MS = 5;
-const { username: user, password, database } = ACCOUNTS.app;
-const MISLED = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
+const RECONNECT_DELAY_MS = 5;
+const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
+const MISROUTED_ERRORS = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
 
-export class Knocking {
+export class ReconnectingWriters {
   private readonly times: number[] = [];
   private readonly errors: Record<string, number> = {};
   private misled = 0;
   private isOver = false;
   private readonly writing: Promise<unknown>;
 
-  constructor(private readonly where: () => Promise<Door>) {
+  constructor(private readonly where: () => Promise<ClientEndpoint>) {
     this.writing = Promise.all(Array.from({ length: WRITERS }, () => this.write()));
   }
 
-  begun = (): Promise<void> => this.written(20);
+  waitForFirstCommits = (): Promise<void> => this.waitForCommits(20);
 
-  async written(more: number): Promise<void> {
+  async waitForCommits(more: number): Promise<void> {
     const until = this.times.length + more;
     await waitUntil(`${more} commits`, async () => this.times.length >= until, 120_000);
   }
 
-  async stop(): Promise<Knocked> {
+  async stop(): Promise<WriteAvailabilityReport> {
     this.isOver = true;
     await this.writing;
     const gaps = this.times.slice(1).map((time, at) => time - (this.times[at] ?? time));
@@ -57,13 +58,13 @@ export class Knocking {
 
   private async write(): Promise<void> {
     while (!this.isOver) {
-      const connection = await this.connected().catch((error: unknown) => this.note(error));
-      if (connection === undefined) await sleep(AGAIN_MS);
+      const connection = await this.connect().catch((error: unknown) => this.countError(error));
+      if (connection === undefined) await sleep(RECONNECT_DELAY_MS);
       else await this.use(connection);
     }
   }
 
-  private async connected(): Promise<Connection> {
+  private async connect(): Promise<Connection> {
     const connection = await createConnection({
       ...(await this.where()),
       user,
@@ -85,22 +86,22 @@ export class Knocking {
         await sleep(THINK_MS);
       }
     } catch (error) {
-      this.note(error);
+      this.countError(error);
       // If the first statement fails in this way, the connection was not routed to the primary.
-      if (commits === 0 && MISLED.test(codeOf(error))) this.misled += 1;
+      if (commits === 0 && MISROUTED_ERRORS.test(getErrorCode(error))) this.misled += 1;
     } finally {
       connection.destroy();
     }
   }
 
-  private note(error: unknown): undefined {
-    const code = codeOf(error);
+  private countError(error: unknown): undefined {
+    const code = getErrorCode(error);
     this.errors[code] = (this.errors[code] ?? 0) + 1;
     return undefined;
   }
 
   /** Opens a socket and sends a PROXY protocol version 1 header. */
-  static announced({ host, port }: Door): Promise<Socket> {
+  static openProxyProtocolSocket({ host, port }: ClientEndpoint): Promise<Socket> {
     return new Promise((resolve, reject) => {
       const socket = connectTcp(port, host, () => {
         socket.write(`PROXY TCP4 192.0.2.7 ${host} 4711 ${port}\r\n`);
@@ -111,4 +112,4 @@ export class Knocking {
   }
 }
 
-const codeOf = (error: unknown): string => String((error as { code?: string }).code ?? error);
+const getErrorCode = (error: unknown): string => String((error as { code?: string }).code ?? error);

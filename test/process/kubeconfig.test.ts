@@ -13,15 +13,15 @@ import type { TLSSocket } from "node:tls";
 import { promisify } from "node:util";
 import { dump } from "js-yaml";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { readLine } from "../../cli/plugin/frame/commandLine";
-import { Failure } from "../../cli/plugin/frame/failure";
-import { connectionOf } from "../../cli/plugin/frame/kubeconfig";
-import { PLUGIN } from "../../cli/plugin/frame/program";
-import { resolveTarget } from "../../cli/plugin/kubeconfig/resolve";
-import { help } from "../../cli/plugin/verbs/help";
-import { binaryOf } from "../../sandbox/build";
-import { testAuthority } from "../../testkit/certificates";
-import { buildPlugin } from "../../testkit/plugin/program";
+import { parseCommandLine } from "../../cli/plugin/frame/commandLine";
+import { CliError } from "../../cli/plugin/frame/failure";
+import { connectWithKubeconfig } from "../../cli/plugin/frame/kubeconfig";
+import { KUBECTL_PLUGIN_PROGRAM } from "../../cli/plugin/frame/program";
+import { resolveKubeconfig } from "../../cli/plugin/kubeconfig/resolve";
+import { helpCommand } from "../../cli/plugin/verbs/help";
+import { getSandboxBinaryPath } from "../../sandbox/build";
+import { createTestCa } from "../../testkit/certificates";
+import { buildKubectlPlugin } from "../../testkit/plugin/program";
 
 type Files = Record<string, string | Buffer>;
 let home: string;
@@ -42,10 +42,10 @@ function write(files: Files, list: string): void {
 }
 
 async function kubectl(...args: string[]) {
-  return JSON.parse((await promisify(execFile)(binaryOf("kubectl"), args, { env })).stdout);
+  return JSON.parse((await promisify(execFile)(getSandboxBinaryPath("kubectl"), args, { env })).stdout);
 }
 
-const parseFlags = (flags: string[]) => readLine(help, flags).common;
+const parseFlags = (flags: string[]) => parseCommandLine(helpCommand, flags).common;
 
 describe("kubectl config view --minify", () => {
   const config = (name: string, mark = name) => ({
@@ -122,7 +122,7 @@ describe("kubectl config view --minify", () => {
     write(FILES, list);
     const flags = flag === "" ? [] : [flag.replace("HOME", home)];
     const view = await kubectl("config", "view", "--minify", "--raw", "--output=json", ...flags);
-    const target = resolveTarget(parseFlags(flags), env);
+    const target = resolveKubeconfig(parseFlags(flags), env);
     expect([target.context, view["current-context"]]).toEqual([context, context]);
     expect(target.namespace).toBe(view.contexts[0].context.namespace ?? "default");
     expect(target.cluster).toEqual(view.clusters[0].cluster);
@@ -143,8 +143,8 @@ describe("kubectl config view --minify", () => {
   ])("KUBECONFIG=%s is refused: %s", async (list, message) => {
     write(FILES, list);
     await expect(kubectl("config", "view", "--minify", "--output=json")).rejects.toMatchObject({ code: 1 });
-    const resolve = () => resolveTarget(parseFlags([]), env);
-    expect(resolve).toThrow(Failure);
+    const resolve = () => resolveKubeconfig(parseFlags([]), env);
+    expect(resolve).toThrow(CliError);
     expect(resolve).toThrow(message);
     expect(resolve).not.toThrow("secret-");
   });
@@ -166,7 +166,7 @@ describe("requests", () => {
   let lastAuthorization: string | undefined;
 
   beforeAll(async () => {
-    const authority = await testAuthority();
+    const authority = await createTestCa();
     const { certificate: cert, key } = await authority.issue(["ann"], ["127.0.0.1"]);
     files = {
       "clusters/ca.crt": authority.certificate,
@@ -216,7 +216,10 @@ describe("requests", () => {
   }
 
   const connect = (flags: string[] = [], log: string[] = []) =>
-    connectionOf(parseFlags(flags), env, { ...PLUGIN, warned: (line) => void log.push(line) }).api;
+    connectWithKubeconfig(parseFlags(flags), env, {
+      ...KUBECTL_PLUGIN_PROGRAM,
+      warned: (line) => void log.push(line),
+    }).api;
 
   const certificate = { "client-certificate": "tls.crt", "client-key": "../users/tls.key" };
   const impersonation = {
@@ -284,7 +287,7 @@ describe("requests", () => {
 
   test("a plugin can prompt at the terminal", async () => {
     configure({ exec: { ...exec, command: "./prompt", interactiveMode: "Always" } });
-    const command = `"${await buildPlugin()}/kubectl-porpoise" users`;
+    const command = `"${await buildKubectlPlugin()}/kubectl-porpoise" users`;
     const terminal = spawn("script", ["-qec", command, "/dev/null"], { env, timeout: 120_000 });
     let screen = "";
     terminal.stdout.on("data", (text) => {

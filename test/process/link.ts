@@ -1,21 +1,21 @@
 /** A relay with limited bandwidth. */
 import type { Socket } from "node:net";
 import { Transform } from "node:stream";
-import { Relay, type RelayOptions } from "./relay";
+import { MemberRelay, type MemberRelayOptions } from "./relay";
 
-export class Link extends Relay {
+export class ThrottledRelay extends MemberRelay {
   /** The rate limit for responses. At 0, the connection stays open but delivers nothing. */
   bytesPerSecond = Infinity;
 
-  static open(options: RelayOptions): Promise<Link> {
-    return new Link(options).listen();
+  static open(options: MemberRelayOptions): Promise<ThrottledRelay> {
+    return new ThrottledRelay(options).listen();
   }
 
-  protected passBack(far: Socket, near: Socket): void {
-    far.pipe(this.slow()).pipe(near);
+  protected forwardResponses(upstream: Socket, client: Socket): void {
+    upstream.pipe(this.createThrottle()).pipe(client);
   }
 
-  private slow(): Transform {
+  private createThrottle(): Transform {
     const pass = (chunk: Buffer, done: (error: null, chunk: Buffer) => void): void => {
       // Keep polling, because the test may restore the link.
       if (this.bytesPerSecond === 0) setTimeout(() => pass(chunk, done), 20);

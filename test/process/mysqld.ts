@@ -7,31 +7,31 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
-import { createMysql, type Mysql } from "../../agent/replication";
-import type { Limits, MysqlOptions, Secrets } from "../../agent/mysqld/options";
-import type { Event, Term, Verb, VerbEvent } from "../../agent/raft/types";
-import { openStore, type Store } from "../../agent/store/store";
-import { makeCertificates } from "./certificates";
+import { createRaftMysqld, type RaftMysqld } from "../../agent/replication";
+import type { MysqldLimits, ManagedMysqldOptions, AccountSecrets } from "../../agent/mysqld/options";
+import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionEvent } from "../../agent/raft/types";
+import { openAgentStateStore, type AgentStateStore } from "../../agent/store/store";
+import { createLoopbackCertificates } from "./certificates";
 import { waitUntil } from "../../testkit/waits";
-import { query } from "../../testkit/process/query";
-import { SMALL } from "../../testkit/process/options";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { fromTemplate } from "../../testkit/process/template";
+import { queryOnNewConnection } from "../../testkit/process/query";
+import { SMALL_MYSQLD_OPTIONS } from "../../testkit/process/options";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { copyDataDirectoryTemplate } from "../../testkit/process/template";
 
 /** Long fencing timeouts, so that a slow machine does not get mysqld killed. */
-export const PATIENT_FENCE = { fenceMs: 20_000, readOnlyMs: 20_000 };
+export const LONG_FENCE_TIMEOUTS = { fenceMs: 20_000, readOnlyMs: 20_000 };
 /** Long enough for mysqld to start on a busy machine. */
-export const BOOT_MS = 120_000;
+export const MYSQLD_BOOT_TIMEOUT_MS = 120_000;
 const REPOSITORY = join(__dirname, "..", "..");
-export const CLUSTER = "c1c1c1c1-0000-4000-8000-000000000001";
-export const SECRETS = {
+export const LAB_CLUSTER_ID = "c1c1c1c1-0000-4000-8000-000000000001";
+export const LAB_SECRETS = {
   system: { username: "porpoise", password: "system'pw" },
   root: { username: "root", password: "root-pw" },
   app: { username: "app", password: "app-pw", database: "app" },
 };
 
-export interface MemberOptions {
-  readonly limits?: Partial<Limits>;
+export interface LabMemberOptions {
+  readonly limits?: Partial<MysqldLimits>;
   readonly graceMs?: number;
   /** The agent command for the supervisor. Defaults to `sleep`, because the test acts as the agent. */
   readonly agent?: readonly string[];
@@ -39,24 +39,24 @@ export interface MemberOptions {
 }
 
 /** A set of members in a temporary directory. */
-export class Lab {
-  private readonly members = new Map<string, Member>();
+export class MysqldLab {
+  private readonly members = new Map<string, LabMember>();
   /** Address overrides by member ID, which apply from the next `follow` action. */
   readonly detours = new Map<string, { readonly host: string; readonly port: number }>();
   /** The last observed address of each member, by ID. */
   readonly heardAddresses = new Map<string, string>();
-  private readonly install = mysqlPackage();
+  private readonly install = prepareMysqlPackage();
   private constructor(
     readonly directory: string,
     private readonly isEncrypted: boolean,
   ) {}
 
   /** With `encryptionKey`, all members encrypt their data. */
-  static async open({ encryptionKey }: { readonly encryptionKey?: string } = {}): Promise<Lab> {
-    const lab = new Lab(await mkdtemp(join(tmpdir(), "porpoise-")), encryptionKey !== undefined);
+  static async open({ encryptionKey }: { readonly encryptionKey?: string } = {}): Promise<MysqldLab> {
+    const lab = new MysqldLab(await mkdtemp(join(tmpdir(), "porpoise-")), encryptionKey !== undefined);
     await mkdir(join(lab.directory, "keyring"));
     if (encryptionKey !== undefined) await writeFile(join(lab.directory, "keyring/current"), encryptionKey);
-    makeCertificates(
+    createLoopbackCertificates(
       join(lab.directory, "tls"),
       [11, 12, 13].map((last) => `127.0.9.${last}`),
     );
@@ -64,8 +64,8 @@ export class Lab {
   }
 
   /** Creates member 1, 2 or 3 without starting its mysqld. */
-  async member(number: number, options: MemberOptions = {}): Promise<Member> {
-    const member = await Member.create(this, number, options);
+  async member(number: number, options: LabMemberOptions = {}): Promise<LabMember> {
+    const member = await LabMember.create(this, number, options);
     this.members.set(member.id, member);
     return member;
   }
@@ -79,7 +79,7 @@ export class Lab {
     return { host: member.host, port: member.port };
   }
 
-  optionsFor(member: Member, store: Store, options: MemberOptions): MysqlOptions {
+  optionsFor(member: LabMember, store: AgentStateStore, options: LabMemberOptions): ManagedMysqldOptions {
     const { directory, id, host, port, number } = member;
     const keyring = { secretName: "keyring", key: "key", secret: join(this.directory, "keyring") };
     return {
@@ -105,12 +105,13 @@ export class Lab {
       address: host,
       bootId: "this-boot",
       durability: "process",
-      config: { ...SMALL, ...this.install.config },
+      config: { ...SMALL_MYSQLD_OPTIONS, ...this.install.config },
       rootHosts: ["localhost"],
       resolve: (of) => this.address(of),
       locate: (of) => this.address(of),
-      heardAt: (of) => this.heardAddresses.get(of),
-      isTaken: (of, address) => [...this.heardAddresses].some(([id, at]) => at === address && id !== of),
+      getLastAddress: (of) => this.heardAddresses.get(of),
+      isAddressReassigned: (of, address) =>
+        [...this.heardAddresses].some(([id, at]) => at === address && id !== of),
       secrets: () => Promise.resolve(member.secrets),
       othersReadScrypt: () => Promise.resolve(member.othersReadScrypt),
       host: store,
@@ -125,25 +126,25 @@ export class Lab {
   }
 }
 
-type Ended = VerbEvent | Extract<Event, { type: "mysqldExited" | "receiverLost" }>;
+type ActionResult = MysqldActionEvent | Extract<RaftEvent, { type: "mysqldExited" | "receiverLost" }>;
 
-export class Member {
+export class LabMember {
   readonly id: string;
   readonly host: string;
   readonly port = 23306;
   readonly directory: string;
-  readonly events: Event[] = [];
+  readonly events: RaftEvent[] = [];
   readonly logged: string[] = [];
-  secrets: Secrets = SECRETS;
+  secrets: AccountSecrets = LAB_SECRETS;
   /** Set to false to simulate peers that run an earlier release. */
   othersReadScrypt = true;
-  mysql!: Mysql;
-  store!: Store;
+  mysql!: RaftMysqld;
+  store!: AgentStateStore;
   supervisor!: ChildProcess;
-  private options!: MysqlOptions;
+  private options!: ManagedMysqldOptions;
 
   private constructor(
-    lab: Lab,
+    lab: MysqldLab,
     readonly number: number,
   ) {
     this.id = `m-${number}.00000000`;
@@ -151,10 +152,10 @@ export class Member {
     this.directory = join(lab.directory, `m${number}`);
   }
 
-  static async create(lab: Lab, number: number, options: MemberOptions): Promise<Member> {
-    const member = new Member(lab, number);
+  static async create(lab: MysqldLab, number: number, options: LabMemberOptions): Promise<LabMember> {
+    const member = new LabMember(lab, number);
     await mkdir(member.directory, { recursive: true });
-    member.store = await openStore(join(member.directory, "agent"), `m-${number}`);
+    member.store = await openAgentStateStore(join(member.directory, "agent"), `m-${number}`);
     await writeFile(join(member.directory, "user.cnf"), options.userConfig ?? "");
     member.options = lab.optionsFor(member, member.store, options);
     await member.superviseWith(options);
@@ -164,24 +165,27 @@ export class Member {
 
   /** Copies a freshly initialised data directory from the cache. */
   async fromTemplate(): Promise<this> {
-    await fromTemplate(this.options.paths.datadir, this.secrets, mysqlPackage());
+    await copyDataDirectoryTemplate(this.options.paths.datadir, this.secrets, prepareMysqlPackage());
     return this;
   }
 
   /** Simulates a change to the pod's mounted Secrets. */
-  has(secrets: Secrets): this {
+  setSecrets(secrets: AccountSecrets): this {
     this.secrets = secrets;
     return this;
   }
 
   /** Creates a new MySQL layer, as a restarted agent does. */
   async attach(): Promise<void> {
-    this.mysql = createMysql(this.options);
+    this.mysql = createRaftMysqld(this.options);
     this.mysql.listen((event) => void this.events.push(event));
     await this.mysql.inspect();
   }
 
-  private async superviseWith({ graceMs = 2_000, agent = ["sleep", "3600"] }: MemberOptions): Promise<void> {
+  private async superviseWith({
+    graceMs = 2_000,
+    agent = ["sleep", "3600"],
+  }: LabMemberOptions): Promise<void> {
     const socket = this.options.paths.supervisorSocket;
     const env = {
       ...process.env,
@@ -206,7 +210,7 @@ export class Member {
   }
 
   /** Runs an action to completion. Throws with the recent log if it fails or times out. */
-  async run(term: Term, verb: Verb, limitMs = 60_000): Promise<Ended> {
+  async run(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
     const end = await this.tryRun(term, verb, limitMs);
     if (end.type === "failed")
       throw new Error(`${this.id} ${verb.verb}: ${end.reason}\n${this.logged.slice(-15).join("\n")}`);
@@ -214,9 +218,9 @@ export class Member {
   }
 
   /** Like `run`, but returns a failure instead of throwing. */
-  async tryRun(term: Term, verb: Verb, limitMs = 60_000): Promise<Ended> {
-    const ends = ENDS[verb.verb];
-    const is = (event: Event): event is Ended =>
+  async tryRun(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
+    const ends = RESULT_EVENT_TYPES[verb.verb];
+    const is = (event: RaftEvent): event is ActionResult =>
       (event.type === "failed" && event.verb === verb.verb && event.term === term) ||
       ends.includes(event.type);
     const from = this.events.length;
@@ -225,9 +229,9 @@ export class Member {
   }
 
   /** Waits for the first matching event from index `from`, which defaults to the next event. */
-  async event<T extends Event>(
+  async event<T extends RaftEvent>(
     name: string,
-    is: (event: Event) => event is T,
+    is: (event: RaftEvent) => event is T,
     { from = this.events.length, limitMs = 60_000 } = {},
   ): Promise<T> {
     const find = (): T | undefined => this.events.slice(from).find(is);
@@ -239,8 +243,8 @@ export class Member {
     return find() as T;
   }
 
-  exited(from = this.events.length): Promise<Event> {
-    const is = (event: Event): event is Extract<Event, { type: "mysqldExited" }> =>
+  exited(from = this.events.length): Promise<RaftEvent> {
+    const is = (event: RaftEvent): event is Extract<RaftEvent, { type: "mysqldExited" }> =>
       event.type === "mysqldExited";
     return this.event("mysqldExited", is, { from });
   }
@@ -260,8 +264,8 @@ export class Member {
 
   /** Runs one statement as the system account. */
   sql(statement: string): Promise<Record<string, unknown>[]> {
-    const { username: user, password } = SECRETS.system;
-    return query({ socketPath: this.options.paths.socket, user, password }, statement);
+    const { username: user, password } = LAB_SECRETS.system;
+    return queryOnNewConnection({ socketPath: this.options.paths.socket, user, password }, statement);
   }
 
   async pid(): Promise<number> {
@@ -288,7 +292,7 @@ export class Member {
   }
 }
 
-const ENDS: Record<Verb["verb"], readonly string[]> = {
+const RESULT_EVENT_TYPES: Record<MysqldAction["verb"], readonly string[]> = {
   startMysqld: ["mysqldReady"],
   stopReceiver: ["receiverStopped"],
   readReceived: ["receivedRead"],

@@ -6,18 +6,18 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createConnection, type Connection } from "mysql2/promise";
-import { testAuthority, writeCertificates } from "../../testkit/certificates";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
+import { createTestCa, writeCertificates } from "../../testkit/certificates";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
 import { waitUntil } from "../../testkit/waits";
-import { bring57 } from "../dumps/older";
-import { mariadb, rootDirectory } from "../dumps/servers";
+import { installMysql57 } from "../dumps/older";
+import { buildMariadbServerCommands, ensureDumpChroot } from "../dumps/servers";
 
 /** Returns the server command and its path options. */
-async function programOf(
+async function resolveServerCommand(
   series: string,
 ): Promise<{ readonly command: string[]; readonly options: string[] }> {
   if (series === "mariadb") {
-    const root = await rootDirectory("bookworm");
+    const root = await ensureDumpChroot("bookworm");
     const libraries = ["lib", "usr/lib"].map((each) => join(root, each, "x86_64-linux-gnu"));
     const loader = [join(libraries[0] ?? "", "ld-linux-x86-64.so.2"), "--library-path", libraries.join(":")];
     return {
@@ -26,30 +26,32 @@ async function programOf(
     };
   }
   if (series !== "5.7") {
-    const { command, config } = mysqlPackage(series);
+    const { command, config } = prepareMysqlPackage(series);
     const options = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
     return {
       command: [command],
       options: [...options, "--loose-mysqlx=0", "--innodb-redo-log-capacity=16M"],
     };
   }
-  const root = await rootDirectory("mysql");
-  const [home, libraries] = [await bring57(root), join(root, "usr/lib/x86_64-linux-gnu")];
+  const root = await ensureDumpChroot("mysql");
+  const [home, libraries] = [await installMysql57(root), join(root, "usr/lib/x86_64-linux-gnu")];
   const loader = [join(libraries, "ld-linux-x86-64.so.2"), "--library-path", libraries];
   return { command: [...loader, join(home, "bin/mysqld")], options: [`--basedir=${home}`] };
 }
 
 /** Initialises the data directory with MariaDB's script, which works only inside its chroot. */
 async function installMariadb(datadir: string): Promise<void> {
-  const root = await rootDirectory("bookworm");
+  const root = await ensureDumpChroot("bookworm");
   const folder = await mkdtemp(join(root, "tmp/data-"));
-  const words = mariadb("bookworm").initialise.map((word) => word.replace("DATA", folder.slice(root.length)));
-  await promisify(execFile)("chroot", [root, ...words]);
+  const args = buildMariadbServerCommands("bookworm").initialise.map((word) =>
+    word.replace("DATA", folder.slice(root.length)),
+  );
+  await promisify(execFile)("chroot", [root, ...args]);
   await cp(folder, datadir, { recursive: true });
   await rm(folder, { recursive: true });
 }
 
-export class OutsideMysql {
+export class ExternalTestServer {
   private constructor(
     private readonly directory: string,
     private readonly process: ChildProcess,
@@ -59,15 +61,15 @@ export class OutsideMysql {
   static async start(
     series: string,
     { directory, port }: { directory: string; port: number },
-  ): Promise<OutsideMysql> {
-    const authority = await testAuthority("outside CA");
+  ): Promise<ExternalTestServer> {
+    const authority = await createTestCa("outside CA");
     await writeCertificates(directory, await authority.issue(["localhost"]), authority.certificate);
     const {
       command: [file = "", ...leading],
       options,
-    } = await programOf(series);
+    } = await resolveServerCommand(series);
     const at = (name: string): string => join(directory, name);
-    const words = [
+    const args = [
       ...[
         ...leading,
         "--no-defaults",
@@ -80,7 +82,7 @@ export class OutsideMysql {
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
     ];
     if (series === "mariadb") await installMariadb(at("data"));
-    else if (!existsSync(at("data"))) await promisify(execFile)(file, [...words, "--initialize-insecure"]);
+    else if (!existsSync(at("data"))) await promisify(execFile)(file, [...args, "--initialize-insecure"]);
     const serving = [
       "--bind-address=127.0.0.1",
       `--port=${port}`,
@@ -88,7 +90,7 @@ export class OutsideMysql {
       "--log-bin=old",
       "--server-id=1",
     ];
-    const server = new OutsideMysql(directory, spawn(file, [...words, ...serving], { stdio: "ignore" }));
+    const server = new ExternalTestServer(directory, spawn(file, [...args, ...serving], { stdio: "ignore" }));
     await waitUntil(`MySQL ${series}`, () => server.run(["DO 0"]).then(() => true));
     return server;
   }

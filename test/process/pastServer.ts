@@ -7,29 +7,38 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { BackupPart, Manifest } from "../../api/wire/backups";
-import { formatGtidSet, hasGtid, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
-import { DISABLED_ENGINES, HASHING, SQL_MODE } from "../../api/mysql/ownData";
-import { knownAfter } from "../../backup/binlogs/beginning";
-import { Pieces } from "../../backup/binlogs/pieces";
-import { timeOf } from "../../backup/binlogs/spool";
-import { sealed } from "../../backup/catalog/encryption";
-import { formatManifest } from "../../backup/catalog/manifest";
-import { archive, entriesOf } from "../../backup/copy/archive";
-import { Mysqld, type Options, type Program, type Row } from "../../backup/copy/mysqld";
-import { storeParts } from "../../backup/copy/parts";
-import { compressed } from "../../backup/copy/zstd";
-import { transactionsOf, type Placed } from "../../backup/replay/transactions";
-import type { Store } from "../../backup/store/store";
-import { TESTED_VERSION } from "../../testkit/process/mysqlPackage";
+import type { BackupPart, BackupManifest } from "../../api/wire/backups";
+import { formatGtidSet, hasGtid, parseGtidSet, unionGtidSets, type GtidSet } from "../../api/mysql/gtid";
+import {
+  DISABLED_STORAGE_ENGINES,
+  REGISTER_HASHING_COMPONENT,
+  DEFAULT_SQL_MODE,
+} from "../../api/mysql/ownData";
+import { getGtidsAfterSegment } from "../../backup/binlogs/beginning";
+import { BinlogSegmentStore } from "../../backup/binlogs/pieces";
+import { formatCommitTime } from "../../backup/binlogs/spool";
+import { signManifest } from "../../backup/catalog/encryption";
+import { formatBackupManifest } from "../../backup/catalog/manifest";
+import { packDataDirectory, listDataDirectory } from "../../backup/copy/archive";
+import {
+  JobMysqld,
+  type JobMysqldOptions,
+  type JobMysqldConfig,
+  type SqlResultRow,
+} from "../../backup/copy/mysqld";
+import { storeBackupParts } from "../../backup/copy/parts";
+import { compressZstdStream } from "../../backup/copy/zstd";
+import { readBinlogTransactions, type BinlogTransactionExtent } from "../../backup/replay/transactions";
+import type { BackupObjectStore } from "../../backup/store/store";
+import { TESTED_MYSQL_VERSION } from "../../testkit/process/mysqlPackage";
 
-export class PastServer {
-  private server: Mysqld | undefined;
+export class BinlogHistoryServer {
+  private server: JobMysqld | undefined;
 
   constructor(
-    private readonly program: Program,
+    private readonly program: JobMysqldConfig,
     readonly datadir: string,
-    private readonly options: Options,
+    private readonly options: JobMysqldOptions,
   ) {}
 
   /** Starts mysqld. A missing data directory is first initialised like a cluster's. */
@@ -39,19 +48,19 @@ export class PastServer {
       () => false,
     );
     if (!isThere) {
-      await Mysqld.initialise(this.program, this.datadir, {});
-      const server = await Mysqld.start(this.program, this.datadir, {});
-      await server.query(HASHING);
+      await JobMysqld.initialise(this.program, this.datadir, {});
+      const server = await JobMysqld.start(this.program, this.datadir, {});
+      await server.query(REGISTER_HASHING_COMPONENT);
       await server.stop();
     }
-    const own = { sql_mode: SQL_MODE, disabled_storage_engines: DISABLED_ENGINES };
+    const own = { sql_mode: DEFAULT_SQL_MODE, disabled_storage_engines: DISABLED_STORAGE_ENGINES };
     const log = { ...own, disable_log_bin: "OFF", log_bin: "binlog", gtid_mode: "ON" };
-    this.server = await Mysqld.start(this.program, this.datadir, { ...log, ...this.options });
+    this.server = await JobMysqld.start(this.program, this.datadir, { ...log, ...this.options });
     return this;
   }
 
-  async sql(...statements: readonly string[]): Promise<readonly Row[]> {
-    let rows: readonly Row[] = [];
+  async sql(...statements: readonly string[]): Promise<readonly SqlResultRow[]> {
+    let rows: readonly SqlResultRow[] = [];
     for (const statement of statements) rows = (await this.server?.query(statement)) ?? [];
     return rows;
   }
@@ -70,53 +79,53 @@ export class PastServer {
   }
 
   /** Lists every transaction in the binary logs, with its file. */
-  async transactions(): Promise<readonly Logged[]> {
-    const found: Logged[] = [];
+  async transactions(): Promise<readonly BinlogFileTransaction[]> {
+    const found: BinlogFileTransaction[] = [];
     for (const name of (await readdir(this.datadir)).filter((one) => /^binlog\.\d+$/.test(one)).sort()) {
       const file = join(this.datadir, name);
-      for await (const one of transactionsOf(createReadStream(file) as AsyncIterable<Buffer>))
+      for await (const one of readBinlogTransactions(createReadStream(file) as AsyncIterable<Buffer>))
         found.push({ ...one, file });
     }
     return found;
   }
 }
 
-export interface Logged extends Placed {
+export interface BinlogFileTransaction extends BinlogTransactionExtent {
   readonly file: string;
 }
 
-export interface Shelf {
-  readonly store: Store;
+export interface TestBackupLocation {
+  readonly store: BackupObjectStore;
   readonly clusterId: string;
   readonly key?: Buffer;
 }
 
 /** Stores a stopped server's data as a backup that has just finished. */
-export async function shelve(
-  { store, clusterId, key }: Shelf,
+export async function storeDatadirAsBackup(
+  { store, clusterId, key }: TestBackupLocation,
   datadir: string,
   gtids: GtidSet,
 ): Promise<string> {
   const now = new Date().toISOString();
   const path = `${clusterId}/base/${now.replace(/[-:]|\.\d+/g, "")}-00000000`;
-  const entries = await entriesOf(datadir);
+  const entries = await listDataDirectory(datadir);
   let parts: readonly BackupPart[] = [];
   await pipeline(
-    Readable.from(archive(datadir, entries), { objectMode: false }),
-    compressed,
+    Readable.from(packDataDirectory(datadir, entries), { objectMode: false }),
+    compressZstdStream,
     async (packed: AsyncIterable<Buffer>) => {
       const put = (name: string, body: Readable): Promise<void> => store.put(`${path}/${name}`, body);
-      parts = await storeParts(packed, { put, ...(key && { key }) });
+      parts = await storeBackupParts(packed, { put, ...(key && { key }) });
     },
   );
-  const manifest: Manifest = {
+  const manifest: BackupManifest = {
     format: 1,
     clusterId,
     cluster: "shop",
     namespace: "test",
     backup: "nightly",
     gtids: formatGtidSet(gtids),
-    version: TESTED_VERSION,
+    version: TESTED_MYSQL_VERSION,
     source: "shop-1",
     begunAt: now,
     endedAt: now,
@@ -127,19 +136,19 @@ export async function shelve(
   };
   await store.putIfAbsent(
     `${path}/manifest.json`,
-    Buffer.from(formatManifest(key ? sealed(manifest, key) : manifest)),
+    Buffer.from(formatBackupManifest(key ? signManifest(manifest, key) : manifest)),
   );
   return path;
 }
 
 /** Archives the transactions that are not in `known`, in segments of `size` transactions. */
-export async function archiveLogs(
-  shelf: Shelf,
-  server: PastServer,
+export async function archiveNewTransactions(
+  shelf: TestBackupLocation,
+  server: BinlogHistoryServer,
   known: GtidSet,
   size: number,
 ): Promise<GtidSet> {
-  const pieces = new Pieces(shelf.store, shelf.clusterId, shelf.key);
+  const pieces = new BinlogSegmentStore(shelf.store, shelf.clusterId, shelf.key);
   const left = (await server.transactions()).filter(({ gtid }) => !hasGtid(known, gtid));
   const have = (await pieces.list()).filter(({ key }) => /^\d+\.json$/.test(key)).length;
   let before = known;
@@ -147,27 +156,27 @@ export async function archiveLogs(
     const file = left[0]?.file ?? "";
     const end = left.findIndex((one) => one.file !== file);
     const own = left.splice(0, Math.min(size, end < 0 ? left.length : end));
-    const [first, last] = [own[0], own.at(-1) as Logged];
+    const [first, last] = [own[0], own.at(-1) as BinlogFileTransaction];
     const gtids = parseGtidSet(own.map(({ gtid }) => gtid).join(","));
     const facts = {
       before: formatGtidSet(before),
       gtids: formatGtidSet(gtids),
-      version: TESTED_VERSION,
+      version: TESTED_MYSQL_VERSION,
       serverUuid: "",
-      firstCommit: timeOf(first.committed),
-      lastCommit: timeOf(last.committed),
+      firstCommit: formatCommitTime(first.committed),
+      lastCommit: formatCommitTime(last.committed),
     };
-    const data = partOf(file, first.offset, last.end);
+    const data = readBinlogRange(file, first.offset, last.end);
     const piece = await pieces.add(number, { data, facts });
-    if (piece) before = unionGtid(before, knownAfter(piece));
+    if (piece) before = unionGtidSets(before, getGtidsAfterSegment(piece));
   }
   return before;
 }
 
 /** Yields the file's header, followed by the given byte range. */
-async function* partOf(file: string, from: number, to: number): AsyncGenerator<Buffer> {
+async function* readBinlogRange(file: string, from: number, to: number): AsyncGenerator<Buffer> {
   let head = from;
-  for await (const { offset } of transactionsOf(createReadStream(file) as AsyncIterable<Buffer>)) {
+  for await (const { offset } of readBinlogTransactions(createReadStream(file) as AsyncIterable<Buffer>)) {
     head = offset;
     break;
   }
@@ -175,5 +184,5 @@ async function* partOf(file: string, from: number, to: number): AsyncGenerator<B
   yield* createReadStream(file, { start: from, end: to - 1 }) as AsyncIterable<Buffer>;
 }
 
-export const removeAll = (directory: string): Promise<void> =>
+export const removeDirectoryTree = (directory: string): Promise<void> =>
   rm(directory, { recursive: true, force: true });

@@ -2,20 +2,20 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
-export interface RelayOptions {
+export interface MemberRelayOptions {
   /** The destination. The relay listens on the same host, so that the certificate stays valid. */
   readonly to: { readonly host: string; readonly port: number };
   /** The source address, by which members identify each other. */
   readonly from: string;
 }
 
-export abstract class Relay {
-  private readonly server = createServer((near) => this.carry(near));
+export abstract class MemberRelay {
+  private readonly server = createServer((client) => this.relayConnection(client));
   private readonly ends = new Set<Socket>();
 
-  protected constructor(private readonly options: RelayOptions) {}
+  protected constructor(private readonly options: MemberRelayOptions) {}
 
-  protected abstract passBack(far: Socket, near: Socket): void;
+  protected abstract forwardResponses(upstream: Socket, client: Socket): void;
 
   protected async listen(): Promise<this> {
     this.server.listen({ host: this.options.to.host, port: 0 });
@@ -38,14 +38,14 @@ export abstract class Relay {
     this.reset();
   }
 
-  private carry(near: Socket): void {
+  private relayConnection(client: Socket): void {
     const { to, from } = this.options;
-    const far = connect({ ...to, localAddress: from });
-    near.pipe(far);
-    this.passBack(far, near);
+    const upstream = connect({ ...to, localAddress: from });
+    client.pipe(upstream);
+    this.forwardResponses(upstream, client);
     for (const [end, other] of [
-      [near, far],
-      [far, near],
+      [client, upstream],
+      [upstream, client],
     ] as const) {
       this.ends.add(end);
       end.on("error", () => undefined);

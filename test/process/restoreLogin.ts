@@ -2,21 +2,21 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { WantedDatabase } from "../../api/wire/users";
-import { passwordHash } from "../../api/mysql/passwordHash";
-import { loginGrants } from "../../capabilities/backup/restores/loginGrants";
-import type { Cluster } from "../../testkit/process/cluster";
-import { TESTED_SERIES } from "../../testkit/process/mysqlPackage";
+import type { DesiredDatabase } from "../../api/wire/users";
+import { hashMysqlPassword } from "../../api/mysql/passwordHash";
+import { buildRestoreUserGrants } from "../../capabilities/backup/restores/loginGrants";
+import type { LoopbackCluster } from "../../testkit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../../testkit/process/mysqlPackage";
 import { waitUntil } from "../../testkit/waits";
 
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
 const LOGIN = { username: "restore-1", password: "Restore-1" };
 
 /** Waits until the account and the databases exist. Returns the directory that the Jobs mount. */
-export async function declareLogin(
-  cluster: Cluster,
+export async function declareRestoreAccount(
+  cluster: LoopbackCluster,
   port: number,
-  databases: readonly WantedDatabase[] = [],
+  databases: readonly DesiredDatabase[] = [],
 ): Promise<string> {
   const folder = join(cluster.directory, "login");
   mkdirSync(folder);
@@ -29,21 +29,21 @@ export async function declareLogin(
     present: true,
     adopt: false,
     hosts: ["%"],
-    hashes: [passwordHash(LOGIN.password)],
+    hashes: [hashMysqlPassword(LOGIN.password)],
     require: "ssl",
     roles: [],
     limits: LIMITS,
     locked: false,
-    grants: loginGrants(TESTED_SERIES),
+    grants: buildRestoreUserGrants(TESTED_MYSQL_SERIES),
   };
   const { clusterId } = cluster.intent;
   const wanted = { clusterId, revision: "1", users: [user], databases };
   await waitUntil(
     "the account",
     async () => {
-      const primary = await cluster.settled({ limitMs: 300_000 });
-      const report = JSON.parse((await primary.ask("GET", "/v1/accounts")).body) as AccountsReport;
-      if (report.revision === undefined) await primary.ask("PUT", "/v1/accounts", wanted);
+      const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
+      const report = JSON.parse((await primary.requestAgent("GET", "/v1/accounts")).body) as AccountsReport;
+      if (report.revision === undefined) await primary.requestAgent("PUT", "/v1/accounts", wanted);
       const all = [...report.users, ...report.databases];
       const why = all.find((one) => one.why !== undefined)?.why;
       if (why !== undefined) throw new Error(why);

@@ -7,10 +7,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SupervisorClient } from "../../agent/mysqld/supervisorClient";
-import { writeHolder } from "../../agent/supervisor/holder";
+import { installMemoryHolderLibrary } from "../../agent/supervisor/holder";
 import compiled from "../../agent/supervisor/holder.json";
-import { compileHolder, gccVersion, sourceDigest } from "../../images/holder";
-import { processOf } from "../../sandbox/processes";
+import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../images/holder";
+import { readHostProcess } from "../../sandbox/processes";
 import { sleep, waitUntil } from "../../testkit/waits";
 
 const REPOSITORY = join(__dirname, "..", "..");
@@ -18,12 +18,12 @@ let directory: string;
 let supervisor: ChildProcess;
 let output = "";
 let socket: Socket | undefined;
-let answers: Record<string, unknown>[] = [];
+let responses: Record<string, unknown>[] = [];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "supervisor-"));
   output = "";
-  answers = [];
+  responses = [];
 });
 afterEach(async () => {
   socket?.destroy();
@@ -56,25 +56,25 @@ async function connect(): Promise<void> {
   socket.setEncoding("utf8").on("data", (chunk: string) => {
     const lines = (rest + chunk).split("\n");
     rest = lines.pop() ?? "";
-    answers.push(...lines.map((line) => JSON.parse(line) as Record<string, unknown>));
+    responses.push(...lines.map((line) => JSON.parse(line) as Record<string, unknown>));
   });
   await new Promise((resolve) => socket?.once("connect", resolve));
 }
 
 let lastId = 0;
-async function ask(request: object): Promise<Record<string, unknown>> {
+async function sendRequest(request: object): Promise<Record<string, unknown>> {
   const id = (lastId += 1);
   socket?.write(`${JSON.stringify({ ...request, id })}\n`);
-  await waitUntil("an answer", () => answers.some((answer) => answer["id"] === id));
-  return answers.find((answer) => answer["id"] === id) ?? {};
+  await waitUntil("an answer", () => responses.some((response) => response["id"] === id));
+  return responses.find((response) => response["id"] === id) ?? {};
 }
 /** Starts a shell command in place of mysqld and returns its PID. */
 async function startMysqld(line: string, remove: string[] = []): Promise<number> {
   const request = { do: "start", kind: "serve", command: "/bin/sh", args: ["-c", line], env: {}, remove };
-  const { state } = await ask(request);
+  const { state } = await sendRequest(request);
   return Number((state as Record<string, unknown>)["pid"]);
 }
-const exit = (): unknown => answers.find((answer) => answer["notice"] === "exit")?.["exit"];
+const exit = (): unknown => responses.find((response) => response["notice"] === "exit")?.["exit"];
 
 test("reports mysqld's exit immediately, with its exit code", async () => {
   await start("sleep 60");
@@ -102,7 +102,7 @@ test("restarts a crashed agent without affecting mysqld", async () => {
   await connect();
   const pid = await startMysqld("exec sleep 60");
   await waitUntil("a second agent", () => output.split("agent started").length === 3);
-  const { state } = await ask({ do: "state" });
+  const { state } = await sendRequest({ do: "state" });
   expect(state).toMatchObject({ pid, armed: false });
 });
 
@@ -110,10 +110,10 @@ test("I7: the watchdog kills mysqld without a heartbeat only while it is armed",
   await start("sleep 60");
   await connect();
   const pid = await startMysqld("exec sleep 60");
-  await Promise.all([true, false].map((armed) => ask({ do: "arm", armed })));
+  await Promise.all([true, false].map((armed) => sendRequest({ do: "arm", armed })));
   await sleep(600);
   expect(exit()).toBeUndefined();
-  await ask({ do: "arm", armed: true });
+  await sendRequest({ do: "arm", armed: true });
   await waitUntil("the watchdog", () => exit() !== undefined);
   expect(exit()).toEqual({
     pid,
@@ -147,13 +147,13 @@ test("a supervisor that was paused reads pending lease renewals before it kills 
   await connect();
   const pid = await startMysqld("exec sleep 60");
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 2_000 })}\n`);
-  await ask({ do: "arm", armed: true });
+  await sendRequest({ do: "arm", armed: true });
   supervisor.kill("SIGSTOP");
   await sleep(2_200);
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 60_000 })}\n`);
   supervisor.kill("SIGCONT");
-  expect(await ask({ do: "state" })).toMatchObject({ state: { pid, armed: true } });
-  await ask({ do: "signal", signal: "SIGKILL" });
+  expect(await sendRequest({ do: "state" })).toMatchObject({ state: { pid, armed: true } });
+  await sendRequest({ do: "signal", signal: "SIGKILL" });
 });
 
 test("I7: the lease still expires after the agent disconnects", async () => {
@@ -162,7 +162,7 @@ test("I7: the lease still expires after the agent disconnects", async () => {
   await startMysqld("exec sleep 60");
   const beaten = performance.now();
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 800 })}\n`); // A heartbeat before arming also counts.
-  await ask({ do: "arm", armed: true });
+  await sendRequest({ do: "arm", armed: true });
   socket?.destroy();
   await waitUntil("the watchdog", () => output.includes("watchdog: killing mysqld"));
   expect(performance.now() - beaten, "the lease must outlast the 300 ms grace period").toBeGreaterThanOrEqual(
@@ -175,7 +175,7 @@ test("SIGTERM notifies the agent, and after the timeout mysqld gets SIGKILL, nev
   await connect();
   await startMysqld(`trap 'touch ${directory}/asked' TERM; while :; do sleep 0.05; done`);
   supervisor.kill("SIGTERM");
-  await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
+  await waitUntil("the notice", () => responses.some((response) => response["notice"] === "shutdown"));
   await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
   expect(supervisor.exitCode).toBe(0);
   expect(output).toContain("shutdown: timed out");
@@ -189,7 +189,7 @@ test("the supervisor exits as soon as the agent has shut down", async () => {
   });
   await connect();
   supervisor.kill("SIGTERM");
-  await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
+  await waitUntil("the notice", () => responses.some((response) => response["notice"] === "shutdown"));
   await writeFile(join(directory, "end"), "");
   await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
   expect(output).not.toContain("timed out");
@@ -199,47 +199,47 @@ test("the supervisor exits as soon as the agent has shut down", async () => {
  * Imitates a killed mysqld whose memory is being freed: the main thread has exited, but another keeps the
  * process alive.
  */
-const LEADERLESS = `#include <pthread.h>
+const EXITED_MAIN_THREAD_SOURCE = `#include <pthread.h>
 #include <unistd.h>
 static void *stay(void *none) { sleep(60); return none; }
 int main(void) { pthread_t t; pthread_create(&t, 0, stay, 0); usleep(200000); pthread_exit(0); }`;
 
 test("reports a dying mysqld before it is reaped while the watchdog is armed, and later requests wait for it", async () => {
-  await writeFile(join(directory, "dying.c"), LEADERLESS);
+  await writeFile(join(directory, "dying.c"), EXITED_MAIN_THREAD_SOURCE);
   execFileSync("gcc", ["-pthread", "-o", join(directory, "dying"), join(directory, "dying.c")]);
   await start("sleep 60");
   await connect();
   const pid = await startMysqld(`exec ${join(directory, "dying")}`);
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 60_000 })}\n`);
-  await ask({ do: "arm", armed: true });
+  await sendRequest({ do: "arm", armed: true });
   await waitUntil("the exit", () => exit() !== undefined);
   expect(exit()).toMatchObject({ pid, code: null, signal: "dying", wanted: false, watchdog: false });
-  expect(await ask({ do: "gone" })).toMatchObject({ ok: true, state: { armed: false } });
+  expect(await sendRequest({ do: "gone" })).toMatchObject({ ok: true, state: { armed: false } });
   expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
   await startMysqld("exec sleep 60");
-  expect(answers.filter((answer) => answer["notice"] === "exit")).toHaveLength(1);
+  expect(responses.filter((response) => response["notice"] === "exit")).toHaveLength(1);
 });
 
 test("the shipped memory holder library matches its source", async () => {
-  expect(sourceDigest(), "run images/holder.ts").toBe(compiled.source);
+  expect(hashHolderSource(), "run images/holder.ts").toBe(compiled.source);
   // A different compiler version produces different bytes.
-  if ((await gccVersion()) !== compiled.gcc) return;
-  expect((await compileHolder(REPOSITORY, directory)).toString("base64")).toBe(compiled.libraries.x64);
+  if ((await readGccVersion()) !== compiled.gcc) return;
+  expect((await compileHolderLibrary(REPOSITORY, directory)).toString("base64")).toBe(compiled.libraries.x64);
 });
 
 /** Lists the processes that hold a mysqld's memory (agent/supervisor/holder.c). */
-const holdersOf = (pid: number): number[] =>
+const listMemoryHolders = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
     .split(" ")
     .map(Number)
-    .filter((child) => child > 0 && processOf(child)?.comm === "porpoise-holder");
+    .filter((child) => child > 0 && readHostProcess(child)?.comm === "porpoise-holder");
 
 test("a killed mysqld's connections close before its memory is freed, and the next start waits for the memory", async () => {
   await start("sleep 60");
   await connect();
   const path = join(directory, "mysql.sock");
   const listen = `require("net").createServer().listen(${JSON.stringify(path)})`;
-  const preloaded = `LD_PRELOAD=${writeHolder(directory)} exec ${process.execPath}`;
+  const preloaded = `LD_PRELOAD=${installMemoryHolderLibrary(directory)} exec ${process.execPath}`;
   const pid = await startMysqld(`${preloaded} -e '${listen}'`);
   await waitUntil("mysqld listens", () => existsSync(path));
   const client = createConnection(path);
@@ -249,11 +249,11 @@ test("a killed mysqld's connections close before its memory is freed, and the ne
     .on("error", () => undefined)
     .on("close", () => (isClosed = true));
   await new Promise((resolve) => client.once("connect", resolve));
-  const holders = holdersOf(pid);
+  const holders = listMemoryHolders(pid);
   expect(holders.length).toBeGreaterThan(0);
   holders.forEach((holder) => process.kill(holder, "SIGSTOP"));
   try {
-    await ask({ do: "signal", signal: "SIGKILL" });
+    await sendRequest({ do: "signal", signal: "SIGKILL" });
     await waitUntil("the connection closes", () => isClosed && exit() !== undefined);
     const next = startMysqld("exec sleep 60");
     expect(await Promise.race([next, sleep(300)])).toBeUndefined();
@@ -268,10 +268,12 @@ test("a child process that outlives mysqld does not delay the next start", async
   await start("sleep 60");
   await connect();
   const left = join(directory, "left");
-  await startMysqld(`LD_PRELOAD=${writeHolder(directory)} exec sh -c 'sleep 60 & echo $! > ${left}; wait'`);
+  await startMysqld(
+    `LD_PRELOAD=${installMemoryHolderLibrary(directory)} exec sh -c 'sleep 60 & echo $! > ${left}; wait'`,
+  );
   await waitUntil("it has a child", () => existsSync(left) && readFileSync(left, "utf8").endsWith("\n"));
   try {
-    await ask({ do: "signal", signal: "SIGKILL" });
+    await sendRequest({ do: "signal", signal: "SIGKILL" });
     expect(await startMysqld("exec sleep 60")).toBeGreaterThan(0);
   } finally {
     process.kill(Number(readFileSync(left, "utf8")), "SIGKILL");
@@ -283,7 +285,10 @@ test("a second mysqld is refused", async () => {
   await connect();
   await startMysqld("exec sleep 60");
   const request = { do: "start", kind: "serve", command: "/bin/true", args: [], env: {}, remove: [] };
-  expect(await ask(request)).toMatchObject({ ok: false, error: expect.stringMatching(/is already running/) });
+  expect(await sendRequest(request)).toMatchObject({
+    ok: false,
+    error: expect.stringMatching(/is already running/),
+  });
 });
 
 test("a new agent's start request succeeds although its predecessor's is still waiting for memory to be freed", async () => {
@@ -293,17 +298,17 @@ test("a new agent's start request succeeds although its predecessor's is still w
   // The leftover child keeps file descriptor 3 open, as the kernel does while it frees the memory.
   await startMysqld(`sleep 60 & echo $! > ${left}; wait`);
   await waitUntil("it has a child", () => existsSync(left) && readFileSync(left, "utf8").endsWith("\n"));
-  await ask({ do: "signal", signal: "SIGKILL" });
+  await sendRequest({ do: "signal", signal: "SIGKILL" });
   const request = { do: "start", kind: "serve", command: "/bin/sleep", args: ["60"], env: {}, remove: [] };
   const former = 1_000_000;
   socket?.write(`${JSON.stringify({ ...request, id: former })}\n`);
-  await ask({ do: "state" });
+  await sendRequest({ do: "state" });
   socket?.destroy(); // The requesting agent exits, and its successor is unaware of the request.
   await connect();
-  const both = [ask(request), ask(request)];
-  await ask({ do: "state" });
+  const both = [sendRequest(request), sendRequest(request)];
+  await sendRequest({ do: "state" });
   process.kill(Number(readFileSync(left, "utf8")), "SIGKILL");
   expect((await Promise.all(both)).map(({ ok }) => ok)).toEqual([true, false]);
   expect(output.match(/mysqld started/g)).toHaveLength(2);
-  expect(answers.map(({ id }) => id)).not.toContain(former);
+  expect(responses.map(({ id }) => id)).not.toContain(former);
 });

@@ -5,21 +5,23 @@
  * code change.
  */
 import { expect, test } from "vitest";
-import { tryOut } from "../sweep/trial";
-import { groupsOf, isChangeable } from "../sweep/values";
+import { runOptionTrial } from "../sweep/trial";
+import { groupOptionSettings, isChangeableAfterCreation } from "../sweep/values";
 
 const SEED = Number(process.env["SEED"] || 20_808);
 const SIZE = 250;
-const groups = groupsOf(SEED, { size: SIZE, isWanted: isChangeable }).map((settings, at) => ({
-  settings,
-  at,
-}));
+const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAfterCreation }).map(
+  (settings, at) => ({
+    settings,
+    at,
+  }),
+);
 
 test.each(groups)(
   `mysqld works with non-default option group $at (make sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);
-    const { stopped, unusable } = await tryOut("start", settings);
+    const { stopped, unusable } = await runOptionTrial("start", settings);
     expect({ stopped, unusable }).toEqual({ stopped: undefined, unusable: undefined });
   },
 );

@@ -1,65 +1,79 @@
 /** Two replicating clusters with real agents, mysqld processes and links. The test acts as the controller. */
-import { readSiteAnswer } from "../../agentClient/agentAnswers";
-import type { FollowedSite, SiteRequest, SiteStatus } from "../../api/wire/site";
-import type { SiteLeader } from "../../capabilities/run/otherCluster";
-import { handOver } from "../../capabilities/sites/handOver";
-import { Service } from "../../testkit/applications/service";
-import { Cluster, PORTS, type Instance } from "../../testkit/process/cluster";
-import { PATIENT } from "../../testkit/process/options";
-import { startLink } from "../../testkit/process/siteLink";
+import { parseSiteResponse } from "../../agentClient/agentAnswers";
+import type { SourceClusterIntent, WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
+import type { SitePrimaryClient } from "../../capabilities/run/otherCluster";
+import { switchOverSites } from "../../capabilities/sites/handOver";
+import { LoopbackService } from "../../testkit/applications/service";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../testkit/process/options";
+import { startLinkBetweenClusters } from "../../testkit/process/siteLink";
 import { waitUntil } from "../../testkit/waits";
-import { prepareTable } from "./writers";
+import { createWriterTable } from "./writers";
 
-export type Site = "a" | "b";
-export const otherOf = (site: Site): Site => (site === "a" ? "b" : "a");
+export type TestSiteName = "a" | "b";
+export const getOtherSite = (site: TestSiteName): TestSiteName => (site === "a" ? "b" : "a");
 
-export const IDS = { a: "aaaaaaaa-0000-4000-8000-000000000001", b: "bbbbbbbb-0000-4000-8000-000000000002" };
-export const LIMIT_MS = 120_000;
+export const SITE_CLUSTER_IDS = {
+  a: "aaaaaaaa-0000-4000-8000-000000000001",
+  b: "bbbbbbbb-0000-4000-8000-000000000002",
+};
+export const SITE_WAIT_TIMEOUT_MS = 120_000;
 
-export class TwoSites {
-  readonly clusters = {} as Record<Site, Cluster>;
-  private readonly links = new Map<Site, () => Promise<void>>();
+export class TwoSiteHarness {
+  readonly clusters = {} as Record<TestSiteName, LoopbackCluster>;
+  private readonly links = new Map<TestSiteName, () => Promise<void>>();
 
   /** The sites use the loopback subnets `net` and `net + 1`. */
   constructor(private readonly net: number) {}
 
   /** Starts site b as a standby of site a, which has the writers' table. */
-  async start(members: Readonly<Record<Site, number>>): Promise<void> {
+  async start(members: Readonly<Record<TestSiteName, number>>): Promise<void> {
     const { clusters, net } = this;
-    const common = { template: true, ...PATIENT };
-    clusters.a = await Cluster.start({ ...common, members: members.a, net, clusterId: IDS.a });
-    const site = { ...this.followedBy("b"), begins: true };
-    clusters.b = await Cluster.start({ ...common, members: members.b, net: net + 1, clusterId: IDS.b, site });
+    const common = { template: true, ...RELAXED_FAILOVER_TIMING };
+    clusters.a = await LoopbackCluster.start({
+      ...common,
+      members: members.a,
+      net,
+      clusterId: SITE_CLUSTER_IDS.a,
+    });
+    const site = { ...this.getSourceSettings("b"), begins: true };
+    clusters.b = await LoopbackCluster.start({
+      ...common,
+      members: members.b,
+      net: net + 1,
+      clusterId: SITE_CLUSTER_IDS.b,
+      site,
+    });
     for (const cluster of Object.values(clusters)) {
-      await cluster.settled({ limitMs: LIMIT_MS });
+      await cluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
       await cluster.putIntent({ initialised: true });
     }
-    await prepareTable(clusters.a);
+    await createWriterTable(clusters.a);
     await this.link("b");
     await this.link("a");
   }
 
   async close(): Promise<void> {
-    for (const site of [...this.links.keys()]) await this.cut(site);
+    for (const site of [...this.links.keys()]) await this.stopLink(site);
     for (const cluster of Object.values(this.clusters)) await cluster.close();
   }
 
-  followedBy(site: Site): Required<Pick<FollowedSite, "clusterId" | "host" | "port">> {
+  getSourceSettings(site: TestSiteName): Required<Pick<SourceClusterIntent, "clusterId" | "host" | "port">> {
     return {
-      clusterId: IDS[otherOf(site)],
+      clusterId: SITE_CLUSTER_IDS[getOtherSite(site)],
       host: "127.0.0.1",
       port: 29_500 + this.net + Number(site === "b"),
     };
   }
 
   /** Starts the link through which this site replicates from the other. */
-  async link(site: Site): Promise<void> {
-    const [from, to] = [this.clusters[otherOf(site)], this.clusters[site]];
-    const primary = await Service.open(async () => {
+  async link(site: TestSiteName): Promise<void> {
+    const [from, to] = [this.clusters[getOtherSite(site)], this.clusters[site]];
+    const primary = await LoopbackService.open(async () => {
       const endpoint = await from.endpoint();
-      return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
     });
-    const job = startLink({ from, primary, to, port: this.followedBy(site).port });
+    const job = startLinkBetweenClusters({ from, primary, to, port: this.getSourceSettings(site).port });
     this.links.set(site, async () => {
       primary.close();
       job.child.kill("SIGKILL");
@@ -67,51 +81,57 @@ export class TwoSites {
     });
   }
 
-  async cut(site: Site): Promise<void> {
+  async stopLink(site: TestSiteName): Promise<void> {
     await this.links.get(site)?.();
     this.links.delete(site);
   }
 
-  leader(site: Site): Promise<Instance> {
-    return this.clusters[site].settled({ limitMs: LIMIT_MS, ready: 1 });
+  leader(site: TestSiteName): Promise<LoopbackInstance> {
+    return this.clusters[site].waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS, ready: 1 });
   }
 
-  orders(site: Site): SiteLeader {
+  createSiteClient(site: TestSiteName): SitePrimaryClient {
     return {
-      order: async (request: SiteRequest) => {
-        const { status, body } = await (await this.leader(site)).ask("POST", "/v1/site", request, 20_000);
+      order: async (request: WriterRoleRequest) => {
+        const { status, body } = await (
+          await this.leader(site)
+        ).requestAgent("POST", "/v1/site", request, 20_000);
         if (status !== 200) throw new Error(body);
-        return readSiteAnswer(body);
+        return parseSiteResponse(body);
       },
     };
   }
 
   /** Polls the site's status until `holds` is true and returns it. Runs `step` before each poll. */
-  async until(
-    site: Site,
-    holds: (status: SiteStatus) => boolean,
+  async waitForStatus(
+    site: TestSiteName,
+    holds: (status: SiteReplicationStatus) => boolean,
     step?: () => Promise<unknown>,
-  ): Promise<SiteStatus> {
-    let status: SiteStatus | undefined;
-    const look = async (): Promise<boolean> => {
+  ): Promise<SiteReplicationStatus> {
+    let status: SiteReplicationStatus | undefined;
+    const poll = async (): Promise<boolean> => {
       const did = await step?.();
       status = (await (await this.leader(site)).status()).site;
       if (status === undefined || !holds(status)) throw new Error(JSON.stringify({ status, did }));
       return true;
     };
-    await waitUntil(`${site}: ${String(holds)}`, look, LIMIT_MS);
-    return status as SiteStatus;
+    await waitUntil(`${site}: ${String(holds)}`, poll, SITE_WAIT_TIMEOUT_MS);
+    return status as SiteReplicationStatus;
   }
 
-  follows(site: Site): Promise<SiteStatus> {
-    return this.until(site, ({ isCurrent }) => isCurrent === true);
+  waitUntilCurrent(site: TestSiteName): Promise<SiteReplicationStatus> {
+    return this.waitForStatus(site, ({ isCurrent }) => isCurrent === true);
   }
 
   /** Retries the switchover as the controller does, because the standby may lag briefly on a busy machine. */
-  async moveTo(site: Site): Promise<void> {
-    const from = otherOf(site);
-    await this.clusters[from].putIntent({ site: this.followedBy(from) });
-    const step = () => handOver(this.orders(from), { leader: this.orders(site), clusterId: IDS[site] });
-    await this.until(site, ({ phase }) => phase === "writes", step);
+  async switchOverTo(site: TestSiteName): Promise<void> {
+    const from = getOtherSite(site);
+    await this.clusters[from].putIntent({ site: this.getSourceSettings(from) });
+    const step = () =>
+      switchOverSites(this.createSiteClient(from), {
+        leader: this.createSiteClient(site),
+        clusterId: SITE_CLUSTER_IDS[site],
+      });
+    await this.waitForStatus(site, ({ phase }) => phase === "writes", step);
   }
 }

@@ -3,19 +3,19 @@ import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { waitUntil } from "../../testkit/waits";
-import type { Instance } from "../../testkit/process/instance";
+import type { LoopbackInstance } from "../../testkit/process/instance";
 
 /**
  * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH (fs/ext4/ext4.h): from now on nothing reaches the disk.
  */
 const POWER_CUT = 'my $how = pack("L", 2); open(F, "<", $ARGV[0]) && ioctl(F, 0x8004587d, $how) or die $!';
 
-export class Volume {
+export class PowerLossVolume {
   private readonly image: string;
   private readonly data: string;
 
   /** Moves a stopped instance's data onto an ext4 file system. Needs root and loop devices. */
-  constructor(instance: Instance, megabytes = 1_024) {
+  constructor(instance: LoopbackInstance, megabytes = 1_024) {
     this.image = join(instance.directory, "disk.img");
     this.data = join(instance.directory, "data");
     const before = `${this.data}.before`;

@@ -1,26 +1,30 @@
 /** Clients that write unique IDs through the published endpoint, and the check that none was lost. */
 import type { Connection } from "mysql2/promise";
-import { parseGtidSet, containsGtid } from "../../api/mysql/gtid";
-import { executed, sumsAtRest } from "./checksums";
-import { connectApp, type Cluster, type Instance } from "../../testkit/process/cluster";
+import { parseGtidSet, containsGtidSet } from "../../api/mysql/gtid";
+import { queryExecutedGtidText, readStableChecksums } from "./checksums";
+import {
+  connectAsApplication,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../testkit/process/cluster";
 import { sleep, waitUntil } from "../../testkit/waits";
-import { errorText } from "../../testkit/errors";
+import { formatThrownValue } from "../../testkit/errors";
 
-export interface Ack {
+export interface AcknowledgedWrite {
   readonly id: string;
   /** The monotonic time of the OK, in milliseconds. */
   readonly at: number;
 }
 
 /** A client that inserts one ID after another and reconnects after every error. */
-export class Writer {
-  readonly acks: Ack[] = [];
+export class UniqueIdWriter {
+  readonly acks: AcknowledgedWrite[] = [];
   readonly errors: string[] = [];
   private running = true;
   private readonly done: Promise<void>;
 
   constructor(
-    private readonly cluster: Pick<Cluster, "endpoint">,
+    private readonly cluster: Pick<LoopbackCluster, "endpoint">,
     private readonly label: string,
     /**
      * The pause between rows. On a busy machine a joining replica cannot keep up with unthrottled writers.
@@ -45,7 +49,7 @@ export class Writer {
         this.acks.push({ id, at: performance.now() });
         if (this.pauseMs > 0) await sleep(this.pauseMs);
       } catch (error) {
-        this.errors.push(errorText(error));
+        this.errors.push(formatThrownValue(error));
         connection?.destroy();
         connection = undefined;
         await sleep(5);
@@ -57,16 +61,16 @@ export class Writer {
   private async connect(): Promise<Connection> {
     const endpoint = await this.cluster.endpoint();
     if (!endpoint) throw new Error("no primary endpoint is published");
-    return connectApp(endpoint.ip);
+    return connectAsApplication(endpoint.ip);
   }
 }
 
 /** Creates the writers' table as soon as the application account exists. */
-export async function prepareTable(cluster: Cluster): Promise<void> {
+export async function createWriterTable(cluster: LoopbackCluster): Promise<void> {
   const create = async (): Promise<boolean> => {
     const endpoint = await cluster.endpoint();
     if (!endpoint) return false;
-    const connection = await connectApp(endpoint.ip);
+    const connection = await connectAsApplication(endpoint.ip);
     await connection.query("CREATE TABLE IF NOT EXISTS app.ids (id VARCHAR(60) PRIMARY KEY)");
     connection.destroy();
     return true;
@@ -75,13 +79,13 @@ export async function prepareTable(cluster: Cluster): Promise<void> {
 }
 
 /** Runs `fault` under two writers; returns the longest pause between two OKs, and the writers, stopped. */
-export async function underWriters(
-  cluster: Cluster,
+export async function runFaultUnderWrites(
+  cluster: LoopbackCluster,
   label: string,
   fault: () => Promise<void>,
   { pauseMs = 0 } = {},
-): Promise<{ outage: number; writers: Writer[] }> {
-  const writers = [1, 2].map((each) => new Writer(cluster, `${label}-${each}`, pauseMs));
+): Promise<{ outage: number; writers: UniqueIdWriter[] }> {
+  const writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `${label}-${each}`, pauseMs));
   const written = () => writers.reduce((sum, { acks }) => sum + acks.length, 0);
   try {
     await waitUntil("the first writes", () => written() > 20);
@@ -89,7 +93,7 @@ export async function underWriters(
     await fault();
     const after = written();
     await waitUntil("writes after the fault", () => written() > after + 20);
-    return { outage: outageMs(writers, since), writers };
+    return { outage: measureLongestWriteGapMs(writers, since), writers };
   } catch (error) {
     const last = writers.map(({ errors }) => String(errors.at(-1)));
     throw new Error([String(error), ...last, ...(await cluster.logTails(30))].join("\n"), { cause: error });
@@ -99,7 +103,7 @@ export async function underWriters(
 }
 
 /** Longest pause between two OKs of all writers, in ms: last OK → first OK. */
-export function outageMs(writers: readonly Writer[], since: number): number {
+export function measureLongestWriteGapMs(writers: readonly UniqueIdWriter[], since: number): number {
   const times = writers.flatMap(({ acks }) => acks.map(({ at }) => at)).sort((a, b) => a - b);
   let longest = 0;
   for (let at = 1; at < times.length; at += 1)
@@ -107,7 +111,7 @@ export function outageMs(writers: readonly Writer[], since: number): number {
   return Math.round(longest);
 }
 
-export interface Verdict {
+export interface DataIntegrityReport {
   /** Acknowledged ids that are missing, by instance. */
   readonly lost: Readonly<Record<string, number>>;
   /** Instances whose checksums differ from the primary's. */
@@ -115,37 +119,43 @@ export interface Verdict {
 }
 
 /** The expected report for a healthy cluster with its three original instances. */
-export const CLEAN: Verdict = { lost: { "shop-0": 0, "shop-1": 0, "shop-2": 0 }, divergent: [] };
+export const NO_DATA_LOSS: DataIntegrityReport = {
+  lost: { "shop-0": 0, "shop-1": 0, "shop-2": 0 },
+  divergent: [],
+};
 
 /** Waits for replication and compares the members (I1, I10). Call it after the writers have stopped. */
-export async function verdict(
-  cluster: Cluster,
-  primary: Instance,
-  writers: readonly Writer[],
-): Promise<Verdict> {
-  await caughtUp(cluster, primary);
+export async function checkDataIntegrity(
+  cluster: LoopbackCluster,
+  primary: LoopbackInstance,
+  writers: readonly UniqueIdWriter[],
+): Promise<DataIntegrityReport> {
+  await waitForCatchUp(cluster, primary);
   const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
   const lost: Record<string, number> = {};
   for (const instance of cluster.instances) {
     const present = new Set((await instance.sql("SELECT id FROM app.ids")).map((row) => String(row["id"])));
     lost[instance.name] = acknowledged.filter((id) => !present.has(id)).length;
   }
-  return { lost, divergent: await divergent(cluster, primary) };
+  return { lost, divergent: await findDivergentInstances(cluster, primary) };
 }
 
 /** Members whose checksums differ from the primary's. */
-async function divergent(cluster: Cluster, primary: Instance): Promise<string[]> {
-  const sums = (await sumsAtRest(cluster.instances)).map((rows) => JSON.stringify(rows));
+async function findDivergentInstances(
+  cluster: LoopbackCluster,
+  primary: LoopbackInstance,
+): Promise<string[]> {
+  const sums = (await readStableChecksums(cluster.instances)).map((rows) => JSON.stringify(rows));
   const own = sums[cluster.instances.indexOf(primary)];
   return cluster.instances.filter((_, at) => sums[at] !== own).map(({ name }) => name);
 }
 
 /** Waits until all members have executed what the primary has. */
-async function caughtUp(cluster: Cluster, primary: Instance): Promise<void> {
-  const wanted = parseGtidSet(await executed(primary));
+async function waitForCatchUp(cluster: LoopbackCluster, primary: LoopbackInstance): Promise<void> {
+  const wanted = parseGtidSet(await queryExecutedGtidText(primary));
   for (const instance of cluster.instances) {
     // A fenced or starting member drops connections, so the query is retried.
-    const holds = async () => containsGtid(parseGtidSet(await executed(instance)), wanted);
+    const holds = async () => containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), wanted);
     await waitUntil(`${instance.name} to catch up with ${primary.name}`, holds);
   }
 }

@@ -1,34 +1,34 @@
 /** Injects one fault into a cluster behind proxies, and checks the result. */
-import { errorText } from "../../testkit/errors";
-import { random } from "../../testkit/random";
+import { formatThrownValue } from "../../testkit/errors";
+import { createSeededRandom } from "../../testkit/random";
 import { sleep, waitUntil } from "../../testkit/waits";
-import type { Cluster } from "../faults/cluster";
-import { FAULTS as MEMBER_FAULTS, nothing, type Undo } from "../faults/faults";
-import type { Member } from "../faults/member";
-import { CLIENTS, cut, heal } from "../faults/network";
-import { wrongIn, type Crowd } from "../process/crowd";
-import { ROWS, type Drivers } from "../process/drivers";
-import { visit, type Newcomers } from "./newcomers";
-import { FAULTS, type Plan, type ProxyType } from "./plan";
-import type { Pod } from "./pod";
+import type { FaultTestCluster } from "../faults/cluster";
+import { CLUSTER_FAULTS as MEMBER_FAULTS, NO_UNDO_NEEDED, type UndoFault } from "../faults/faults";
+import type { FaultTestMember } from "../faults/member";
+import { HARNESS_BRIDGE_IP, partitionFromPeers, healPartition } from "../faults/network";
+import { findMisroutedConnections, type ProxyClientPool } from "../process/crowd";
+import { SELECT_DRIVER_ROWS, type DriverSuite } from "../process/drivers";
+import { probeProxyBackend, type NewConnectionProbe } from "./newcomers";
+import { PROXY_FAULTS, type ProxyIncidentPlan, type ProxyType } from "./plan";
+import type { RestartableProxyPod } from "./pod";
 
 /** A proxy and its clients. */
-export interface Front {
+export interface ProxyUnderTest {
   readonly type: ProxyType;
-  readonly pod: Pod;
-  readonly drivers: Drivers;
-  readonly crowd: Crowd;
-  readonly newcomers: Newcomers;
+  readonly pod: RestartableProxyPod;
+  readonly drivers: DriverSuite;
+  readonly crowd: ProxyClientPool;
+  readonly newcomers: NewConnectionProbe;
 }
 
-export interface Lab {
-  readonly cluster: Cluster;
-  readonly fronts: readonly Front[];
+export interface ProxyTestbed {
+  readonly cluster: FaultTestCluster;
+  readonly fronts: readonly ProxyUnderTest[];
   /** `topology: async`: a failover may lose acknowledged rows. */
   readonly isLossy: boolean;
 }
 
-export interface Verdict {
+export interface ProxyIncidentResult {
   /** The failed checks. Empty if the incident passed. */
   readonly wrong: readonly string[];
   /** The primary has changed. */
@@ -36,25 +36,28 @@ export interface Verdict {
 }
 
 /** On a machine with other work, mysqld alone can take a minute to start. */
-export const WHOLE_MS = 300_000;
+export const CLUSTER_RECOVERY_TIMEOUT_MS = 300_000;
 
-export async function runIncident(lab: Lab, plan: Plan): Promise<Verdict> {
+export async function runProxyIncident(
+  lab: ProxyTestbed,
+  plan: ProxyIncidentPlan,
+): Promise<ProxyIncidentResult> {
   const { cluster, isLossy } = lab;
   const wrong: string[] = [];
   try {
-    const { primary: before } = await cluster.whole(WHOLE_MS);
+    const { primary: before } = await cluster.waitUntilHealthy(CLUSTER_RECOVERY_TIMEOUT_MS);
     // On a busy machine the primary may change without a fault.
     for (const { crowd } of lab.fronts)
       await waitUntil("the persistent connections to open", () => crowd.fill().then(() => true));
-    wrong.push(...(await disturb(lab, plan, before)));
-    const { primary } = await cluster.whole(WHOLE_MS);
-    const found = await ofEach(lab, async (front) => {
-      await front.drivers.goOn(2);
+    wrong.push(...(await runFault(lab, plan, before)));
+    const { primary } = await cluster.waitUntilHealthy(CLUSTER_RECOVERY_TIMEOUT_MS);
+    const found = await checkEachProxy(lab, async (front) => {
+      await front.drivers.waitForMoreRows(2);
       await waitUntil(
         "the read port to reach a replica",
-        async () => (await visit(front.pod.host, "read")).isReplica,
+        async () => (await probeProxyBackend(front.pod.host, "read")).isReplica,
       );
-      const lost = isLossy ? [] : await lostRows(cluster, front);
+      const lost = isLossy ? [] : await findLostRows(cluster, front);
       return [
         ...(await misplaced(cluster, front)),
         ...front.newcomers.wrong.splice(0),
@@ -63,17 +66,17 @@ export async function runIncident(lab: Lab, plan: Plan): Promise<Verdict> {
     });
     return { wrong: [...wrong, ...found], hasMoved: primary !== before };
   } catch (error) {
-    return { wrong: [...wrong, errorText(error)], hasMoved: false };
+    return { wrong: [...wrong, formatThrownValue(error)], hasMoved: false };
   }
 }
 
 /** Checks each proxy, and prefixes each failure with the proxy's type. */
-async function ofEach(
-  { fronts }: Lab,
-  judge: (front: Front) => Promise<readonly string[]>,
+async function checkEachProxy(
+  { fronts }: ProxyTestbed,
+  check: (front: ProxyUnderTest) => Promise<readonly string[]>,
 ): Promise<string[]> {
   const all = fronts.map(async (front) => {
-    const wrong = await judge(front).catch((error: unknown) => [errorText(error)]);
+    const wrong = await check(front).catch((error: unknown) => [formatThrownValue(error)]);
     return wrong.map((one) => `${front.type}: ${one}`);
   });
   return (await Promise.all(all)).flat();
@@ -82,10 +85,14 @@ async function ofEach(
 /**
  * Injects and undoes the fault. A failed primary stays down until its clients' connections have been checked.
  */
-async function disturb(lab: Lab, plan: Plan, primary: Member): Promise<readonly string[]> {
+async function runFault(
+  lab: ProxyTestbed,
+  plan: ProxyIncidentPlan,
+  primary: FaultTestMember,
+): Promise<readonly string[]> {
   const { cluster } = lab;
   const { programs, awayMs, lastsMs, fault, victim } = plan;
-  const restarted = ofEach(lab, async ({ type, pod }) => {
+  const restarted = checkEachProxy(lab, async ({ type, pod }) => {
     const program = programs[type];
     if (program !== undefined) await pod.restart(program, awayMs);
     return [];
@@ -93,22 +100,29 @@ async function disturb(lab: Lab, plan: Plan, primary: Member): Promise<readonly 
   const undo = await inject(cluster, plan, primary);
   try {
     const [wrong] = await Promise.all([restarted, sleep(lastsMs)]);
-    if (victim !== 0 || !FAULTS[fault]) return wrong;
+    if (victim !== 0 || !PROXY_FAULTS[fault]) return wrong;
     await waitUntil("the next primary", async () => ((await cluster.primary()) ?? primary) !== primary);
-    return [...wrong, ...(await ofEach(lab, (front) => misplaced(cluster, front)))];
+    return [...wrong, ...(await checkEachProxy(lab, (front) => misplaced(cluster, front)))];
   } finally {
     await undo();
   }
 }
 
-async function inject(cluster: Cluster, plan: Plan, primary: Member): Promise<Undo> {
+async function inject(
+  cluster: FaultTestCluster,
+  plan: ProxyIncidentPlan,
+  primary: FaultTestMember,
+): Promise<UndoFault> {
   const { fault, lastsMs, number } = plan;
-  if (fault === "program-killed") return nothing;
+  if (fault === "program-killed") return NO_UNDO_NEEDED;
   const victim = [primary, ...cluster.members.filter((one) => one !== primary)][plan.victim] ?? primary;
   const { cable } = victim;
-  if (fault === "unseen") return cut(cable, [{ ...cable, ip: CLIENTS }]).then(() => () => heal(cable));
+  if (fault === "unseen")
+    return partitionFromPeers(cable, [{ ...cable, ip: HARNESS_BRIDGE_IP }]).then(
+      () => () => healPartition(cable),
+    );
   const others = cluster.members.filter((one) => one !== victim);
-  return MEMBER_FAULTS[fault]({ cluster, victim, others, lastsMs, random: random(number) });
+  return MEMBER_FAULTS[fault]({ cluster, victim, others, lastsMs, random: createSeededRandom(number) });
 }
 
 interface Leader {
@@ -116,7 +130,7 @@ interface Leader {
   readonly uuid: string;
 }
 
-async function leaderOf(cluster: Cluster): Promise<Leader> {
+async function waitForLeader(cluster: FaultTestCluster): Promise<Leader> {
   let leader: Leader = { term: 0, uuid: "" };
   await waitUntil("a primary", async () => {
     const status = await (await cluster.primary())?.status();
@@ -127,19 +141,25 @@ async function leaderOf(cluster: Cluster): Promise<Leader> {
 }
 
 /** Checks the persistent connections. Retries if an election during the count made it meaningless. */
-async function misplaced(cluster: Cluster, { crowd }: Front): Promise<readonly string[]> {
+async function misplaced(cluster: FaultTestCluster, { crowd }: ProxyUnderTest): Promise<readonly string[]> {
   for (let tries = 0; tries < 3; tries += 1) {
-    const { term, uuid } = await leaderOf(cluster);
+    const { term, uuid } = await waitForLeader(cluster);
     const counts = await crowd.count();
-    if ((await leaderOf(cluster)).term === term) return wrongIn(counts, uuid);
+    if ((await waitForLeader(cluster)).term === term) return findMisroutedConnections(counts, uuid);
   }
   return ["elections keep occurring without a fault; try a higher ELECTION_MS"];
 }
 
 /** Returns the rows acknowledged since the start of the run that are missing on the primary. */
-export async function lostRows(cluster: Cluster, { drivers }: Front): Promise<readonly string[]> {
+export async function findLostRows(
+  cluster: FaultTestCluster,
+  { drivers }: ProxyUnderTest,
+): Promise<readonly string[]> {
   const acknowledged = drivers.acknowledged();
-  const rows = await cluster.onPrimary((primary) => primary.sql(ROWS), WHOLE_MS);
-  const there = new Set(rows.map(({ id }) => String(id)));
-  return acknowledged.filter((row) => !there.has(row));
+  const rows = await cluster.onPrimary(
+    (primary) => primary.sql(SELECT_DRIVER_ROWS),
+    CLUSTER_RECOVERY_TIMEOUT_MS,
+  );
+  const present = new Set(rows.map(({ id }) => String(id)));
+  return acknowledged.filter((row) => !present.has(row));
 }

@@ -6,82 +6,95 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { LOCAL_ENV } from "../../agent/env";
-import { bundleOne } from "../../images/bundle";
-import { NODE } from "../../images/node";
-import { choice, setting } from "../../testkit/command/setting";
-import { fail } from "../../testkit/command/terminal";
+import { AGENT_OVERRIDE_ENV } from "../../agent/env";
+import { bundleEntryPoint } from "../../images/bundle";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../testkit/command/setting";
+import { reportCommandFailure } from "../../testkit/command/terminal";
 import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { HAPROXY, ROUTER } from "../../testkit/proxy/packages";
-import { PROXYSQL } from "../../testkit/proxy/proxysql";
-import type { SharedSettings } from "../faults/cluster";
-import { insideDirectory, runInside } from "../faults/isolate";
-import { createBridge } from "../faults/network";
-import { buildShim } from "../faults/shim";
-import { Drivers } from "../process/drivers";
-import { FAULTS, PROXIES, type FaultName, type ProxyType } from "./plan";
-import { runAll, type Run } from "./run";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../testkit/proxy/packages";
+import { PROXYSQL_BINARY_PATH } from "../../testkit/proxy/proxysql";
+import type { FaultHarnessSettings } from "../faults/cluster";
+import { getIsolatedRunDirectory, runInNamespaces } from "../faults/isolate";
+import { createNetworkBridge } from "../faults/network";
+import { buildPreloadShim } from "../faults/shim";
+import { DriverSuite } from "../process/drivers";
+import { PROXY_FAULTS, CONTAINERS_BY_PROXY_TYPE, type ProxyFaultName, type ProxyType } from "./plan";
+import { runProxyIncidents, type ProxyFaultRunOptions } from "./run";
 
 const ROOT = join(__dirname, "..", "..");
 const BUNDLES = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts", guide: "proxy/main.ts" };
 
 /** All selected proxies front the same cluster, so they experience the same faults. */
-function readTypes(): readonly ProxyType[] {
+function readProxyTypes(): readonly ProxyType[] {
   const text = process.env["PROXY"] || "haproxy,router";
-  const known = Object.keys(PROXIES) as ProxyType[];
+  const known = Object.keys(CONTAINERS_BY_PROXY_TYPE) as ProxyType[];
   const named = text.split(",");
-  if (named.some((one) => !Object.hasOwn(PROXIES, one)))
+  if (named.some((one) => !Object.hasOwn(CONTAINERS_BY_PROXY_TYPE, one)))
     throw new Error(`PROXY must be one or more of ${known.join(",")}; got ${text}`);
-  if (named.includes("proxysql") && !existsSync(PROXYSQL ?? ""))
-    throw new Error(`PROXY=proxysql needs PROXYSQL=<path of the proxysql binary>; got ${PROXYSQL ?? "none"}`);
+  if (named.includes("proxysql") && !existsSync(PROXYSQL_BINARY_PATH ?? ""))
+    throw new Error(
+      `PROXY=proxysql needs PROXYSQL=<path of the proxysql binary>; got ${PROXYSQL_BINARY_PATH ?? "none"}`,
+    );
   return known.filter((type) => named.includes(type));
 }
 
-async function readRun(): Promise<Run> {
-  const [types, seed, from, to] = [readTypes(), setting("SEED", 1), setting("FROM", 1), setting("N", 50)];
+async function readRun(): Promise<ProxyFaultRunOptions> {
+  const [types, seed, from, to] = [
+    readProxyTypes(),
+    readPositiveNumberFromEnv("SEED", 1),
+    readPositiveNumberFromEnv("FROM", 1),
+    readPositiveNumberFromEnv("N", 50),
+  ];
   if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
-  const only = process.env["FAULT"] ? choice<FaultName>("FAULT", "transfer", FAULTS) : undefined;
-  const drivers = new Map<ProxyType, Drivers>();
-  for (const type of types) drivers.set(type, await Drivers.of(`proxy-faults-${type}`));
+  const only = process.env["FAULT"]
+    ? readChoiceFromEnv<ProxyFaultName>("FAULT", "transfer", PROXY_FAULTS)
+    : undefined;
+  const drivers = new Map<ProxyType, DriverSuite>();
+  for (const type of types) drivers.set(type, await DriverSuite.of(`proxy-faults-${type}`));
   return { types, seed, from, to, only, drivers };
 }
 
 async function main(): Promise<void> {
-  const topology = choice<"raft" | "async" | "group">("TOPOLOGY", "raft", { raft: 1, async: 1, group: 1 });
+  const topology = readChoiceFromEnv<"raft" | "async" | "group">("TOPOLOGY", "raft", {
+    raft: 1,
+    async: 1,
+    group: 1,
+  });
   // With so many processes, agents stall for seconds. That alone must not cause a failover.
-  const electionTimeoutMs = setting("ELECTION_MS", 3_000);
+  const electionTimeoutMs = readPositiveNumberFromEnv("ELECTION_MS", 3_000);
   const run = await readRun();
-  const directory = insideDirectory();
+  const directory = getIsolatedRunDirectory();
   if (directory === undefined) {
     // Download these first, because the namespaces have no external network access.
     await installMysqlPackage();
-    await HAPROXY.install();
-    if (run.types.includes("router")) await ROUTER.install();
+    await HAPROXY_PACKAGES.install();
+    if (run.types.includes("router")) await MYSQL_ROUTER_PACKAGES.install();
     for (const drivers of run.drivers.values()) await drivers.prepare();
-    process.exitCode = await runInside([process.execPath, "--import", "tsx", __filename]);
+    process.exitCode = await runInNamespaces([process.execPath, "--import", "tsx", __filename]);
     return;
   }
   console.log(`${run.types.join(" and ")}, topology ${topology}, seed ${run.seed}`);
-  await createBridge();
+  await createNetworkBridge();
   for (const [name, source] of Object.entries(BUNDLES))
-    await bundleOne(ROOT, source, join(directory, `${name}.js`));
-  const shared: SharedSettings = {
+    await bundleEntryPoint(ROOT, source, join(directory, `${name}.js`));
+  const shared: FaultHarnessSettings = {
     directory,
     bundles: directory,
-    node: NODE,
-    shimLibrary: await buildShim(directory),
+    node: POD_NODEJS_BINARY,
+    shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
     disk: "memory",
     electionTimeoutMs,
     topology,
     heartbeatMs: Math.round(electionTimeoutMs / 8),
-    env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
+    env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
   };
   // Exiting destroys the namespaces and every process in them.
-  process.exit((await runAll(shared, run)) ? 0 : 1);
+  process.exit((await runProxyIncidents(shared, run)) ? 0 : 1);
 }
 
 main().catch((cause: unknown) => {
-  fail(cause, []);
+  reportCommandFailure(cause, []);
   process.exit(1);
 });

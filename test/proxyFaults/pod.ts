@@ -1,21 +1,21 @@
 /** Emulates a proxy pod of any type. The harness acts as the kubelet. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import type { Started } from "../../testkit/monitoring/processes";
-import { ACCOUNTS } from "../../testkit/process/cluster";
-import { startProxy } from "../../testkit/proxy/processes";
+import type { TestProcessGroup } from "../../testkit/monitoring/processes";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
+import { startProxyPod } from "../../testkit/proxy/processes";
 import { startProxysqlPod } from "../../testkit/proxy/proxysql";
 import { sleep, waitUntil } from "../../testkit/waits";
-import type { Cluster } from "../faults/cluster";
-import { PORTS } from "../faults/member";
-import { PROXIES, type Program, type ProxyType } from "./plan";
+import type { FaultTestCluster } from "../faults/cluster";
+import { MEMBER_POD_PORTS } from "../faults/member";
+import { CONTAINERS_BY_PROXY_TYPE, type ProxyContainerName, type ProxyType } from "./plan";
 
 interface Container {
   readonly process: () => ChildProcess | undefined;
   readonly start: () => void;
 }
 
-export class Pod {
+export class RestartableProxyPod {
   /**
    * The monotonic time in milliseconds at which the pod became ready. A Service routes to it only after that.
    */
@@ -23,46 +23,53 @@ export class Pod {
 
   private constructor(
     readonly host: string,
-    private readonly containers: Readonly<Partial<Record<Program, Container>>>,
+    private readonly containers: Readonly<Partial<Record<ProxyContainerName, Container>>>,
     private readonly isReady: () => Promise<boolean>,
   ) {}
 
   /** `program` is the path of the proxy sidecar's bundle. */
-  static async start(started: Started, cluster: Cluster, type: ProxyType, program: string): Promise<Pod> {
+  static async start(
+    started: TestProcessGroup,
+    cluster: FaultTestCluster,
+    type: ProxyType,
+    program: string,
+  ): Promise<RestartableProxyPod> {
     const hosts = Object.fromEntries(cluster.members.map(({ name, host }) => [name, host]));
     const members = { hosts, intent: cluster.intent, directory: cluster.directory };
-    const host = `127.0.1.${1 + Object.keys(PROXIES).indexOf(type)}`;
-    const place = { host, proxy: { type }, ports: PORTS, program };
+    const host = `127.0.1.${1 + Object.keys(CONTAINERS_BY_PROXY_TYPE).indexOf(type)}`;
+    const options = { host, proxy: { type }, ports: MEMBER_POD_PORTS, program };
     if (type === "proxysql") {
-      const pod = await startProxysqlPod(started, members, place);
-      await pod.tell([{ name: ACCOUNTS.app.username, passwords: [ACCOUNTS.app.password] }]);
+      const pod = await startProxysqlPod(started, members, options);
+      await pod.writeAccounts([
+        { name: TEST_MYSQL_ACCOUNTS.app.username, passwords: [TEST_MYSQL_ACCOUNTS.app.password] },
+      ]);
       const containers = {
         proxysql: { process: () => pod.proxysql, start: () => pod.startProxysql() },
         guide: { process: () => pod.guide, start: () => pod.startGuide() },
       };
-      return new Pod(host, containers, () => pod.isReady()).ready();
+      return new RestartableProxyPod(host, containers, () => pod.isReady()).waitUntilReady();
     }
-    const pod = await startProxy(started, members, place);
+    const pod = await startProxyPod(started, members, options);
     const containers = {
       haproxy: { process: () => pod.haproxy, start: () => pod.startHaproxy() },
       router: { process: () => pod.router, start: () => pod.startRouter() },
       guide: { process: () => pod.guide, start: () => pod.startGuide() },
     };
-    return new Pod(host, containers, () => pod.isReady()).ready();
+    return new RestartableProxyPod(host, containers, () => pod.isReady()).waitUntilReady();
   }
 
   /** Kills a container and restarts it after `awayMs`. Resolves when the pod is ready. */
-  async restart(program: Program, awayMs: number): Promise<void> {
+  async restart(program: ProxyContainerName, awayMs: number): Promise<void> {
     const container = this.containers[program];
     const process = container?.process();
     if (!container || !process?.kill("SIGKILL")) throw new Error(`${program} is not running`);
     this.readySince = Infinity;
     await Promise.all([once(process, "exit"), sleep(awayMs)]);
     container.start();
-    await this.ready();
+    await this.waitUntilReady();
   }
 
-  private async ready(): Promise<this> {
+  private async waitUntilReady(): Promise<this> {
     await waitUntil("the proxy to accept connections", this.isReady);
     this.readySince = performance.now();
     return this;

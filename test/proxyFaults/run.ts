@@ -2,98 +2,125 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { PROXY_PORTS } from "../../api/wire/proxy";
-import { OUT } from "../../testkit/command/result";
-import { green, red, seconds } from "../../testkit/command/terminal";
-import { Started } from "../../testkit/monitoring/processes";
-import { ACCOUNTS } from "../../testkit/process/cluster";
+import { TEST_OUTPUT_DIRECTORY } from "../../testkit/command/result";
+import { styleGreen, styleRed, formatMsAsSeconds } from "../../testkit/command/terminal";
+import { TestProcessGroup } from "../../testkit/monitoring/processes";
+import { TEST_MYSQL_ACCOUNTS } from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
-import { Cluster, type SharedSettings } from "../faults/cluster";
-import { keep } from "../faults/keep";
-import { Crowd, doorsOf } from "../process/crowd";
-import { TABLES, type Drivers } from "../process/drivers";
-import { lostRows, runIncident, WHOLE_MS, type Front, type Lab, type Verdict } from "./incident";
-import { Newcomers, visit } from "./newcomers";
-import { describe, planOf, type Drawing, type Plan, type ProxyType } from "./plan";
-import { Pod } from "./pod";
+import { FaultTestCluster, type FaultHarnessSettings } from "../faults/cluster";
+import { saveIncidentDiagnostics } from "../faults/keep";
+import { ProxyClientPool, listProxyPortNames } from "../process/crowd";
+import { CREATE_DRIVER_TABLES, type DriverSuite } from "../process/drivers";
+import {
+  findLostRows,
+  runProxyIncident,
+  CLUSTER_RECOVERY_TIMEOUT_MS,
+  type ProxyUnderTest,
+  type ProxyTestbed,
+  type ProxyIncidentResult,
+} from "./incident";
+import { NewConnectionProbe, probeProxyBackend } from "./newcomers";
+import {
+  describeProxyIncident,
+  planProxyIncident,
+  type ProxyFaultPlanOptions,
+  type ProxyIncidentPlan,
+  type ProxyType,
+} from "./plan";
+import { RestartableProxyPod } from "./pod";
 
-export interface Run extends Drawing {
+export interface ProxyFaultRunOptions extends ProxyFaultPlanOptions {
   readonly from: number;
   readonly to: number;
-  readonly drivers: ReadonlyMap<ProxyType, Drivers>;
+  readonly drivers: ReadonlyMap<ProxyType, DriverSuite>;
 }
 
-const FAILURE = join(OUT, "proxy-faults-failure");
-const CROWD = 5;
+const FAILURE = join(TEST_OUTPUT_DIRECTORY, "proxy-faults-failure");
+const CONNECTIONS_PER_PORT = 5;
 /** The pause between a driver's inserts. */
 const PAUSE_MS = 600;
 
-async function openLab(shared: SharedSettings, run: Run): Promise<Lab> {
-  const cluster = await Cluster.create(shared, 0, { members: 3, witness: false });
+async function openTestbed(shared: FaultHarnessSettings, run: ProxyFaultRunOptions): Promise<ProxyTestbed> {
+  const cluster = await FaultTestCluster.create(shared, 0, { members: 3, witness: false });
   await cluster.start();
-  const [started, guide] = [new Started(shared.directory), join(shared.bundles, "guide.js")];
+  const [started, guide] = [new TestProcessGroup(shared.directory), join(shared.bundles, "guide.js")];
   const ca = readFileSync(join(cluster.directory, "tls/ca.crt"), "utf8");
-  const fronts: Front[] = [];
+  const fronts: ProxyUnderTest[] = [];
   for (const [type, drivers] of run.drivers) {
-    const pod = await Pod.start(started, cluster, type, guide);
+    const pod = await RestartableProxyPod.start(started, cluster, type, guide);
     // MySQL Router serves only the read/write splitting port of its pod.
-    const door = type === "router" ? "split" : "write";
-    await waitUntil("the application's account", () => visit(pod.host, door).then(() => true));
-    for (const table of TABLES) await cluster.onPrimary((primary) => primary.sql(table), WHOLE_MS);
-    const login = { ...ACCOUNTS.app, host: cluster.name, ip: pod.host, port: PROXY_PORTS[door], ca };
+    const listener = type === "router" ? "split" : "write";
+    await waitUntil("the application's account", () =>
+      probeProxyBackend(pod.host, listener).then(() => true),
+    );
+    for (const table of CREATE_DRIVER_TABLES)
+      await cluster.onPrimary((primary) => primary.sql(table), CLUSTER_RECOVERY_TIMEOUT_MS);
+    const login = {
+      ...TEST_MYSQL_ACCOUNTS.app,
+      host: cluster.name,
+      ip: pod.host,
+      port: PROXY_PORTS[listener],
+      ca,
+    };
     await drivers.start(login, { prefix: `${type}-`, pauseMs: PAUSE_MS });
-    const doors = doorsOf(type);
+    const listeners = listProxyPortNames(type);
     fronts.push({
       type,
       pod,
       drivers,
-      crowd: new Crowd(pod.host, doors, CROWD),
-      newcomers: new Newcomers(pod, doors),
+      crowd: new ProxyClientPool(pod.host, listeners, CONNECTIONS_PER_PORT),
+      newcomers: new NewConnectionProbe(pod, listeners),
     });
   }
   return { cluster, fronts, isLossy: shared.topology === "async" };
 }
 
 /** Returns true if every incident passed. */
-export async function runAll(shared: SharedSettings, run: Run): Promise<boolean> {
+export async function runProxyIncidents(
+  shared: FaultHarnessSettings,
+  run: ProxyFaultRunOptions,
+): Promise<boolean> {
   rmSync(FAILURE, { recursive: true, force: true });
-  const lab = await openLab(shared, run);
-  const verdicts: Verdict[] = [];
+  const lab = await openTestbed(shared, run);
+  const verdicts: ProxyIncidentResult[] = [];
   for (let number = run.from; number <= run.to; number += 1) {
-    const [plan, beganAt] = [planOf(number, run), performance.now()];
+    const [plan, beganAt] = [planProxyIncident(number, run), performance.now()];
     for (const member of lab.cluster.members) member.rotateLog();
-    const verdict = await runIncident(lab, plan);
+    const verdict = await runProxyIncident(lab, plan);
     verdicts.push(verdict);
     const { wrong, hasMoved } = verdict;
-    const end = `${hasMoved ? "; primary changed" : ""}  ${seconds(performance.now() - beganAt)}`;
-    console.log(`${wrong.length === 0 ? green("  ok") : red("fail")} ${number} ${describe(plan)}${end}`);
+    const end = `${hasMoved ? "; primary changed" : ""}  ${formatMsAsSeconds(performance.now() - beganAt)}`;
+    console.log(
+      `${wrong.length === 0 ? styleGreen("  ok") : styleRed("fail")} ${number} ${describeProxyIncident(plan)}${end}`,
+    );
     if (wrong.length === 0) continue;
     console.log(wrong.join("\n"));
-    await keepAll(lab, shared.directory, { plan, wrong });
+    await saveProxyDiagnostics(lab, shared.directory, { plan, wrong });
     break;
   }
   const failed = verdicts.filter(({ wrong }) => wrong.length > 0).length;
-  if (failed === 0) for (const front of lab.fronts) console.log(await summary(lab.cluster, front));
+  if (failed === 0) for (const front of lab.fronts) console.log(await stopAndSummarise(lab.cluster, front));
   console.log(`primary changes: ${verdicts.filter(({ hasMoved }) => hasMoved).length}`);
   console.log(`${verdicts.length - failed} passed, ${failed} failed`);
   return failed === 0;
 }
 
-async function summary(cluster: Cluster, front: Front): Promise<string> {
+async function stopAndSummarise(cluster: FaultTestCluster, front: ProxyUnderTest): Promise<string> {
   const { type, drivers, newcomers } = front;
   newcomers.stop();
   drivers.stop();
   const rows = `${drivers.acknowledged().length} rows acknowledged to ${drivers.writers.length} drivers`;
-  const lost = await lostRows(cluster, front);
+  const lost = await findLostRows(cluster, front);
   return `${type}: ${rows}, ${lost.length} lost; ${newcomers.answered} new connections checked`;
 }
 
-async function keepAll(
-  { cluster }: Lab,
+async function saveProxyDiagnostics(
+  { cluster }: ProxyTestbed,
   directory: string,
-  incident: { readonly plan: Plan; readonly wrong: readonly string[] },
+  incident: { readonly plan: ProxyIncidentPlan; readonly wrong: readonly string[] },
 ): Promise<void> {
   mkdirSync(FAILURE, { recursive: true });
   for (const name of readdirSync(directory).filter((one) => one.endsWith(".log")))
     cpSync(join(directory, name), join(FAILURE, name));
-  await keep(cluster, { ...incident, to: FAILURE });
+  await saveIncidentDiagnostics(cluster, { ...incident, to: FAILURE });
 }

@@ -3,24 +3,28 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { FOREIGN_DATA, Mysqld } from "../../backup/copy/mysqld";
-import { bundle } from "../../images/bundle";
-import { mysqldScript, restoreConfig, startJob } from "../../testkit/process/backupJob";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { clientPrograms } from "../dumps/clients";
-import { ReleasedMember, type Ask } from "./member";
-import { Released } from "./stored";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../backup/copy/mysqld";
+import { bundlePodPrograms } from "../../images/bundle";
+import {
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { resolveMysqlClientCommands } from "../dumps/clients";
+import { ReleasedMember, type RunStatement } from "./member";
+import { ReleaseFixtures } from "./stored";
 
 const SOURCE_ID = "aaaaaaaa-0000-4000-8000-000000000001";
 const NOTES = ["first", "été 東京 😀", "before the snapshot", "only in the archive"];
 const INSERT = "INSERT INTO entry (note) VALUES ('new')";
 
-const released = new Released("182b52a9");
-const install = mysqlPackage();
+const released = new ReleaseFixtures("182b52a9");
+const install = prepareMysqlPackage();
 let directory = "";
 let member: ReleasedMember | undefined;
 
-beforeAll(async () => void (await bundle()));
+beforeAll(async () => void (await bundlePodPrograms()));
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-released-"));
 });
@@ -30,7 +34,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const readNotes = async (query: Ask) =>
+const readNotes = async (query: RunStatement) =>
   (await query("SELECT note FROM app.entry ORDER BY id")).map((row) => (row as { note: string }).note);
 
 test.each([
@@ -44,21 +48,24 @@ test.each([
   const store = released.unpack("store", join(directory, "store"));
   const [backup] = readdirSync(join(store, SOURCE_ID, folder));
   const data = join(directory, "volume");
-  const config = restoreConfig(
+  const config = prepareRestoreJobConfig(
     { directory, install },
     {
       store: { kind: "directory", path: store },
       path: join(SOURCE_ID, folder, backup),
       data,
-      clients: await clientPrograms(),
+      clients: await resolveMysqlClientCommands(),
       ...(latest && { to: { latest } }),
       ...(folder === "snapshot" && { snapshot: released.unpack("snapshot", data) }),
     },
   );
-  const { code, result } = await startJob(directory, "restore", config).ended;
+  const { code, result } = await startBackupJobProcess(directory, "restore", config).ended;
   expect(code, JSON.stringify(result)).toBe(0);
-  const program = { command: [mysqldScript(directory, install)], signal: new AbortController().signal };
-  const server = await Mysqld.start(program, join(data, "mysql"), FOREIGN_DATA);
+  const program = {
+    command: [writeMysqldWrapperScript(directory, install)],
+    signal: new AbortController().signal,
+  };
+  const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
   const notes = await readNotes((statement) => server.query(statement)).finally(() => server.kill());
   expect(notes).toEqual(NOTES.slice(0, rows));
 });
@@ -71,8 +78,8 @@ test("a replica cluster starts on its volume, serves its rows and stays read-onl
     volume: "volume-replica",
     host: "127.0.183.1",
   });
-  expect(await member.ask(readNotes)).toEqual(NOTES.slice(0, 2));
-  await expect(member.ask((query) => query(INSERT))).rejects.toMatchObject({
+  expect(await member.withSession(readNotes)).toEqual(NOTES.slice(0, 2));
+  await expect(member.withSession((query) => query(INSERT))).rejects.toMatchObject({
     code: "ER_OPTION_PREVENTS_STATEMENT",
   });
   expect((await member.instance.status()).site).toMatchObject({ phase: "follows" });
@@ -87,8 +94,8 @@ test("a Group Replication member starts on its volume, serves its rows and accep
     host: "127.0.0.1",
     topology: "group",
   });
-  await member.ask((query) => query(INSERT));
-  expect(await member.ask(readNotes)).toEqual([...NOTES.slice(0, 2), "new"]);
+  await member.withSession((query) => query(INSERT));
+  expect(await member.withSession(readNotes)).toEqual([...NOTES.slice(0, 2), "new"]);
   const states = await member.instance.sql(
     "SELECT member_state state FROM performance_schema.replication_group_members",
   );

@@ -6,22 +6,27 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { RestoreConfig } from "../../api/wire/backups";
-import { FOREIGN_DATA, Mysqld } from "../../backup/copy/mysqld";
-import { bundle } from "../../images/bundle";
-import { leftIn, mysqldScript, restoreConfig, startJob } from "../../testkit/process/backupJob";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { clientPrograms } from "../dumps/clients";
-import { ReleasedMember, type Ask, type MemberOptions } from "./member";
-import { Released } from "./stored";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../backup/copy/mysqld";
+import { bundlePodPrograms } from "../../images/bundle";
+import {
+  listLeftoverFiles,
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { resolveMysqlClientCommands } from "../dumps/clients";
+import { ReleasedMember, type RunStatement, type ReleasedMemberOptions } from "./member";
+import { ReleaseFixtures } from "./stored";
 
-const released = new Released("c43395c4");
-const install = mysqlPackage();
+const released = new ReleaseFixtures("c43395c4");
+const install = prepareMysqlPackage();
 let directory = "";
-let clients: RestoreConfig["clients"];
+let clients: RestoreJobConfig["clients"];
 beforeAll(async () => {
-  await bundle();
-  clients = await clientPrograms();
+  await bundlePodPrograms();
+  clients = await resolveMysqlClientCommands();
   directory = mkdtempSync(join(tmpdir(), "porpoise-released-"));
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -40,7 +45,7 @@ const [CALLED, AFTER] = [entry(3, "by a procedure"), entry(4, "after the backup"
 const LATEST = [ABROAD, CALLED, AFTER, entry(5, "after the mistake")];
 
 /** Checks the rows, the view over them, and the procedure that inserts another row. */
-async function expectEntries(ask: Ask, entries: readonly { readonly id: number }[]): Promise<void> {
+async function expectEntries(ask: RunStatement, entries: readonly { readonly id: number }[]): Promise<void> {
   const last = entries.at(-1)?.id ?? 0;
   const read = "SELECT id, note, d, UNIX_TIMESTAMP(t) t, CAST(j AS CHAR) j FROM app.entry ORDER BY id";
   expect(await ask(read)).toEqual(entries);
@@ -53,7 +58,7 @@ describe.each([
   { name: "plain", cluster: "99123d8c-e26a-401b-84d1-39678e7f444d" },
   { name: "sealed", cluster: "85f914c0-3802-4a37-a906-b243ff1e5a5c", secret: "rel-key" },
 ])("the store $name", ({ name, cluster, secret }) => {
-  let found: Pick<RestoreConfig, "store" | "key">;
+  let found: Pick<RestoreJobConfig, "store" | "key">;
   beforeAll(() => {
     const store = { kind: "directory", path: released.unpack(name, join(directory, name)) } as const;
     const key = join(directory, `${name}.key`);
@@ -62,7 +67,7 @@ describe.each([
   });
 
   const [base, dump] = [`${cluster}/base`, `${cluster}/dump`];
-  test.each<[string, Pick<RestoreConfig, "path" | "to">, readonly { readonly id: number }[]]>([
+  test.each<[string, Pick<RestoreJobConfig, "path" | "to">, readonly { readonly id: number }[]]>([
     ["restores the physical backup", { path: base }, [BEFORE, ABROAD]],
     ["restores the dump", { path: dump }, [BEFORE, ABROAD]],
     [
@@ -72,15 +77,22 @@ describe.each([
     ],
     ["restores to the latest transaction", { path: cluster, to: { latest: true } }, LATEST],
   ])("%s", async (_, { path = "", to }, entries) => {
-    const [only = ""] = path === cluster ? [""] : leftIn(join(directory, name, path));
+    const [only = ""] = path === cluster ? [""] : listLeftoverFiles(join(directory, name, path));
     const data = join(directory, "volume");
     rmSync(data, { recursive: true, force: true });
     const config = { ...found, ...(to && { to }), path: join(path, only), data, clients };
-    const { ended } = startJob(directory, "restore", restoreConfig({ directory, install }, config));
+    const { ended } = startBackupJobProcess(
+      directory,
+      "restore",
+      prepareRestoreJobConfig({ directory, install }, config),
+    );
     const { code, result } = await ended;
     expect({ code, result }).toMatchObject({ code: 0 });
-    const program = { command: [mysqldScript(directory, install)], signal: new AbortController().signal };
-    const server = await Mysqld.start(program, join(data, "mysql"), FOREIGN_DATA);
+    const program = {
+      command: [writeMysqldWrapperScript(directory, install)],
+      signal: new AbortController().signal,
+    };
+    const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
     try {
       await expectEntries((statement) => server.query(statement), entries);
     } finally {
@@ -92,7 +104,7 @@ describe.each([
 describe("opens the data volume", () => {
   const start = (
     name: string,
-    more: Pick<MemberOptions, "host" | "encryptionKey">,
+    more: Pick<ReleasedMemberOptions, "host" | "encryptionKey">,
   ): Promise<ReleasedMember> => {
     const own = { name, volume: `volume-${name}`, directory: join(directory, `cluster-${name}`) };
     return ReleasedMember.start({ released, ...own, ...more });
@@ -100,13 +112,15 @@ describe("opens the data volume", () => {
 
   test("of a plain cluster", async () => {
     const member = await start("plain", { host: "127.0.99.1" });
-    await member.ask((ask) => expectEntries(ask, LATEST)).finally(() => member.end());
+    await member.withSession((ask) => expectEntries(ask, LATEST)).finally(() => member.end());
   });
 
   test("of an encrypted cluster", async () => {
     const encryptionKey = released.secret("vault-key").key ?? "";
     const member = await start("vault", { host: "127.0.99.2", encryptionKey });
-    const rows = member.ask((ask) => ask("SELECT * FROM entry ORDER BY id")).finally(() => member.end());
+    const rows = member
+      .withSession((ask) => ask("SELECT * FROM entry ORDER BY id"))
+      .finally(() => member.end());
     expect(await rows).toEqual(
       ["before", "été 東京 😀", "sealed at rest"].map((note, at) => ({ id: at + 1, note })),
     );

@@ -2,28 +2,32 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
-import type { Intent } from "../../api/wire/intent";
-import { ADMIN_PORT } from "../../api/wire/agent";
+import type { ClusterIntent } from "../../api/wire/intent";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import { POD_ENV } from "../../api/wire/paths";
 import { silentLog } from "../../agent/log";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { createPeerClient } from "../../agent/peers/client";
-import { agentName } from "../../capabilities/tls/names";
-import { bundle } from "../../images/bundle";
-import { testAuthority, writeCertificates } from "../../testkit/certificates";
-import { Instance, PORTS, type InstanceHost } from "../../testkit/process/instance";
-import { mysqlPackage } from "../../testkit/process/mysqlPackage";
-import { PATIENT, SMALL } from "../../testkit/process/options";
+import { getAgentCertificateName } from "../../capabilities/tls/names";
+import { bundlePodPrograms } from "../../images/bundle";
+import { createTestCa, writeCertificates } from "../../testkit/certificates";
+import {
+  LoopbackInstance,
+  LOOPBACK_PORTS,
+  type InstanceClusterContext,
+} from "../../testkit/process/instance";
+import { prepareMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING, SMALL_MYSQLD_OPTIONS } from "../../testkit/process/options";
 import { waitUntil } from "../../testkit/waits";
-import type { Released } from "./stored";
+import type { ReleaseFixtures } from "./stored";
 
 /** The start timeout allows for a busy machine. */
 const START_MS = 280_000;
 
-export type Ask = (statement: string) => Promise<readonly object[]>;
+export type RunStatement = (statement: string) => Promise<readonly object[]>;
 
-export interface MemberOptions {
-  readonly released: Released;
+export interface ReleasedMemberOptions {
+  readonly released: ReleaseFixtures;
   /** The cluster's name. */
   readonly name: string;
   /** Name of the archive with its volume. */
@@ -36,13 +40,13 @@ export interface MemberOptions {
   readonly topology?: "group";
 }
 
-export class ReleasedMember implements InstanceHost {
-  readonly install = mysqlPackage();
-  readonly instance: Instance;
+export class ReleasedMember implements InstanceClusterContext {
+  readonly install = prepareMysqlPackage();
+  readonly instance: LoopbackInstance;
   private certificates: CertificateSource | undefined;
 
-  private constructor(readonly options: MemberOptions & Pick<typeof PATIENT, "env">) {
-    this.instance = new Instance(this, 0, options.host);
+  private constructor(readonly options: ReleasedMemberOptions & Pick<typeof RELAXED_FAILOVER_TIMING, "env">) {
+    this.instance = new LoopbackInstance(this, 0, options.host);
   }
 
   get name(): string {
@@ -59,15 +63,18 @@ export class ReleasedMember implements InstanceHost {
   }
 
   /** Starts the stopped cluster, as the controller does when `spec.stopped` is cleared. */
-  static async start(options: MemberOptions): Promise<ReleasedMember> {
-    await bundle();
-    const env = { ...PATIENT.env, ...(options.topology && { [POD_ENV.topology]: options.topology }) };
+  static async start(options: ReleasedMemberOptions): Promise<ReleasedMember> {
+    await bundlePodPrograms();
+    const env = {
+      ...RELAXED_FAILOVER_TIMING.env,
+      ...(options.topology && { [POD_ENV.topology]: options.topology }),
+    };
     const member = new ReleasedMember({ ...options, env });
     try {
       const volume = options.released.unpack(options.volume, join(member.instance.directory, "data"));
       await member.mount();
       await member.instance.start();
-      const before = JSON.parse(readFileSync(join(volume, "agent/intent.json"), "utf8")) as Intent;
+      const before = JSON.parse(readFileSync(join(volume, "agent/intent.json"), "utf8")) as ClusterIntent;
       await member.serve({ ...before, generation: before.generation + 1, stopped: false });
       return member;
     } catch (error) {
@@ -77,19 +84,19 @@ export class ReleasedMember implements InstanceHost {
     }
   }
 
-  private async serve(intent: Intent): Promise<void> {
+  private async serve(intent: ClusterIntent): Promise<void> {
     const { instance } = this;
-    const patient = { ...intent, timing: PATIENT.timing };
+    const patient = { ...intent, timing: RELAXED_FAILOVER_TIMING.timing };
     const put = async (): Promise<boolean> =>
-      (await instance.ask("PUT", "/v1/intent", patient)).status === 200;
+      (await instance.requestAgent("PUT", "/v1/intent", patient)).status === 200;
     await waitUntil("the agent takes the intent", put, START_MS);
     await waitUntil("it serves", async () => (await instance.status()).ready, START_MS);
   }
 
   /** Runs `work` in a session of the application account. */
-  async ask<T>(work: (ask: Ask) => Promise<T>): Promise<T> {
+  async withSession<T>(work: (withSession: RunStatement) => Promise<T>): Promise<T> {
     const { username: user, password, database } = this.options.released.secret(`${this.name}-app`);
-    const where = { host: this.options.host, port: PORTS.mysql, ssl: { rejectUnauthorized: false } };
+    const where = { host: this.options.host, port: LOOPBACK_PORTS.mysql, ssl: { rejectUnauthorized: false } };
     const connection = await createConnection({ ...where, user, password, database });
     try {
       return await work(async (statement) => (await connection.query(statement))[0] as object[]);
@@ -101,7 +108,11 @@ export class ReleasedMember implements InstanceHost {
   client(): ReturnType<typeof createPeerClient> {
     const { certificates } = this;
     if (certificates === undefined) throw new Error("it has no certificates yet");
-    return createPeerClient({ port: PORTS.agent, certificates, names: [agentName(this.name)] });
+    return createPeerClient({
+      port: LOOPBACK_PORTS.agent,
+      certificates,
+      names: [getAgentCertificateName(this.name)],
+    });
   }
 
   async end(): Promise<void> {
@@ -114,8 +125,11 @@ export class ReleasedMember implements InstanceHost {
    */
   private async mount(): Promise<void> {
     const { released, host, encryptionKey, topology } = this.options;
-    const authority = await testAuthority();
-    for (const [folder, name] of Object.entries({ tls: this.name, "agent-tls": agentName(this.name) })) {
+    const authority = await createTestCa();
+    for (const [folder, name] of Object.entries({
+      tls: this.name,
+      "agent-tls": getAgentCertificateName(this.name),
+    })) {
       const pair = await authority.issue([name], [host]);
       await writeCertificates(join(this.directory, folder), pair, authority.certificate);
     }
@@ -124,9 +138,9 @@ export class ReleasedMember implements InstanceHost {
       this.write(join("secrets", account), released.secret(`${this.name}-${account}`));
     if (encryptionKey !== undefined) this.write("keyring", { current: encryptionKey });
     const config = Object.entries({
-      ...SMALL,
+      ...SMALL_MYSQLD_OPTIONS,
       ...this.install.config,
-      ...(topology && { admin_port: ADMIN_PORT }),
+      ...(topology && { admin_port: MYSQL_ADMIN_PORT }),
     });
     const lines = config.map(([name, value]) => `${name}=${value}`);
     this.write("config", { "my.cnf": ["[mysqld]", ...lines, ""].join("\n") });

@@ -10,7 +10,7 @@ interface StoredObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-export class Released {
+export class ReleaseFixtures {
   private readonly objects: readonly StoredObject[];
 
   constructor(private readonly commit: string) {

@@ -7,8 +7,8 @@ import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { KeyPair } from "../../capabilities/cluster/certificates";
-import { testAuthority } from "../../testkit/certificates";
+import type { CertificateKeyPair } from "../../capabilities/cluster/certificates";
+import { createTestCa } from "../../testkit/certificates";
 
 interface Slice {
   metadata: {
@@ -48,7 +48,7 @@ export interface FakeApiServer {
 }
 
 /** Listens on a free loopback port. */
-async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
+async function listen(pair: CertificateKeyPair): Promise<FakeApiServer> {
   let version = 100;
   const fake = {
     slices: new Map<string, Slice>(),
@@ -61,16 +61,16 @@ async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
     fake.slices.set(slice.metadata.name, stored);
     return stored;
   };
-  const podAt = (path: string): [number, unknown] => {
+  const getPod = (path: string): [number, unknown] => {
     const podIPs = fake.podIPs?.[path.split("/").at(-1) ?? ""]?.map((ip) => ({ ip }));
     return podIPs === undefined ? [404, { message: "not found" }] : [200, { status: { podIPs } }];
   };
-  const answer = (method: string, path: string, body: unknown): [number, unknown] => {
+  const route = (method: string, path: string, body: unknown): [number, unknown] => {
     if (path.includes("/mysqlclusters/"))
       return fake.clusterFault === undefined
         ? [200, { metadata: { uid: "uid-1" } }]
         : [fake.clusterFault, { message: "mysqlclusters is forbidden" }];
-    if (path.includes("/pods/") && method === "GET") return podAt(path);
+    if (path.includes("/pods/") && method === "GET") return getPod(path);
     if (path.includes("/pods/"))
       return [200, Object.assign(fake.labels, (body as { metadata: { labels: object } }).metadata.labels)];
     if (path.endsWith("/events")) {
@@ -92,7 +92,7 @@ async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
   const server = https.createServer({ cert: pair.certificate, key: pair.key }, (request, response) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
-    const answerIt = (): void => {
+    const respond = (): void => {
       fake.requests.push(`${request.method} ${(request.url ?? "").split("/").at(-1)}`);
       if (fake.fault === 0) return;
       const text = Buffer.concat(chunks).toString();
@@ -102,12 +102,12 @@ async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
         ? [401, { message: "Unauthorized" }]
         : fake.fault !== undefined
           ? [fake.fault, { message: "fault" }]
-          : answer(request.method ?? "", request.url ?? "", body);
+          : route(request.method ?? "", request.url ?? "", body);
       response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(reply));
     };
     request.on("end", () => {
-      if (fake.delayMs === undefined) answerIt();
-      else setTimeout(answerIt, fake.delayMs);
+      if (fake.delayMs === undefined) respond();
+      else setTimeout(respond, fake.delayMs);
     });
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -128,12 +128,12 @@ async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
 }
 
 /** Also creates a directory with service account files that the server accepts. */
-export async function fakeApiServerFor(
+export async function startFakeApiServer(
   name: string,
 ): Promise<{ readonly api: FakeApiServer; readonly directory: string }> {
   const directory = await mkdtemp(join(tmpdir(), `${name}-`));
-  const authority = await testAuthority();
-  const api = await fakeApiServer(await authority.issue(["kubernetes"], ["127.0.0.1"]));
+  const authority = await createTestCa();
+  const api = await listen(await authority.issue(["kubernetes"], ["127.0.0.1"]));
   await writeFile(join(directory, "ca.crt"), authority.certificate);
   await writeFile(join(directory, "token"), "token-1\n");
   return { api, directory };

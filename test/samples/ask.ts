@@ -4,7 +4,7 @@
 import { request as send, type RequestOptions } from "node:https";
 import { KubeConfig } from "@kubernetes/client-node";
 
-export interface Reply {
+export interface ApiServerReply {
   readonly code: number;
   /** One line per reason for rejection. Empty if the request was accepted. */
   readonly denied: readonly string[];
@@ -12,7 +12,7 @@ export interface Reply {
   readonly body: unknown;
 }
 
-export interface Question {
+export interface ApiServerRequest {
   readonly method: "GET" | "POST" | "PATCH" | "DELETE" | "PUT";
   readonly path: string;
   readonly body?: object;
@@ -21,10 +21,10 @@ export interface Question {
   readonly manager?: string;
 }
 
-export type Ask = (question: Question) => Promise<Reply>;
+export type SendApiServerRequest = (request: ApiServerRequest) => Promise<ApiServerReply>;
 
 /** Requests are sent as the kubeconfig's current user. */
-export function asker(kubeconfig: string): Ask {
+export function createApiRequestSender(kubeconfig: string): SendApiServerRequest {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
   const server = config.getCurrentCluster()?.server ?? "";
@@ -36,11 +36,11 @@ export function asker(kubeconfig: string): Ask {
     if (method === "GET" || method === "DELETE") url.searchParams.delete("fieldManager");
     const options: RequestOptions = { method, headers: { "content-type": type }, timeout: 30_000 };
     await config.applyToHTTPSOptions(options);
-    return exchange(url, options, body === undefined ? "" : JSON.stringify(body));
+    return performRequest(url, options, body === undefined ? "" : JSON.stringify(body));
   };
 }
 
-function exchange(url: URL, options: RequestOptions, body: string): Promise<Reply> {
+function performRequest(url: URL, options: RequestOptions, body: string): Promise<ApiServerReply> {
   return new Promise((resolve, reject) => {
     const sent = send(url, options, (response) => {
       const chunks: Buffer[] = [];
@@ -49,8 +49,8 @@ function exchange(url: URL, options: RequestOptions, body: string): Promise<Repl
         const text = Buffer.concat(chunks).toString();
         const code = response.statusCode ?? 0;
         const parsed: unknown = text === "" ? undefined : JSON.parse(text);
-        const denied = code < 400 ? [] : denialOf(parsed as Status);
-        resolve({ code, denied, warnings: warningsOf(response.rawHeaders), body: parsed });
+        const denied = code < 400 ? [] : parseDenial(parsed as Status);
+        resolve({ code, denied, warnings: parseWarnings(response.rawHeaders), body: parsed });
       });
       response.on("error", reject);
     });
@@ -66,16 +66,16 @@ interface Status {
 }
 
 /** Returns the lines of a webhook's denial or the schema's errors, without the API server's prefixes. */
-function denialOf({ message = "", details }: Status): string[] {
-  const said = message.split("denied the request: ")[1];
-  if (said !== undefined) return said.split("\n");
+function parseDenial({ message = "", details }: Status): string[] {
+  const webhookMessage = message.split("denied the request: ")[1];
+  if (webhookMessage !== undefined) return webhookMessage.split("\n");
   const causes = (details?.causes ?? []).map((cause) => cause.message ?? "");
-  const ours = /(?:spec|metadata)(?:\.[\w-]+(?:\[[^\]]*\])?)+: .*$/s;
-  return causes.length === 0 ? [message] : causes.map((cause) => ours.exec(cause)?.[0] ?? cause);
+  const ruleMessage = /(?:spec|metadata)(?:\.[\w-]+(?:\[[^\]]*\])?)+: .*$/s;
+  return causes.length === 0 ? [message] : causes.map((cause) => ruleMessage.exec(cause)?.[0] ?? cause);
 }
 
 /** Each warning is a header of the form `Warning: 299 - "text"`. rawHeaders alternates names and values. */
-function warningsOf(rawHeaders: readonly string[]): string[] {
+function parseWarnings(rawHeaders: readonly string[]): string[] {
   return rawHeaders.flatMap((name, i) => {
     const value = rawHeaders[i + 1];
     if (i % 2 !== 0 || name.toLowerCase() !== "warning" || value === undefined) return [];

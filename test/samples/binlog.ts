@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseGtidSet } from "../../api/mysql/gtid";
 
-export interface Built {
+export interface SampleBinlogSpec {
   readonly previous?: string;
   readonly gtids: readonly string[];
   /** The size in bytes of the event that follows each GTID event. */
@@ -16,7 +16,7 @@ function event(type: number, body: Buffer): Buffer {
   header.writeUInt32LE(19 + body.length + 4, 9);
   return Buffer.concat([header, body, Buffer.alloc(4)]);
 }
-export const uuidBytes = (uuid: string): Buffer => Buffer.from(uuid.replaceAll("-", ""), "hex");
+export const encodeUuidBytes = (uuid: string): Buffer => Buffer.from(uuid.replaceAll("-", ""), "hex");
 const u64 = (value: number): Buffer => {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64LE(BigInt(value));
@@ -25,18 +25,28 @@ const u64 = (value: number): Buffer => {
 function previousEvent(text: string): Buffer {
   const set = [...parseGtidSet(text)];
   const sources = set.map(([uuid, list]) =>
-    Buffer.concat([uuidBytes(uuid), u64(list.length), ...list.flatMap(([a, b]) => [u64(a), u64(b + 1)])]),
+    Buffer.concat([
+      encodeUuidBytes(uuid),
+      u64(list.length),
+      ...list.flatMap(([a, b]) => [u64(a), u64(b + 1)]),
+    ]),
   );
   return event(35, Buffer.concat([u64(set.length), ...sources]));
 }
-export function gtidEvent(gtid: string): Buffer {
+export function buildSampleGtidEvent(gtid: string): Buffer {
   const [uuid = "", number = ""] = gtid.split(":");
-  return event(33, Buffer.concat([Buffer.from([0]), uuidBytes(uuid), u64(Number(number)), Buffer.alloc(20)]));
+  return event(
+    33,
+    Buffer.concat([Buffer.from([0]), encodeUuidBytes(uuid), u64(Number(number)), Buffer.alloc(20)]),
+  );
 }
-export function build({ previous = "", gtids, payload = 50 }: Built): Buffer {
+export function buildSampleBinlog({ previous = "", gtids, payload = 50 }: SampleBinlogSpec): Buffer {
   const description = Buffer.alloc(99);
   description.writeUInt8(1, 98); // CRC32.
-  const transactions = gtids.flatMap((gtid) => [gtidEvent(gtid), event(16, Buffer.alloc(payload))]);
+  const transactions = gtids.flatMap((gtid) => [
+    buildSampleGtidEvent(gtid),
+    event(16, Buffer.alloc(payload)),
+  ]);
   return Buffer.concat([
     Buffer.from("fe62696e", "hex"),
     event(15, description),
@@ -46,14 +56,14 @@ export function build({ previous = "", gtids, payload = 50 }: Built): Buffer {
 }
 
 /** Writes the log files and their index, and returns the index's path. */
-export async function writeLogs(
+export async function writeSampleBinlogs(
   directory: string,
-  files: readonly (Built | Buffer)[],
+  files: readonly (SampleBinlogSpec | Buffer)[],
   kind: "binlog" | "relay" = "binlog",
 ): Promise<string> {
   const names = files.map((_, at) => `${kind}.${String(at + 1).padStart(6, "0")}`);
   for (const [at, file] of files.entries())
-    await writeFile(join(directory, names[at] ?? ""), Buffer.isBuffer(file) ? file : build(file));
+    await writeFile(join(directory, names[at] ?? ""), Buffer.isBuffer(file) ? file : buildSampleBinlog(file));
   const index = join(directory, `${kind}.index`);
   await writeFile(index, names.map((name) => `./${name}\n`).join(""));
   return index;

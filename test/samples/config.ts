@@ -1,7 +1,7 @@
 /** The input from which an agent in a pod renders my.cnf. */
-import type { ConfigInput } from "../../agent/mysqld/config";
+import type { MyCnfInput } from "../../agent/mysqld/config";
 
-export const configInput: ConfigInput = {
+export const SAMPLE_MYSQL_CONFIG_INPUT: MyCnfInput = {
   memberId: "shop-0-0.5f3a9c1e",
   paths: {
     datadir: "/data/mysql",

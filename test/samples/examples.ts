@@ -13,14 +13,14 @@ interface Example {
   readonly objects: readonly KubeObject[];
 }
 
-const files = (): readonly Example[] =>
+const readExampleFiles = (): readonly Example[] =>
   readdirSync(ROOT, { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".yaml"))
     .sort()
     .map((name) => ({ name, objects: loadAll(readFileSync(join(ROOT, name), "utf8")) as KubeObject[] }))
     .filter(({ objects }) => objects.every(({ apiVersion }) => apiVersion === API_VERSION));
 
-const of = (kind: string, spec: object): KubeObject & { readonly spec: object } => ({
+const buildResource = (kind: string, spec: object): KubeObject & { readonly spec: object } => ({
   apiVersion: API_VERSION,
   kind,
   metadata: { name: `listed-${kind.toLowerCase()}` },
@@ -30,7 +30,7 @@ const of = (kind: string, spec: object): KubeObject & { readonly spec: object } 
 const LISTS: Example = {
   name: "objects with lists",
   objects: [
-    of("MySQLCluster", {
+    buildResource("MySQLCluster", {
       readReplicas: [
         { name: "reports" },
         { name: "late", delay: "1h", service: { annotations: { a: "b" } } },
@@ -38,9 +38,13 @@ const LISTS: Example = {
       backup: { stores: [{ name: "main", s3: { bucket: "shop-mysql" } }] },
       pod: { tolerations: [{ key: "dedicated" }], env: [{ name: "TZ", value: "UTC" }] },
     }),
-    of("MySQLUser", { cluster: "shop", name: "api", grants: [{ scope: "shop.*", preset: "readOnly" }] }),
-    of("MySQLBackupStore", { s3: { bucket: "all-mysql" }, allowedNamespaces: ["retail"] }),
+    buildResource("MySQLUser", {
+      cluster: "shop",
+      name: "api",
+      grants: [{ scope: "shop.*", preset: "readOnly" }],
+    }),
+    buildResource("MySQLBackupStore", { s3: { bucket: "all-mysql" }, allowedNamespaces: ["retail"] }),
   ],
 };
 
-export const EXAMPLES: readonly Example[] = [...files(), LISTS];
+export const EXAMPLE_MANIFESTS: readonly Example[] = [...readExampleFiles(), LISTS];

@@ -13,21 +13,21 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
-import type { KeyPair, LeafRequest } from "../../capabilities/cluster/certificates";
+import type { CertificateKeyPair, LeafCertificateRequest } from "../../capabilities/cluster/certificates";
 
 const { subtle } = webcrypto;
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const newKeys = () => subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
-const exported = async (key: webcrypto.CryptoKey): Promise<string> =>
+const exportPem = async (key: webcrypto.CryptoKey): Promise<string> =>
   PemConverter.encode(await subtle.exportKey("pkcs8", key), "PRIVATE KEY");
 
 /** `keyId` is an arbitrary subject key identifier in hex, as a user-supplied CA may have. */
-export async function formerAuthority(
+export async function createLegacyCa(
   commonName: string,
   notBefore: Date,
   notAfter: Date,
   keyId?: string,
-): Promise<KeyPair> {
+): Promise<CertificateKeyPair> {
   const keys = await newKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
     name: `CN=${commonName}`,
@@ -41,13 +41,13 @@ export async function formerAuthority(
       ...(keyId === undefined ? [] : [new SubjectKeyIdentifierExtension(keyId)]),
     ],
   });
-  return { certificate: certificate.toString("pem"), key: await exported(keys.privateKey) };
+  return { certificate: certificate.toString("pem"), key: await exportPem(keys.privateKey) };
 }
 
-export async function formerLeaf(
-  authority: KeyPair,
-  { commonName, dnsNames, ipAddresses = [], notBefore, notAfter }: LeafRequest,
-): Promise<KeyPair> {
+export async function issueLegacyCertificate(
+  authority: CertificateKeyPair,
+  { commonName, dnsNames, ipAddresses = [], notBefore, notAfter }: LeafCertificateRequest,
+): Promise<CertificateKeyPair> {
   const keys = await newKeys();
   const pkcs8 = PemConverter.decodeFirst(authority.key);
   const names = [
@@ -69,5 +69,5 @@ export async function formerLeaf(
       new SubjectAlternativeNameExtension(names),
     ],
   });
-  return { certificate: certificate.toString("pem"), key: await exported(keys.privateKey) };
+  return { certificate: certificate.toString("pem"), key: await exportPem(keys.privateKey) };
 }

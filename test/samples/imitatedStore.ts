@@ -7,9 +7,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import type { StoreConfig } from "../../api/wire/backups";
+import type { BackupStoreConfig } from "../../api/wire/backups";
 
-export interface Asked {
+export interface FakeStoreRequest {
   readonly method: string;
   /** Path and query. */
   readonly url: string;
@@ -17,13 +17,13 @@ export interface Asked {
   readonly body: Buffer;
 }
 
-export interface Answer {
+export interface FakeStoreResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
 }
 
-type Kind = Exclude<StoreConfig["kind"], "directory">;
+type Kind = Exclude<BackupStoreConfig["kind"], "directory">;
 
 /** The contents of the user's credentials Secret. */
 const SECRETS: Readonly<Record<Kind, () => Readonly<Record<string, string>>>> = {
@@ -38,10 +38,10 @@ const SECRETS: Readonly<Record<Kind, () => Readonly<Record<string, string>>>> = 
   azure: () => ({ AZURE_STORAGE_ACCOUNT: "shop", AZURE_STORAGE_KEY: "YSBrZXk=" }),
 };
 
-export class ImitatedStore {
-  readonly asked: Asked[] = [];
+export class FakeObjectStore {
+  readonly asked: FakeStoreRequest[] = [];
   /** Return undefined to break the connection after receiving the request. */
-  answer: (asked: Asked) => Answer | undefined = () => ({ status: 200 });
+  respond: (received: FakeStoreRequest) => FakeStoreResponse | undefined = () => ({ status: 200 });
   private readonly folder = mkdtempSync(join(tmpdir(), "imitated-"));
   private readonly server: Server;
 
@@ -51,9 +51,9 @@ export class ImitatedStore {
     this.server = createServer((request, response) => {
       void buffer(request).then((body) => {
         const { method = "", url = "", headers } = request;
-        const asked = { method, url, headers: headers as Asked["headers"], body };
-        this.asked.push(asked);
-        const answer = this.answer(asked);
+        const received = { method, url, headers: headers as FakeStoreRequest["headers"], body };
+        this.asked.push(received);
+        const answer = this.respond(received);
         if (answer === undefined) return request.socket.destroy();
         response.writeHead(answer.status, { "content-type": "application/xml", ...answer.headers });
         return response.end(answer.body);
@@ -61,8 +61,8 @@ export class ImitatedStore {
     });
   }
 
-  static async start(kind: Kind): Promise<ImitatedStore> {
-    const store = new ImitatedStore(kind);
+  static async start(kind: Kind): Promise<FakeObjectStore> {
+    const store = new FakeObjectStore(kind);
     store.server.listen(0, "127.0.0.1");
     await once(store.server, "listening");
     return store;
@@ -72,12 +72,12 @@ export class ImitatedStore {
     return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
   }
 
-  get config(): StoreConfig {
-    const place = { prefix: "", endpoint: this.endpoint, credentials: this.folder };
+  get config(): BackupStoreConfig {
+    const location = { prefix: "", endpoint: this.endpoint, credentials: this.folder };
     if (this.kind === "azure")
-      return { kind: "azure", container: "backups", ...place, endpoint: `${this.endpoint}/shop` };
-    if (this.kind === "gcs") return { kind: "gcs", bucket: "backups", ...place };
-    return { kind: "s3", bucket: "backups", pathStyle: true, ...place };
+      return { kind: "azure", container: "backups", ...location, endpoint: `${this.endpoint}/shop` };
+    if (this.kind === "gcs") return { kind: "gcs", bucket: "backups", ...location };
+    return { kind: "s3", bucket: "backups", pathStyle: true, ...location };
   }
 
   close(): void {
@@ -87,10 +87,10 @@ export class ImitatedStore {
   }
 }
 
-export const md5 = (bytes: Buffer): string => createHash("md5").update(bytes).digest("base64");
+export const computeMd5Base64 = (bytes: Buffer): string => createHash("md5").update(bytes).digest("base64");
 
 /** Builds an error response in the format of S3 and Azure. */
-export const storeError = (status: number, code: string): Answer => ({
+export const buildStoreErrorResponse = (status: number, code: string): FakeStoreResponse => ({
   status,
   body: `<?xml version="1.0"?><Error><Code>${code}</Code><Message>as it says</Message></Error>`,
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 const DOCS = join(__dirname, "..", "..", "docs");
 
 /** Returns the lines of the shell block that follows `<!-- mark -->`. Throws if there is none. */
-export function commandsOf(mark: string, page = "install.md"): string[] {
+export function readDocCommands(mark: string, page = "install.md"): string[] {
   const text = readFileSync(join(DOCS, page), "utf8");
   const block = new RegExp(`<!-- ${mark} -->\\s+\`\`\`sh\\n([\\s\\S]+?)\`\`\``).exec(text)?.[1] ?? "";
   const lines = block.split("\n").filter((line) => line !== "");
@@ -13,13 +13,13 @@ export function commandsOf(mark: string, page = "install.md"): string[] {
   return lines;
 }
 
-export interface Block {
+export interface DocCodeBlock {
   readonly language: string;
   readonly text: string;
 }
 
 /** Returns all code blocks of the page in order. */
-export function blocksOf(page: string): readonly Block[] {
+export function readDocCodeBlocks(page: string): readonly DocCodeBlock[] {
   const text = readFileSync(join(DOCS, page), "utf8");
   return [...text.matchAll(/^```(\w*)\n([\s\S]*?)^```/gm)].map(([, language = "", block = ""]) => ({
     language,
@@ -31,7 +31,7 @@ export function blocksOf(page: string): readonly Block[] {
  * Returns what a user would type: all of an `sh` block, or the `$` lines of a `console` block with their
  * continuation lines.
  */
-export function typedIn({ language, text }: Block): string | undefined {
+export function extractShellCommands({ language, text }: DocCodeBlock): string | undefined {
   if (language === "sh") return text;
   if (language !== "console") return undefined;
   const lines = text.split("\n");

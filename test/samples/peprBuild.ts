@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
-import type { Manifest } from "../../scripts/manifests";
+import type { KubernetesManifest } from "../../scripts/manifests";
 
-export function generatedSample(): Manifest[] {
+export function readSamplePeprBuild(): KubernetesManifest[] {
   const file = join(__dirname, "..", "..", "scripts", "testdata", "pepr-build.yaml");
-  return loadAll(readFileSync(file, "utf8")) as Manifest[];
+  return loadAll(readFileSync(file, "utf8")) as KubernetesManifest[];
 }

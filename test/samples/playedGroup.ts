@@ -1,51 +1,55 @@
 /** Fake Group Replication servers that model membership, each member's transactions and write access. */
-import type { Look, Named } from "../../agent/groupReplication/look";
-import type { GroupListener, GroupPort, Terms } from "../../agent/groupReplication/port";
+import type { GroupObservation, GroupLeaderRow } from "../../agent/groupReplication/look";
+import type {
+  GroupMysqldListener,
+  GroupMysqldPort,
+  MultiPrimarySettings,
+} from "../../agent/groupReplication/port";
 import type { ClockPort } from "../../agent/ports";
-import type { EventText } from "../../agent/topology/surroundings";
-import type { Topology } from "../../agent/topology/topology";
+import type { KubernetesEventText } from "../../agent/topology/surroundings";
+import type { ReplicationTopology } from "../../agent/topology/topology";
 
-export const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
+export const FAKE_GROUP_CLUSTER_ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const SPEED = 20;
 /** An accelerated clock whose timers stop firing when the member's agent has exited. */
-export const clockOf = (played: Played): ClockPort => ({
+export const createFakeMemberClock = (member: FakeGroupMember): ClockPort => ({
   now: () => performance.now() * SPEED,
   chance: () => 0.5,
   after(ms, callback) {
-    const timer = setTimeout(() => (played.isGone ? undefined : callback()), ms / SPEED);
+    const timer = setTimeout(() => (member.isGone ? undefined : callback()), ms / SPEED);
     return () => clearTimeout(timer);
   },
 });
 
 /** The group's shared state. `members` lists the primary first. */
-export class PlayedGroup {
-  members: Played[] = [];
+export class FakeReplicationGroup {
+  members: FakeGroupMember[] = [];
   view = 0;
   rows = 0;
   isMulti = false;
   /** A member that goes offline during a mode switch is expelled. */
   isSwitching = false;
-  named: Named = { epoch: 0, holder: "" };
-  has = (rows: number): string => (rows === 0 ? "" : `${CLUSTER}:1-${rows}`);
+  named: GroupLeaderRow = { epoch: 0, holder: "" };
+  formatGtids = (rows: number): string => (rows === 0 ? "" : `${FAKE_GROUP_CLUSTER_ID}:1-${rows}`);
 }
 
-export class Played {
+export class FakeGroupMember {
   readonly orders: string[] = [];
-  readonly events: EventText[] = [];
+  readonly events: KubernetesEventText[] = [];
   readonly published: number[] = [];
   rows = 0;
   offline = true;
   /** The settings with which the member last started to accept clients. */
-  terms: Terms | undefined;
+  terms: MultiPrimarySettings | undefined;
   isUp = false;
   isGone = false;
   isOutdated = false;
-  topology!: Topology;
-  private listener: GroupListener | undefined;
+  topology!: ReplicationTopology;
+  private listener: GroupMysqldListener | undefined;
 
   constructor(
     readonly name: string,
-    public group: PlayedGroup,
+    public group: FakeReplicationGroup,
   ) {}
 
   private get isIn(): boolean {
@@ -61,7 +65,7 @@ export class Played {
     return Promise.resolve();
   }
 
-  private admit(terms: Terms | undefined): Promise<void> {
+  private admit(terms: MultiPrimarySettings | undefined): Promise<void> {
     this.offline = false;
     this.terms = terms;
     return Promise.resolve();
@@ -82,14 +86,14 @@ export class Played {
 
   /** Simulates mysqld freezing and being expelled. It then keeps reporting its stale state. */
   freeze(): void {
-    const look = this.look();
+    const look = this.observe();
     this.leave();
     this.offline = false;
-    this.port.look = () => Promise.resolve({ ...look, offline: this.offline });
-    this.port.claim = () => new Promise(() => undefined);
+    this.port.observeGroup = () => Promise.resolve({ ...look, offline: this.offline });
+    this.port.claimLeadership = () => new Promise(() => undefined);
   }
 
-  private look(): Look {
+  private observe(): GroupObservation {
     const members = this.isIn ? this.group.members : [];
     if (this.isIn) this.rows = this.group.rows;
     const { isMulti, named } = this.group;
@@ -100,7 +104,7 @@ export class Played {
       isPrimary: isMulti || at === 0,
     }));
     const [primary] = listed;
-    const has = this.group.has(this.rows);
+    const has = this.group.formatGtids(this.rows);
     return {
       standing: this.isIn ? "in" : "out",
       isExpelled: false,
@@ -121,7 +125,7 @@ export class Played {
     };
   }
 
-  readonly port: Partial<GroupPort> = {
+  readonly port: Partial<GroupMysqldPort> = {
     unseal: () => Promise.resolve(),
     listen: (listener) => void (this.listener = listener),
     inspect: () => Promise.resolve(this.isUp),
@@ -129,13 +133,13 @@ export class Played {
       this.isUp = true;
       return Promise.resolve({ copied: false });
     },
-    look: () => (this.isUp ? Promise.resolve(this.look()) : Promise.reject(new Error("down"))),
-    empty: () => {
+    observeGroup: () => (this.isUp ? Promise.resolve(this.observe()) : Promise.reject(new Error("down"))),
+    deleteData: () => {
       this.orders.push("empty");
       this.rows = 0;
       return Promise.resolve(this.die());
     },
-    found: ({ isMulti }) => {
+    bootstrapGroup: ({ isMulti }) => {
       this.group.isMulti = isMulti;
       return this.enter("found");
     },
@@ -144,7 +148,7 @@ export class Played {
         ? this.enter(copies ? "copy" : "join")
         : Promise.reject(new Error("another mode")),
     leave: () => Promise.resolve(this.leave()),
-    claim: (holder, above, seen = this.group.named) => {
+    claimLeadership: (holder, above, seen = this.group.named) => {
       if (seen.epoch !== this.group.named.epoch) return Promise.reject(new Error("a conflict"));
       this.group.rows += 1;
       this.group.named = { epoch: Math.max(above, seen.epoch) + 1, holder };
@@ -154,18 +158,18 @@ export class Played {
     reopen: (terms) => this.admit(terms),
     serve: (terms) => this.admit(terms),
     resume: ({ epoch }) => Promise.resolve(epoch === this.group.named.epoch),
-    name: (_, to) => Promise.resolve(void (this.group.named = to)),
+    updateLeaderRow: (_, to) => Promise.resolve(void (this.group.named = to)),
     switchMode: async (isMulti) => {
       Object.assign(this.group, { isMulti, isSwitching: true });
       this.group.members.sort((a, b) => Number(b === this) - Number(a === this));
-      await new Promise<void>((done) => clockOf(this).after(1_000, done));
+      await new Promise<void>((done) => createFakeMemberClock(this).after(1_000, done));
       this.group.isSwitching = false;
     },
     close: () => Promise.resolve(this.group.isSwitching ? this.leave() : void (this.offline = true)),
     setConsistency: () => undefined,
     holdClients: () => Promise.resolve(),
-    isOutdated: () => Promise.resolve(this.isOutdated),
-    handOver: (uuid) => {
+    isPasswordOutdated: () => Promise.resolve(this.isOutdated),
+    switchPrimary: (uuid) => {
       const { members } = this.group;
       members.sort((a, b) => Number(uuid.endsWith(b.name)) - Number(uuid.endsWith(a.name)));
       return Promise.resolve();

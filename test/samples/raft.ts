@@ -1,75 +1,87 @@
 /** Builders for Raft core state: a cluster of three voters, each with its own server UUID. */
 import {
-  freshDurable,
-  initialState,
-  tuningOf,
-  type Action,
-  type Candidate,
-  type Configuration,
-  type Durable,
-  type Event,
-  type Follower,
-  type Heartbeat,
+  createDurableRaftState,
+  createInitialRaftState,
+  computeElectionTuning,
+  type RaftAction,
+  type CandidateRole,
+  type RaftConfiguration,
+  type DurableRaftState,
+  type RaftEvent,
+  type FollowerRole,
+  type HeartbeatMessage,
   type HeartbeatReply,
-  type Leader,
-  type Message,
-  type State,
+  type LeaderRole,
+  type RaftMessage,
+  type RaftState,
 } from "../../agent/raft";
 
-export const [A, B, C] = ["a", "b", "c"].map(
+export const [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C] = ["a", "b", "c"].map(
   (x) => `${x.repeat(8)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(12)}`,
 ) as [string, string, string];
 /** The cluster ID, which is also the GTID source of barrier transactions. */
-export const K = "11111111-1111-1111-1111-111111111111";
-export const [a, b, c] = ["x-0.a", "x-1.b", "x-2.c"] as [string, string, string];
-export const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
-export const config: Configuration = { term: 7, version: 1, voters: [a, b, c], witnesses: [], k: 1 };
+export const RAFT_CLUSTER_ID = "11111111-1111-1111-1111-111111111111";
+export const [MEMBER_A, MEMBER_B, MEMBER_C] = ["x-0.a", "x-1.b", "x-2.c"] as [string, string, string];
+export const SAMPLE_RAFT_TUNING = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
+export const THREE_VOTER_CONFIG: RaftConfiguration = {
+  term: 7,
+  version: 1,
+  voters: [MEMBER_A, MEMBER_B, MEMBER_C],
+  witnesses: [],
+  k: 1,
+};
 /** Long enough after startup that the member no longer withholds votes because of its previous run. */
-export const NOW = 1_000_000;
-export const input = { now: NOW, chance: 0.5 };
+export const SAMPLE_NOW_MS = 1_000_000;
+export const RAFT_STEP_INPUT = { now: SAMPLE_NOW_MS, chance: 0.5 };
 
-interface Change {
-  readonly durable?: Partial<Durable>;
-  readonly state?: Partial<State>;
+interface StateOverrides {
+  readonly durable?: Partial<DurableRaftState>;
+  readonly state?: Partial<RaftState>;
 }
 
 /** Member A as a follower in term 7, with mysqld running and no recent heartbeat from a leader. */
-export function member({ durable, state }: Change = {}): State {
-  const own: Durable = {
-    ...freshDurable(a),
-    clusterId: K,
+export function sampleRaftState({ durable, state }: StateOverrides = {}): RaftState {
+  const own: DurableRaftState = {
+    ...createDurableRaftState(MEMBER_A),
+    clusterId: RAFT_CLUSTER_ID,
     term: 7,
-    config,
-    serverUuids: [A],
-    knownUuids: [A, B, C],
-    patienceMs: tuning.electionMinMs,
+    config: THREE_VOTER_CONFIG,
+    serverUuids: [SERVER_UUID_A],
+    knownUuids: [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C],
+    patienceMs: SAMPLE_RAFT_TUNING.electionMinMs,
     ...durable,
   };
-  return { ...initialState(own, tuning), mysqld: "running", serverUuid: A, received: `${K}:1-7`, ...state };
+  return {
+    ...createInitialRaftState(own, SAMPLE_RAFT_TUNING),
+    mysqld: "running",
+    serverUuid: SERVER_UUID_A,
+    received: `${RAFT_CLUSTER_ID}:1-7`,
+    ...state,
+  };
 }
 
-export const following = (leader: string, more: Partial<Follower> = {}): Follower => ({
+export const sampleFollowerRole = (leader: string, more: Partial<FollowerRole> = {}): FollowerRole => ({
   role: "follower",
   leader,
-  answeredAt: NOW - 50,
-  patienceMs: tuning.electionMinMs,
+  answeredAt: SAMPLE_NOW_MS - 50,
+  patienceMs: SAMPLE_RAFT_TUNING.electionMinMs,
   follow: "done",
   acknowledge: true,
-  heard: heartbeat({ from: leader }),
+  heard: sampleHeartbeat({ from: leader }),
   ...more,
 });
 
-export function leading(more: Partial<Leader> = {}): Leader {
+export function sampleLeaderRole(more: Partial<LeaderRole> = {}): LeaderRole {
   return {
     role: "leader",
     phase: "open",
-    electedSet: `${K}:1-6`,
-    electedAt: NOW - 10_000,
-    electionStartedAt: NOW - 10_100,
+    electedSet: `${RAFT_CLUSTER_ID}:1-6`,
+    electedAt: SAMPLE_NOW_MS - 10_000,
+    electionStartedAt: SAMPLE_NOW_MS - 10_100,
     cause: "leader-silent",
     round: 10,
-    rounds: [{ round: 10, sentAt: NOW - 10 }],
-    leaseUntil: NOW + 400,
+    rounds: [{ round: 10, sentAt: SAMPLE_NOW_MS - 10 }],
+    leaseUntil: SAMPLE_NOW_MS + 400,
     reason: "test",
     acks: 1,
     markers: 0,
@@ -80,72 +92,75 @@ export function leading(more: Partial<Leader> = {}): Leader {
     admitting: [],
     failures: 0,
     givenUp: 0,
-    peers: { [b]: peer(b), [c]: peer(c) },
+    peers: { [MEMBER_B]: samplePeerState(MEMBER_B), [MEMBER_C]: samplePeerState(MEMBER_C) },
     ...more,
   };
 }
 
-export const peer = (id: string, more: Partial<Leader["peers"][string]> = {}): Leader["peers"][string] => ({
+export const samplePeerState = (
+  id: string,
+  more: Partial<LeaderRole["peers"][string]> = {},
+): LeaderRole["peers"][string] => ({
   id,
   round: 9,
-  answeredAt: NOW - 100,
-  leaseUntil: NOW + 400,
+  answeredAt: SAMPLE_NOW_MS - 100,
+  leaseUntil: SAMPLE_NOW_MS + 400,
   receiving: 7,
-  received: `${K}:1-7`,
+  received: `${RAFT_CLUSTER_ID}:1-7`,
   abstain: false,
   canVote: true,
   configTerm: 7,
   configVersion: 1,
   acknowledging: true,
-  followedAt: NOW - 100,
+  followedAt: SAMPLE_NOW_MS - 100,
   health: { serving: true, lagMs: 0, address: "" },
   ...more,
 });
 
 /** Member A as the writable leader of term 7. */
-export const leader = (role: Partial<Leader> = {}, change: Change = {}): State =>
-  member({
-    durable: { ledTerm: 7, tail: true, vote: a, ...change.durable },
-    state: { role: leading(role), writable: true, ...change.state },
+export const sampleLeaderState = (role: Partial<LeaderRole> = {}, change: StateOverrides = {}): RaftState =>
+  sampleRaftState({
+    durable: { ledTerm: 7, tail: true, vote: MEMBER_A, ...change.durable },
+    state: { role: sampleLeaderRole(role), writable: true, ...change.state },
   });
 
-export const candidate = (more: Partial<Candidate> = {}): Candidate => ({
+export const sampleCandidateRole = (more: Partial<CandidateRole> = {}): CandidateRole => ({
   role: "candidate",
   term: 7,
-  votes: [a],
+  votes: [MEMBER_A],
   transfer: 0,
   cause: "leader-silent",
-  since: NOW - 5,
-  standing: { lastTerm: 6, received: `${K}:1-6` },
+  since: SAMPLE_NOW_MS - 5,
+  standing: { lastTerm: 6, received: `${RAFT_CLUSTER_ID}:1-6` },
   ...more,
 });
 
-export const heartbeat = (more: Partial<Heartbeat> = {}): Heartbeat => ({
+export const sampleHeartbeat = (more: Partial<HeartbeatMessage> = {}): HeartbeatMessage => ({
   type: "heartbeat",
-  clusterId: K,
-  from: b,
+  clusterId: RAFT_CLUSTER_ID,
+  from: MEMBER_B,
   term: 7,
   round: 1,
-  config: { ...config, term: 7 },
+  config: { ...THREE_VOTER_CONFIG, term: 7 },
   receivable: true,
   open: true,
-  electedSet: `${K}:1-6`,
-  serverUuid: B,
-  knownUuids: [A, B, C],
-  donor: b,
+  electedSet: `${RAFT_CLUSTER_ID}:1-6`,
+  serverUuid: SERVER_UUID_B,
+  knownUuids: [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C],
+  donor: MEMBER_B,
   addresses: {},
   needed: false,
   ...more,
 });
 
-export const voteRequest = (
-  more: Partial<Extract<Message, { type: "vote" }>> = {},
-): Extract<Message, { type: "vote" }> => ({
+export const sampleVoteRequest = (
+  more: Partial<Extract<RaftMessage, { type: "vote" }>> = {},
+): Extract<RaftMessage, { type: "vote" }> => ({
   type: "vote",
-  clusterId: K,
-  from: b,
+  clusterId: RAFT_CLUSTER_ID,
+  from: MEMBER_B,
   term: 8,
-  standing: { lastTerm: 7, received: `${K}:1-7` },
+  standing: { lastTerm: 7, received: `${RAFT_CLUSTER_ID}:1-7` },
   configTerm: 7,
   configVersion: 1,
   won: 6,
@@ -155,7 +170,7 @@ export const voteRequest = (
 });
 
 /** Returns a short label for each action, such as "persist" or "send voteReply x-1.b". */
-export function words(actions: readonly Action[]): string[] {
+export function summariseRaftActions(actions: readonly RaftAction[]): string[] {
   return actions.map((action) => {
     switch (action.do) {
       case "persist":
@@ -175,29 +190,29 @@ export function words(actions: readonly Action[]): string[] {
   });
 }
 
-export const persisted = (actions: readonly Action[]): Durable[] =>
+export const listPersistedStates = (actions: readonly RaftAction[]): DurableRaftState[] =>
   actions.flatMap((action) => (action.do === "persist" ? [action.durable] : []));
 
-export const sent = (actions: readonly Action[]): Message[] =>
+export const listSentMessages = (actions: readonly RaftAction[]): RaftMessage[] =>
   actions.flatMap((action) => (action.do === "send" || action.do === "sendByName" ? [action.message] : []));
 
 /** The reply of an acknowledging follower that has received the leader's initial GTID set. */
-export const heartbeatReply = (from: string, more: Partial<HeartbeatReply> = {}): Event => ({
+export const sampleHeartbeatReply = (from: string, more: Partial<HeartbeatReply> = {}): RaftEvent => ({
   type: "message",
   message: {
     type: "heartbeatReply",
-    clusterId: K,
+    clusterId: RAFT_CLUSTER_ID,
     from,
     term: 7,
     round: 10,
     receiving: 7,
     abstain: false,
-    received: `${K}:1-7`,
+    received: `${RAFT_CLUSTER_ID}:1-7`,
     serverUuids: [],
     configTerm: 7,
     configVersion: 1,
     acknowledging: true,
-    patienceMs: tuning.electionMinMs,
+    patienceMs: SAMPLE_RAFT_TUNING.electionMinMs,
     canVote: true,
     dataless: false,
     health: { serving: true, lagMs: 0, address: "" },

@@ -2,29 +2,30 @@
  * The agent's real site logic on a simulated mysqld. The caller supplies fake timers and moves transactions
  * between sites.
  */
-import type { Server } from "../../agent/mysqld/server";
-import type { Row } from "../../agent/mysqld/session";
-import { SiteKeeper } from "../../agent/site/keeper";
-import { takesNoWrites } from "../../agent/site/rows";
-import { siteRow, SITE_ROWS } from "../../agent/site/sql";
-import { writerEpochIn, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
+import type { MysqldServer } from "../../agent/mysqld/server";
+import type { SqlRow } from "../../agent/mysqld/session";
+import { SiteRoleManager } from "../../agent/site/keeper";
+import { isReadOnlyBySiteRole } from "../../agent/site/rows";
+import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/site/sql";
+import { parseWriterEpochLine, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
 
-export const SITE_A = "aaaaaaaa-0000-4000-8000-000000000001";
-export const SITE_B = "bbbbbbbb-0000-4000-8000-000000000002";
+export const SITE_A_CLUSTER_ID = "aaaaaaaa-0000-4000-8000-000000000001";
+export const SITE_B_CLUSTER_ID = "bbbbbbbb-0000-4000-8000-000000000002";
 
-export const mysqlError = (errno: number): Error => Object.assign(new Error(`error ${errno}`), { errno });
+export const createMysqlError = (errno: number): Error =>
+  Object.assign(new Error(`error ${errno}`), { errno });
 
 export class SimulatedSite {
   /** Committed transactions by GTID. A client's transaction has no site row. */
-  readonly log = new Map<string, Row | undefined>();
-  readonly server: Server;
-  readonly keeper: SiteKeeper;
+  readonly log = new Map<string, SqlRow | undefined>();
+  readonly server: MysqldServer;
+  readonly keeper: SiteRoleManager;
   myCnf = "";
   isUp = false;
   readOnly = true;
   offline = true;
   /** Wraps each statement, so that a test can fail it before or after it takes effect. */
-  intercept = (_sql: string, execute: () => Row[]): Row[] => execute();
+  intercept = (_sql: string, execute: () => SqlRow[]): SqlRow[] => execute();
   private term = 0;
 
   constructor(
@@ -47,8 +48,8 @@ export class SimulatedSite {
         clusterUuids: () => [id],
         secrets: async () => ({ system: { username: "porpoise", password: "" } }),
       },
-    } as unknown as Server;
-    this.keeper = new SiteKeeper(this.server, {
+    } as unknown as MysqldServer;
+    this.keeper = new SiteRoleManager(this.server, {
       openTerm: () => (this.isUp ? this.term : undefined),
       changed: () => undefined,
       prepare: async () => undefined,
@@ -62,20 +63,20 @@ export class SimulatedSite {
   /** A new leader opens, as in agent/replication/verbs/open.ts. */
   elect(): void {
     const { server } = this;
-    server.minimumWriterEpoch = writerEpochIn(this.myCnf);
-    server.siteRows = this.rows.map(siteRow);
-    this.readOnly = takesNoWrites(server, server.siteRows);
+    server.minimumWriterEpoch = parseWriterEpochLine(this.myCnf);
+    server.siteRows = this.rows.map(parseSiteRow);
+    this.readOnly = isReadOnlyBySiteRole(server, server.siteRows);
     this.offline = false;
     this.isUp = true;
     this.term += 1;
     this.keeper.opened();
   }
 
-  order(request: SiteRequest): Promise<SiteAnswer> {
-    return this.keeper.obey(request);
+  order(request: WriterRoleRequest): Promise<WriterRoleResponse> {
+    return this.keeper.handleCommand(request);
   }
 
-  commit(row?: Row): string {
+  commit(row?: SqlRow): string {
     const gtid = `${this.id}:${this.log.size + 1}`;
     this.log.set(gtid, row);
     return gtid;
@@ -86,19 +87,19 @@ export class SimulatedSite {
     for (const [gtid, row] of source.log) this.log.set(gtid, row);
   }
 
-  private get rows(): Row[] {
+  private get rows(): SqlRow[] {
     return [...this.log.values()].filter((row) => row !== undefined);
   }
 
-  private execute(sql: string): Row[] {
-    if (sql === SITE_ROWS) return this.rows;
+  private execute(sql: string): SqlRow[] {
+    if (sql === SELECT_SITE_ROWS_SQL) return this.rows;
     if (sql.includes("gtid_executed")) return [{ executed: [...this.log.keys()].join(","), purged: "" }];
     if (sql.includes("@@global.offline_mode")) return [{ offline: Number(this.offline) }];
     if (sql.startsWith("SET GLOBAL offline_mode=")) this.offline = sql.endsWith("ON");
     if (sql.startsWith("SET GLOBAL read_only=")) this.readOnly = /(ON|1\))$/.test(sql);
     const [, epoch, writer, former, how] = /VALUES \((\d+), '(.+?)', '(.+?)', '(\w+)'/.exec(sql) ?? [];
     if (epoch === undefined) return [];
-    if (this.rows.some((row) => row["epoch"] === epoch && row["how"] === how)) throw mysqlError(1062);
+    if (this.rows.some((row) => row["epoch"] === epoch && row["how"] === how)) throw createMysqlError(1062);
     this.commit({ epoch, writer, former, how, gtids: "", note: "" });
     return [];
   }
@@ -106,8 +107,11 @@ export class SimulatedSite {
 
 /** Site b replicates from site a. */
 export function simulateSites(): Readonly<Record<"a" | "b", SimulatedSite>> {
-  const [a, b] = [new SimulatedSite(SITE_A, SITE_B), new SimulatedSite(SITE_B, SITE_A)];
-  b.commit({ epoch: "0", writer: SITE_A, former: SITE_B, how: "given", gtids: "" });
+  const [a, b] = [
+    new SimulatedSite(SITE_A_CLUSTER_ID, SITE_B_CLUSTER_ID),
+    new SimulatedSite(SITE_B_CLUSTER_ID, SITE_A_CLUSTER_ID),
+  ];
+  b.commit({ epoch: "0", writer: SITE_A_CLUSTER_ID, former: SITE_B_CLUSTER_ID, how: "given", gtids: "" });
   a.elect();
   b.elect();
   return { a, b };

@@ -2,15 +2,15 @@
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { beforeAll, describe, expect, test } from "vitest";
-import { NoObject, type Store } from "../../backup/store/store";
+import { ObjectNotFoundError, type BackupObjectStore } from "../../backup/store/store";
 
 const MIB = 1024 * 1024;
 /** Larger than two upload parts, and not a multiple of the part size. */
-const LARGE = 40 * MIB + 12_345;
+const LARGE_OBJECT_BYTES = 40 * MIB + 12_345;
 const MANY = 2_500;
 
 /** Yields deterministic, distinct 64 KiB chunks, then throws `fail` if it is given. */
-export async function* bytes(size: number, fail?: Error): AsyncGenerator<Buffer> {
+export async function* generateTestBytes(size: number, fail?: Error): AsyncGenerator<Buffer> {
   const block = createHash("sha512").update("a block").digest();
   const chunk = Buffer.alloc(64 * 1024, block);
   for (let at = 0; at < size; at += chunk.length) {
@@ -20,35 +20,37 @@ export async function* bytes(size: number, fail?: Error): AsyncGenerator<Buffer>
   if (fail) throw fail;
 }
 
-export async function sha256(stream: AsyncIterable<Buffer>): Promise<string> {
+export async function hashStreamSha256(stream: AsyncIterable<Buffer>): Promise<string> {
   const hash = createHash("sha256");
   for await (const chunk of stream) hash.update(chunk);
   return hash.digest("hex");
 }
 
-export const textOf = async (store: Store, key: string): Promise<string> =>
+export const readStoredText = async (store: BackupObjectStore, key: string): Promise<string> =>
   Buffer.concat(await (await store.get(key)).toArray()).toString();
 
-export async function keysOf(store: Store, prefix: string): Promise<string[]> {
+export async function listStoredKeys(store: BackupObjectStore, prefix: string): Promise<string[]> {
   const keys: string[] = [];
   for await (const { key } of store.list(prefix)) keys.push(key);
   return keys.sort();
 }
 
-export const text = (value: string): Readable => Readable.from([Buffer.from(value)]);
+export const createTextStream = (value: string): Readable => Readable.from([Buffer.from(value)]);
 
 /** `open` must return the same store each time. */
-export function keepsItsPromises(open: () => Promise<Store>): void {
-  let store: Store;
+export function defineStoreContractTests(open: () => Promise<BackupObjectStore>): void {
+  let store: BackupObjectStore;
   beforeAll(async () => {
     store = await open();
   });
 
   describe("put", () => {
     test("stores a stream of any length and replaces the existing object", async () => {
-      for (const size of [LARGE, 0, 16 * MIB, 5]) {
-        await store.put("sizes/one", Readable.from(bytes(size)));
-        expect(await sha256(await store.get("sizes/one"))).toBe(await sha256(bytes(size)));
+      for (const size of [LARGE_OBJECT_BYTES, 0, 16 * MIB, 5]) {
+        await store.put("sizes/one", Readable.from(generateTestBytes(size)));
+        expect(await hashStreamSha256(await store.get("sizes/one"))).toBe(
+          await hashStreamSha256(generateTestBytes(size)),
+        );
         for await (const found of store.list("sizes/")) {
           expect(found).toMatchObject({ key: "sizes/one", bytes: size });
           expect(Math.abs(Date.now() - found.storedAt.getTime())).toBeLessThan(600_000);
@@ -56,26 +58,29 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
       }
     });
 
-    test.each([5, LARGE])("stores nothing when the stream fails after %i bytes", async (size) => {
-      const failure = new Error("the tables are gone");
-      const failing = (): Readable => Readable.from(bytes(size, failure));
-      await expect(store.put("failed/new", failing())).rejects.toBe(failure);
-      expect(await keysOf(store, "failed/new")).toEqual([]);
-      await store.put("failed/old", text("old"));
-      await expect(store.put("failed/old", failing())).rejects.toBe(failure);
-      expect(await textOf(store, "failed/old")).toBe("old");
-    });
+    test.each([5, LARGE_OBJECT_BYTES])(
+      "stores nothing when the stream fails after %i bytes",
+      async (size) => {
+        const failure = new Error("the tables are gone");
+        const failing = (): Readable => Readable.from(generateTestBytes(size, failure));
+        await expect(store.put("failed/new", failing())).rejects.toBe(failure);
+        expect(await listStoredKeys(store, "failed/new")).toEqual([]);
+        await store.put("failed/old", createTextStream("old"));
+        await expect(store.put("failed/old", failing())).rejects.toBe(failure);
+        expect(await readStoredText(store, "failed/old")).toBe("old");
+      },
+    );
 
     test("stores nothing when the stream is closed before its end", async () => {
       const closing = async function* (): AsyncGenerator<Buffer> {
-        yield* bytes(LARGE);
+        yield* generateTestBytes(LARGE_OBJECT_BYTES);
         stream.destroy();
         yield Buffer.from("the end");
       };
       const stream = Readable.from(closing());
       await expect(store.put("closed", stream)).rejects.toThrow();
       await expect(store.put("closed", stream)).rejects.toThrow("closed: its stream has been read before");
-      expect(await keysOf(store, "closed")).toEqual([]);
+      expect(await listStoredKeys(store, "closed")).toEqual([]);
     });
   });
 
@@ -83,17 +88,17 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     const bodies = Array.from({ length: 5 }, (_, index) => Buffer.from(`manifest ${index}`));
     const stored = await Promise.all(bodies.map((body) => store.putIfAbsent("once/manifest.json", body)));
     expect(stored.filter(Boolean)).toHaveLength(1);
-    expect(await textOf(store, "once/manifest.json")).toBe(`manifest ${stored.indexOf(true)}`);
+    expect(await readStoredText(store, "once/manifest.json")).toBe(`manifest ${stored.indexOf(true)}`);
     expect(await store.putIfAbsent("once/manifest.json", Buffer.from("later"))).toBe(false);
     await store.delete(["once/manifest.json"]);
     expect(await store.putIfAbsent("once/manifest.json", Buffer.from("later"))).toBe(true);
-    expect(await textOf(store, "once/manifest.json")).toBe("later");
+    expect(await readStoredText(store, "once/manifest.json")).toBe("later");
   });
 
   test("get rejects for a missing object, and lets a reader stop early", async () => {
-    await expect(store.get("sizes/none")).rejects.toThrow(NoObject);
+    await expect(store.get("sizes/none")).rejects.toThrow(ObjectNotFoundError);
     await expect(store.get("none/at/all")).rejects.toThrow("none/at/all is not in the store");
-    await store.put("left", Readable.from(bytes(LARGE)));
+    await store.put("left", Readable.from(generateTestBytes(LARGE_OBJECT_BYTES)));
     for await (const chunk of await store.get("left")) {
       expect(chunk.length).toBeGreaterThan(0);
       break;
@@ -102,11 +107,11 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
   });
 
   test("list matches key prefixes instead of directories", async () => {
-    for (const key of ["p/a", "p/b", "p/bc", "p/bd/e", "pb"]) await store.put(key, text(key));
-    expect(await keysOf(store, "p/b")).toEqual(["p/b", "p/bc", "p/bd/e"]);
-    expect(await keysOf(store, "p/bd/")).toEqual(["p/bd/e"]);
-    expect(await keysOf(store, "p/")).toEqual(["p/a", "p/b", "p/bc", "p/bd/e"]);
-    expect(await keysOf(store, "p/x")).toEqual([]);
+    for (const key of ["p/a", "p/b", "p/bc", "p/bd/e", "pb"]) await store.put(key, createTextStream(key));
+    expect(await listStoredKeys(store, "p/b")).toEqual(["p/b", "p/bc", "p/bd/e"]);
+    expect(await listStoredKeys(store, "p/bd/")).toEqual(["p/bd/e"]);
+    expect(await listStoredKeys(store, "p/")).toEqual(["p/a", "p/b", "p/bc", "p/bd/e"]);
+    expect(await listStoredKeys(store, "p/x")).toEqual([]);
   });
 
   test.each([
@@ -119,16 +124,16 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     "it's (1)*!~",
   ])("stores, lists, reads and deletes the key %s", async (name) => {
     const key = `keys/${name}`;
-    await store.put(key, text(name));
-    expect(await keysOf(store, key)).toEqual([key]);
-    expect(await textOf(store, key)).toBe(name);
+    await store.put(key, createTextStream(name));
+    expect(await listStoredKeys(store, key)).toEqual([key]);
+    expect(await readStoredText(store, key)).toBe(name);
     expect(await store.putIfAbsent(key, Buffer.from("x"))).toBe(false);
     await store.delete([key]);
-    expect(await keysOf(store, key)).toEqual([]);
+    expect(await listStoredKeys(store, key)).toEqual([]);
   });
 
   test.each(["", "/a", "a/", "a//b", "../a", "a/./b"])("rejects the invalid key %j", async (key) => {
-    await expect(store.put(key, text("x"))).rejects.toThrow("is not a valid object key");
+    await expect(store.put(key, createTextStream("x"))).rejects.toThrow("is not a valid object key");
   });
 
   test(`lists ${MANY} objects with their sizes, and deletes them`, async () => {
@@ -142,6 +147,6 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     for await (const { key, bytes: size } of store.list("many/")) sizes.set(key, size);
     expect(sizes).toEqual(new Map(names.map((name, index) => [name, index % 7])));
     await store.delete([...names.slice(1), "many/none", "none/at/all"]);
-    expect(await keysOf(store, "many/")).toEqual(["many/0000"]);
+    expect(await listStoredKeys(store, "many/")).toEqual(["many/0000"]);
   });
 }

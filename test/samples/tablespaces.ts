@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
 /** The page size of each sample, in bytes. */
-export const TABLESPACES = {
+export const SAMPLE_TABLESPACE_PAGE_SIZES = {
   plain: 16_384,
   zlib: 16_384,
   lz4: 16_384,
@@ -17,7 +17,7 @@ export const TABLESPACES = {
   "encrypted-row-compressed": 1_024,
 };
 
-export const readTablespace = (name: string): Buffer =>
+export const readSampleTablespace = (name: string): Buffer =>
   gunzipSync(readFileSync(join(__dirname, `../../backup/pages/testdata/${name}.ibd.gz`)));
 
 /** The master key of the temporary server that wrote the encrypted samples. */

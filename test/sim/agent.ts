@@ -3,77 +3,77 @@
  * agent/raft/types.ts. "True time" is the simulation's global clock, as opposed to a member's local clock.
  */
 import type {
-  Action,
-  Durable,
-  Event,
-  Input,
-  Message,
-  State,
-  Step,
-  Announcement,
-  Tuning,
+  RaftAction,
+  DurableRaftState,
+  RaftEvent,
+  RaftStepInput,
+  RaftMessage,
+  RaftState,
+  RaftStepResult,
+  RaftAnnouncement,
+  ElectionTuning,
 } from "../../agent/raft";
 import { SAVE_POLL_MS, stepWhileSaving } from "../../agent/raft";
-import type { Clock } from "./clock";
-import { Port, type PortHost } from "./port";
-import type { Random } from "./random";
+import type { SimulatedClock } from "./clock";
+import { SimulatedMysqldPort, type SimulatedMysqldPortHost } from "./port";
+import type { SeededRandom } from "./random";
 
-export interface Core {
-  step(state: State, event: Event, input: Input): Step;
-  nextDeadline(state: State): number | undefined;
-  initialState(durable: Durable, tuning: Tuning, dataless?: boolean): State;
+export interface RaftCore {
+  step(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult;
+  getNextTimerDeadline(state: RaftState): number | undefined;
+  createInitialRaftState(durable: DurableRaftState, tuning: ElectionTuning, dataless?: boolean): RaftState;
 }
 
 /** The process's dependencies on its pod and the simulation. */
-export interface AgentHost {
+export interface SimulatedAgentHost {
   readonly name: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly core: Core;
+  readonly clock: SimulatedClock;
+  readonly random: SeededRandom;
+  readonly core: RaftCore;
   /** The speed of this machine's clock relative to true time. */
   readonly clockRate: number;
-  readonly tuning: Tuning;
+  readonly tuning: ElectionTuning;
   readonly dataless: boolean;
   /** If the volume is full, kills the process and returns true. */
-  diskFull(): boolean;
-  readonly verbs: Omit<PortHost, "after" | "post" | "stalledUntil">;
+  exitIfDiskFull(): boolean;
+  readonly verbs: Omit<SimulatedMysqldPortHost, "after" | "post" | "stalledUntil">;
   stalledUntil(): number;
   diskDelay(): number;
   /** Called when the state has reached the disk. */
-  stored(durable: Durable): void;
+  onPersisted(durable: DurableRaftState): void;
   /** `to` is a member ID or an instance name. */
-  send(to: string, message: Message): void;
-  beat(untilTrue: number): void;
-  watchdog(armed: boolean): void;
+  send(to: string, message: RaftMessage): void;
+  renewLease(untilTrue: number): void;
+  setWatchdog(armed: boolean): void;
   publish(term: number): void;
-  gate(open: boolean): void;
-  tell(event: Announcement): void;
+  setGate(open: boolean): void;
+  emitEvent(event: RaftAnnouncement): void;
   exit(clean: boolean): void;
-  stepped(agent: AgentProcess, event: Event, before: State, step: Step): void;
+  onStep(agent: SimulatedAgent, event: RaftEvent, before: RaftState, step: RaftStepResult): void;
 }
 
-export class AgentProcess {
-  state: State;
-  readonly port: Port;
+export class SimulatedAgent {
+  state: RaftState;
+  readonly port: SimulatedMysqldPort;
   alive = true;
-  private zero: number;
+  private clockOffset: number;
   private readonly bootedAt: number;
-  private readonly events: Event[] = [];
-  private actions: Action[] = [];
+  private readonly events: RaftEvent[] = [];
+  private actions: RaftAction[] = [];
   private busy = false;
-  private writing: Durable | undefined;
-  private storedBeforeStep: Durable;
+  private writing: DurableRaftState | undefined;
+  private storedBeforeStep: DurableRaftState;
   private timerAt: number | undefined;
 
   constructor(
-    private readonly host: AgentHost,
-    durable: Durable,
+    private readonly host: SimulatedAgentHost,
+    durable: DurableRaftState,
   ) {
-    this.zero = host.random.between(0, 50_000);
+    this.clockOffset = host.random.between(0, 50_000);
     this.storedBeforeStep = durable;
     this.bootedAt = host.clock.now;
-    this.state = host.core.initialState(durable, host.tuning, host.dataless);
-    this.port = new Port({
+    this.state = host.core.createInitialRaftState(durable, host.tuning, host.dataless);
+    this.port = new SimulatedMysqldPort({
       ...host.verbs,
       after: (ms, run) => host.clock.after(ms, run),
       stalledUntil: () => host.stalledUntil(),
@@ -82,40 +82,40 @@ export class AgentProcess {
   }
 
   get localNow(): number {
-    return this.zero + (this.host.clock.now - this.bootedAt) * this.host.clockRate;
+    return this.clockOffset + (this.host.clock.now - this.bootedAt) * this.host.clockRate;
   }
 
   trueTime(local: number): number {
-    return this.bootedAt + (local - this.zero) / this.host.clockRate;
+    return this.bootedAt + (local - this.clockOffset) / this.host.clockRate;
   }
 
   /** Shifts the local clock by `ms`. */
-  jump(ms: number): void {
-    this.zero += ms;
+  shiftClock(ms: number): void {
+    this.clockOffset += ms;
     this.armTimer();
   }
 
-  post(event: Event): void {
+  post(event: RaftEvent): void {
     if (!this.alive) return;
     this.events.push(event);
-    if (!this.busy) this.work();
+    if (!this.busy) this.processQueue();
   }
 
   /** Simulates SIGKILL. A write in progress may or may not reach the disk. */
   kill(): void {
     this.alive = false;
     this.port.kill();
-    if (this.writing !== undefined && this.host.random.odds(0.5)) this.host.stored(this.writing);
+    if (this.writing !== undefined && this.host.random.odds(0.5)) this.host.onPersisted(this.writing);
     this.writing = undefined;
   }
 
-  private work(): void {
+  private processQueue(): void {
     this.busy = true;
     while (this.alive) {
       if (this.waitOutStall()) return;
       const action = this.actions.shift();
       if (action !== undefined) {
-        const pause = this.carryOut(action);
+        const pause = this.execute(action);
         if (pause) return;
         continue;
       }
@@ -130,33 +130,33 @@ export class AgentProcess {
   private waitOutStall(): boolean {
     const stall = this.host.stalledUntil() - this.host.clock.now;
     if (stall <= 0) return false;
-    this.host.clock.after(stall, () => this.work());
+    this.host.clock.after(stall, () => this.processQueue());
     return true;
   }
 
-  private step(event: Event): void {
+  private step(event: RaftEvent): void {
     const before = this.state;
-    const input: Input = { now: this.localNow, chance: this.host.random.next() };
+    const input: RaftStepInput = { now: this.localNow, chance: this.host.random.next() };
     const step = this.host.core.step(before, event, input);
     this.storedBeforeStep = before.durable;
     this.state = step[0];
     if (this.state.durable.term > before.durable.term) this.port.supersede(this.state.durable.term);
     this.actions = [...step[1]];
-    this.host.stepped(this, event, before, step);
+    this.host.onStep(this, event, before, step);
   }
 
   /** Returns true if the next actions must wait. Processing then resumes automatically. */
   // oxlint-disable-next-line complexity -- one case for each action
-  private carryOut(action: Action): boolean {
+  private execute(action: RaftAction): boolean {
     const { host } = this;
     switch (action.do) {
       case "persist":
-        if (host.diskFull()) return true;
+        if (host.exitIfDiskFull()) return true;
         this.writing = action.durable;
         this.keepAliveWhileWriting(this.localNow, 0);
         return this.pause(host.diskDelay(), () => {
           this.writing = undefined;
-          host.stored(action.durable);
+          host.onPersisted(action.durable);
         });
       case "send":
         host.send(action.to, action.message);
@@ -169,22 +169,22 @@ export class AgentProcess {
         this.port.start(action.term, action.verb);
         return false;
       case "lease":
-        host.beat(this.trueTime(action.until));
+        host.renewLease(this.trueTime(action.until));
         return false;
       case "watchdog":
-        if (action.armed) return this.pause(host.random.between(0.2, 3), () => host.watchdog(true));
-        host.watchdog(false);
+        if (action.armed) return this.pause(host.random.between(0.2, 3), () => host.setWatchdog(true));
+        host.setWatchdog(false);
         return false;
       case "publishAhead":
       case "publish":
-        host.gate(true);
+        host.setGate(true);
         host.publish(action.term);
         return false;
       case "closeGate":
-        host.gate(false);
+        host.setGate(false);
         return false;
       case "announce":
-        host.tell(action.event);
+        host.emitEvent(action.event);
         return false;
       case "exit":
         host.exit(action.clean);
@@ -203,7 +203,7 @@ export class AgentProcess {
         chance: host.random.next(),
       });
       this.state = state;
-      for (const action of actions) this.carryOut(action);
+      for (const action of actions) this.execute(action);
       this.keepAliveWhileWriting(startedAt, this.events.length);
     });
   }
@@ -212,14 +212,14 @@ export class AgentProcess {
     this.host.clock.after(ms, () => {
       if (!this.alive) return;
       then();
-      this.work();
+      this.processQueue();
     });
     return true;
   }
 
   private armTimer(): void {
     if (!this.alive) return;
-    const local = this.host.core.nextDeadline(this.state);
+    const local = this.host.core.getNextTimerDeadline(this.state);
     if (local === undefined) return;
     const at = this.trueTime(local);
     if (this.timerAt !== undefined && this.timerAt <= at) return; // A timer that fires early is set again.

@@ -8,7 +8,7 @@ interface Entry {
   readonly run: () => void;
 }
 
-export class Clock {
+export class SimulatedClock {
   now = 0;
   private readonly heap: Entry[] = [];
   private order = 0;
@@ -21,7 +21,7 @@ export class Clock {
     while (child > 0) {
       const parent = (child - 1) >> 1;
       const above = heap[parent] as Entry;
-      if (!before(entry, above)) break;
+      if (!isEarlier(entry, above)) break;
       heap[child] = above;
       child = parent;
     }
@@ -53,8 +53,8 @@ export class Clock {
     for (;;) {
       let child = 2 * parent + 1;
       if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1] as Entry, heap[child] as Entry)) child++;
-      if (!before(heap[child] as Entry, last)) break;
+      if (child + 1 < heap.length && isEarlier(heap[child + 1] as Entry, heap[child] as Entry)) child++;
+      if (!isEarlier(heap[child] as Entry, last)) break;
       heap[parent] = heap[child] as Entry;
       parent = child;
     }
@@ -62,6 +62,6 @@ export class Clock {
   }
 }
 
-function before(a: Entry, b: Entry): boolean {
+function isEarlier(a: Entry, b: Entry): boolean {
   return a.time < b.time || (a.time === b.time && a.order < b.order);
 }

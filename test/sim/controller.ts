@@ -3,59 +3,62 @@
  * agent at a different time. It deletes a removed member's pod only after the member has left the leader's
  * configuration, and it adopts the ID of a recovered cluster.
  */
-import type { IntendedMember, Tuning, ZoneRule } from "../../agent/raft";
-import type { Judge } from "./invariants";
-import type { Intent, Member } from "./member";
+import type { IntendedMember, ElectionTuning, ZoneDurabilityPolicy } from "../../agent/raft";
+import type { InvariantChecker } from "./invariants";
+import type { RaftIntentEvent, SimulatedMember } from "./member";
 
 /** A cluster's initial members, and the number of spare pods that may join later. */
-export interface Shape {
+export interface SimulatedClusterShape {
   readonly voters: number;
   readonly witness?: boolean;
   readonly learners?: number;
   readonly spares?: number;
 }
 
-export interface ControllerHost {
-  readonly judge: Pick<Judge, "openTerms">;
-  readonly wantedTuning: Tuning;
+export interface SimulatedControllerHost {
+  readonly judge: Pick<InvariantChecker, "openTerms">;
+  readonly wantedTuning: ElectionTuning;
   readonly trace: ((line: string) => void) | undefined;
   readonly losses: number;
-  readonly members: readonly Member[];
-  openLeader(): Member | undefined;
-  inConfiguration(leader: Member, member: Member): boolean;
+  readonly members: readonly SimulatedMember[];
+  openLeader(): SimulatedMember | undefined;
+  inConfiguration(leader: SimulatedMember, member: SimulatedMember): boolean;
 }
 
-export const WITNESS = "w-0";
+export const SIMULATED_WITNESS_NAME = "w-0";
 /** `spec.instances` is at most 9; more than 6 only makes simulations slow. */
-const VOTERS_MAX = 6;
+const MAX_VOTERS = 6;
 
-export const dataNames = ({ voters, learners = 0, spares = 0 }: Shape): string[] =>
+export const listDataMemberNames = ({ voters, learners = 0, spares = 0 }: SimulatedClusterShape): string[] =>
   Array.from({ length: voters + learners + spares }, (_, i) => `m-${i}`);
 
-export class Controller {
+export class SimulatedController {
   former: readonly string[] = [];
   wanted: readonly IntendedMember[];
   /** `spec.failover.onDivergence: rebuild` */
   rebuildDiverged = false;
   /** `spec.failover.zones` */
-  zones: ZoneRule | undefined;
+  zones: ZoneDurabilityPolicy | undefined;
   /** `topology: async` */
-  lossy: Intent["lossy"];
+  lossy: RaftIntentEvent["lossy"];
 
   constructor(
-    private readonly sim: ControllerHost,
-    shape: Shape,
+    private readonly sim: SimulatedControllerHost,
+    shape: SimulatedClusterShape,
     public clusterId: string,
   ) {
     const role = (i: number): IntendedMember["role"] => (i < shape.voters ? "voter" : "learner");
     this.wanted = [
-      ...dataNames({ ...shape, spares: 0 }).map((name, i): IntendedMember => ({ name, role: role(i) })),
-      ...(shape.witness === true ? [{ name: WITNESS, role: "witness" as const }] : []),
+      ...listDataMemberNames({ ...shape, spares: 0 }).map((name, i): IntendedMember => ({
+        name,
+        role: role(i),
+      })),
+      ...(shape.witness === true ? [{ name: SIMULATED_WITNESS_NAME, role: "witness" as const }] : []),
     ];
   }
 
   /** The intent for every agent. `initialised` is true once a primary has accepted writes. */
-  get intent(): Intent {
+  get intent(): RaftIntentEvent {
     const { clusterId, former, wanted: members, rebuildDiverged, sim } = this;
     const initialised = sim.judge.openTerms.size > 0;
     const tuning = sim.wantedTuning;
@@ -63,17 +66,18 @@ export class Controller {
     return { type: "intent", clusterId, former, members, initialised, rebuildDiverged, tuning, ...zones };
   }
 
-  wants = (name: string): IntendedMember | undefined => this.wanted.find((one) => one.name === name);
+  findDesiredMember = (name: string): IntendedMember | undefined =>
+    this.wanted.find((one) => one.name === name);
 
   /** Lists the names of the desired members that have one of these roles. */
-  names(...roles: readonly IntendedMember["role"][]): string[] {
+  listNames(...roles: readonly IntendedMember["role"][]): string[] {
     return this.wanted.filter(({ role }) => roles.includes(role)).map(({ name }) => name);
   }
 
   /** Scales out by a spare pod, or makes a learner a voter. */
   add(role: IntendedMember["role"], name: string | undefined): void {
-    const voters = this.names("voter").length;
-    if (name === undefined || (role === "voter" && voters >= VOTERS_MAX)) return;
+    const voters = this.listNames("voter").length;
+    if (name === undefined || (role === "voter" && voters >= MAX_VOTERS)) return;
     this.wanted = [...this.wanted.filter((one) => one.name !== name), { name, role }];
     this.sim.trace?.(`wanted: ${JSON.stringify(this.wanted)}`);
   }
@@ -87,7 +91,7 @@ export class Controller {
     this.sim.trace?.(`wanted: ${JSON.stringify(this.wanted)}`);
   }
 
-  look(): void {
+  reconcile(): void {
     const { sim } = this;
     const leader = sim.openLeader();
     for (const member of sim.members) {
@@ -97,15 +101,15 @@ export class Controller {
         this.clusterId = clusterId;
         sim.trace?.(`the controller adopts cluster ${clusterId}`);
       }
-      if (this.wants(member.name) !== undefined) member.unpark();
-      else if (leader !== undefined && this.isHeardBy(leader) && !sim.inConfiguration(leader, member))
-        member.park();
+      if (this.findDesiredMember(member.name) !== undefined) member.ensurePod();
+      else if (leader !== undefined && this.hasCurrentIntent(leader) && !sim.inConfiguration(leader, member))
+        member.deletePodAndVolume();
     }
   }
 
   /** A member with an outdated intent may still add or remove a voter. */
-  isHeardBy({ agent, held }: Member): boolean {
-    const heard = (agent === undefined ? held : agent.state.intent)?.members;
-    return heard === this.wanted || JSON.stringify(heard) === JSON.stringify(this.wanted);
+  hasCurrentIntent({ agent, held }: SimulatedMember): boolean {
+    const received = (agent === undefined ? held : agent.state.intent)?.members;
+    return received === this.wanted || JSON.stringify(received) === JSON.stringify(this.wanted);
   }
 }

@@ -2,12 +2,12 @@
  * Generates a schedule's faults from its seed. They form a list, so that a failing schedule can be shrunk by
  * omitting faults.
  */
-import { mayLoseData } from "./dataLoss";
-import { changeMembership, type MembershipFault } from "./membershipFaults";
-import { Random } from "./random";
-import type { Simulation } from "./simulation";
+import { tryReserveDataLoss } from "./dataLoss";
+import { injectMembershipFault, type MembershipFault } from "./membershipFaults";
+import { SeededRandom } from "./random";
+import type { ClusterSimulation } from "./simulation";
 
-export type FaultKind =
+export type SimulatedFaultKind =
   | "killMysqld"
   | "killLeaderMysqld"
   | "killAgent"
@@ -43,19 +43,19 @@ export type FaultKind =
   | "clockStandsStill"
   | MembershipFault;
 
-export interface Fault {
+export interface SimulatedFault {
   /** Milliseconds of true time after the start of the round, when the cluster is writable. */
   readonly at: number;
   /** Rounds are numbered from 0. The next round starts when the cluster has settled. */
   readonly round?: number;
-  readonly kind: FaultKind;
+  readonly kind: SimulatedFaultKind;
   /** The index of the target member. Kinds that target the leader use it only if there is no leader. */
   readonly member: number;
   /** The duration of the fault, or the time until the restart. */
   readonly ms: number;
 }
 
-const WEIGHTS: readonly (readonly [FaultKind, number])[] = [
+const WEIGHTS: readonly (readonly [SimulatedFaultKind, number])[] = [
   ["killMysqld", 8],
   ["killLeaderMysqld", 20],
   ["killAgent", 8],
@@ -93,27 +93,27 @@ const WEIGHTS: readonly (readonly [FaultKind, number])[] = [
   ["replace", 4],
   ["loseMajority", 4],
 ];
-const TOTAL = WEIGHTS.reduce((sum, [, weight]) => sum + weight, 0);
+const TOTAL_WEIGHT = WEIGHTS.reduce((sum, [, weight]) => sum + weight, 0);
 
 /** Returns faults within `spanMs`, sorted by time. They often come in bursts. */
-export function faultsFor(
-  random: Random,
+export function generateSimulatedFaults(
+  random: SeededRandom,
   members: number,
   { spanMs, isNew }: { readonly spanMs: number; readonly isNew: boolean },
-): Fault[] {
+): SimulatedFault[] {
   const count = 2 + random.int(7);
   const bursts = Array.from({ length: 1 + random.int(3) }, () => random.between(0, spanMs));
-  const faults = Array.from({ length: count }, (): Fault => {
+  const faults = Array.from({ length: count }, (): SimulatedFault => {
     const at = random.odds(0.6) ? random.pick(bursts) + random.between(0, 400) : random.between(0, spanMs);
     const ms = random.odds(0.3) ? random.between(10, 300) : random.between(200, 2_500);
-    return { at, kind: kindOf(random), member: random.int(members), ms };
+    return { at, kind: drawFaultKind(random), member: random.int(members), ms };
   });
   const [seed = 0] = bursts;
-  const kinds: FaultKind[] = [
+  const kinds: SimulatedFaultKind[] = [
     "foreignWrite",
     ...(isNew ? (["emptyData", "loseSemiSync", "clockStandsStill"] as const) : []),
   ];
-  const later = kinds.map((kind, n) => seldom(kind, new Random(seed + n), { members, spanMs }));
+  const later = kinds.map((kind, n) => drawRareFault(kind, new SeededRandom(seed + n), { members, spanMs }));
   return [...faults, ...later.flat()].sort((a, b) => a.at - b.at);
 }
 
@@ -121,19 +121,19 @@ export function faultsFor(
  * Adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
  * the same.
  */
-function seldom(
-  kind: FaultKind,
-  random: Random,
+function drawRareFault(
+  kind: SimulatedFaultKind,
+  random: SeededRandom,
   { members, spanMs }: { readonly members: number; readonly spanMs: number },
-): Fault[] {
+): SimulatedFault[] {
   if (!random.odds(1 / 12)) return [];
   return [
     { at: random.between(0, spanMs), kind, member: random.int(members), ms: random.between(200, 2_500) },
   ];
 }
 
-function kindOf(random: Random): FaultKind {
-  let left = random.next() * TOTAL;
+function drawFaultKind(random: SeededRandom): SimulatedFaultKind {
+  let left = random.next() * TOTAL_WEIGHT;
   for (const [kind, weight] of WEIGHTS) {
     left -= weight;
     if (left < 0) return kind;
@@ -142,7 +142,10 @@ function kindOf(random: Random): FaultKind {
 }
 
 // oxlint-disable-next-line complexity -- one case for each kind, none deeper than a line or two
-export function inject(sim: Simulation, { kind, member: index, ms }: Fault): void {
+export function injectSimulatedFault(
+  sim: ClusterSimulation,
+  { kind, member: index, ms }: SimulatedFault,
+): void {
   const { clock, network, members, names } = sim;
   const leader = members.find(({ name }) => name === sim.judge.newest.member);
   const atLeader = kind === "killLeaderMysqld" || kind === "isolateLeader" || kind === "transfer";
@@ -192,15 +195,17 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
     case "shutdown":
       return member.shutdown(ms);
     case "wipe":
-      return mayLoseData(sim, member) ? (member.killPod(ms), member.wipe()) : undefined;
+      return tryReserveDataLoss(sim, member) ? (member.killPod(ms), member.wipe()) : undefined;
     case "emptyData":
-      return mayLoseData(sim, member) ? (member.killPod(500), member.emptyData()) : undefined;
+      return tryReserveDataLoss(sim, member) ? (member.killPod(500), member.emptyData()) : undefined;
     case "loseSemiSync":
-      return leader?.mysqld.openForWrites === true && leader.mysqld.semisync && mayLoseData(sim, leader)
+      return leader?.mysqld.openForWrites === true &&
+        leader.mysqld.semisync &&
+        tryReserveDataLoss(sim, leader)
         ? leader.loseSemiSync()
         : undefined;
     case "losePower":
-      if (!mayLoseData(sim, member)) return;
+      if (!tryReserveDataLoss(sim, member)) return;
       member.killPod(ms);
       return member.losePower(1 + sim.random.int(12));
     case "suspend": // The whole machine stops for a while.
@@ -208,11 +213,11 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
       return;
     case "clockJump":
       sim.clocksJumped = true;
-      return member.agent?.jump(ms);
+      return member.agent?.shiftClock(ms);
     case "clockStandsStill": // Like a paused virtual machine that is unaware of the pause afterwards.
       sim.clocksJumped = true;
       member.stalledUntil = member.mysqld.stoppedUntil = clock.now + ms;
-      return member.agent?.jump(-ms);
+      return member.agent?.shiftClock(-ms);
     case "fullDisk":
       member.fullUntil = clock.now + ms;
       return;
@@ -233,10 +238,15 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
       network.loss = 0.05;
       return;
     case "rebuild": // Counts as a loss of data: a stalled agent may begin it late.
-      return mayLoseData(sim, member) ? member.post({ type: "rebuild" }) : undefined;
+      return tryReserveDataLoss(sim, member) ? member.post({ type: "rebuild" }) : undefined;
     case "foreignWrite": // The member's vote and data do not count until it is rebuilt.
-      if (member.mysqld.up && !member.mysqld.openForWrites && member !== leader && mayLoseData(sim, member))
-        sim.foreign.push(member.mysqld.foreignWrite());
+      if (
+        member.mysqld.up &&
+        !member.mysqld.openForWrites &&
+        member !== leader &&
+        tryReserveDataLoss(sim, member)
+      )
+        sim.foreign.push(member.mysqld.writeErrantTransaction());
       return;
     case "badNetwork":
       network.loss = 0.15;
@@ -244,7 +254,7 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
       network.delayMs = 30;
       return;
     default:
-      return changeMembership(sim, kind, member, ms);
+      return injectMembershipFault(sim, kind, member, ms);
   }
 }
 
@@ -252,18 +262,18 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
  * Simulates an administrator who rebuilds the members with errant writes. Other quarantined members stay
  * quarantined.
  */
-function actAsOperator(sim: Simulation): void {
+function actAsAdministrator(sim: ClusterSimulation): void {
   for (const member of sim.members) {
     const wrote = sim.foreign.some((tx) => member.mysqld.received.holds(tx));
     if (member.durable.quarantined !== "" && wrote) member.post({ type: "rebuild" });
   }
-  sim.clock.after(1_000, () => actAsOperator(sim));
+  sim.clock.after(1_000, () => actAsAdministrator(sim));
 }
 
 /** Clears all network, disk and process faults. */
-export function healAll(sim: Simulation): void {
+export function healSimulatedFaults(sim: ClusterSimulation): void {
   sim.trace?.("everything is healed");
-  if (!sim.hasOperator) actAsOperator(sim);
+  if (!sim.hasOperator) actAsAdministrator(sim);
   sim.hasOperator = true;
   sim.network.heal();
   sim.network.loss = sim.network.duplication = sim.network.lateness = 0;

@@ -1,11 +1,11 @@
-import type { Announcement } from "../../agent/raft";
-import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
+import type { RaftAnnouncement } from "../../agent/raft";
+import { containsGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 
 /**
  * A GTID set that also tracks the identity of each transaction, because MySQL cannot detect two different
  * transactions with the same GTID.
  */
-export interface Tx {
+export interface SimulatedTransaction {
   readonly gtid: string;
   readonly source: string;
   readonly n: number;
@@ -16,25 +16,29 @@ export interface Tx {
   kind: "client" | "barrier" | "nudge" | "marker" | "foreign";
 }
 
-export function newTx(source: string, n: number, kind: Tx["kind"]): Tx {
+export function createSimulatedTransaction(
+  source: string,
+  n: number,
+  kind: SimulatedTransaction["kind"],
+): SimulatedTransaction {
   return { gtid: `${source}:${n}`, source, n, kind };
 }
 
-export class TxSet {
+export class TransactionSet {
   private readonly intervals = new Map<string, [number, number][]>();
   private cached: string | undefined;
 
-  constructor(readonly byGtid = new Map<string, Tx>()) {}
+  constructor(readonly byGtid = new Map<string, SimulatedTransaction>()) {}
 
-  static of(list: Iterable<Tx>): TxSet {
-    const set = new TxSet();
+  static of(list: Iterable<SimulatedTransaction>): TransactionSet {
+    const set = new TransactionSet();
     for (const tx of list) set.add(tx);
     return set;
   }
 
   /** Returns an independent copy. */
-  copy(): TxSet {
-    const copy = new TxSet(new Map(this.byGtid));
+  copy(): TransactionSet {
+    const copy = new TransactionSet(new Map(this.byGtid));
     for (const [source, list] of this.intervals)
       copy.intervals.set(
         source,
@@ -43,7 +47,7 @@ export class TxSet {
     return copy;
   }
 
-  add(tx: Tx): void {
+  add(tx: SimulatedTransaction): void {
     if (this.byGtid.has(tx.gtid)) return;
     this.byGtid.set(tx.gtid, tx);
     this.cached = undefined;
@@ -55,7 +59,7 @@ export class TxSet {
   }
 
   /** Compares the transaction's identity, not only its GTID. */
-  holds(tx: Tx): boolean {
+  holds(tx: SimulatedTransaction): boolean {
     return this.byGtid.get(tx.gtid) === tx;
   }
 
@@ -92,6 +96,6 @@ function insert(list: [number, number][], n: number): void {
   }
 }
 
-export const names = (event: Announcement, { gtid }: Tx): boolean =>
+export const eventReportsDiscarded = (event: RaftAnnouncement, { gtid }: SimulatedTransaction): boolean =>
   (event.what === "Rewound" || event.what === "TransactionsDiscarded") &&
-  containsGtid(parseGtidSet(event.gtids), parseGtidSet(gtid));
+  containsGtidSet(parseGtidSet(event.gtids), parseGtidSet(gtid));

@@ -1,23 +1,23 @@
 /** The starting point of scenarios: a cluster that has been accepting writes for a while. */
-import type { Member } from "./member";
-import { Simulation, type SimulationOptions } from "./simulation";
+import type { SimulatedMember } from "./member";
+import { ClusterSimulation, type ClusterSimulationOptions } from "./simulation";
 
 /** Defaults to three members and seed 11. */
-export function healthyCluster(options: Partial<SimulationOptions> = {}) {
-  const sim = new Simulation({ seed: 11, members: 3, ...options });
+export function simulateHealthyCluster(options: Partial<ClusterSimulationOptions> = {}) {
+  const sim = new ClusterSimulation({ seed: 11, members: 3, ...options });
   sim.runUntil("the first primary accepts writes", 10_000, () => sim.whyUnsettled() === undefined);
   sim.run(800);
-  const leader = leaderOf(sim);
+  const leader = requireWritableLeader(sim);
   const followers = sim.members.filter((member) => member !== leader);
-  return { sim, leader, followers, f1: followers[0] as Member, f2: followers[1] as Member };
+  return { sim, leader, followers, f1: followers[0] as SimulatedMember, f2: followers[1] as SimulatedMember };
 }
 
-export function leaderOf(sim: Simulation): Member {
+export function requireWritableLeader(sim: ClusterSimulation): SimulatedMember {
   const leader = sim.openLeader();
   if (leader === undefined) throw new Error(`no writable leader: ${sim.describe()}`);
   return leader;
 }
 
 /** Returns a condition that holds when a leader other than `old` accepts writes. */
-export const newLeader = (sim: Simulation, old: Member) => (): boolean =>
+export const hasLeaderOtherThan = (sim: ClusterSimulation, old: SimulatedMember) => (): boolean =>
   sim.openLeader() !== undefined && sim.openLeader() !== old;

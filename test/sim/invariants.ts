@@ -2,88 +2,88 @@
  * Checks invariants I1-I13 (protocol.md) independently of the Raft core. The checker reads every disk,
  * records every acknowledged commit and runs at every step of the simulation.
  */
-import { electionQuorum } from "../../api/plan/quorum";
-import { instanceOfMember } from "../../api/kinds/names";
-import type { Configuration, Durable, Message, State } from "../../agent/raft";
-import { TxSet, type Tx } from "./gtids";
-import type { Truth } from "./truth";
+import { computeElectionQuorum } from "../../api/plan/quorum";
+import { getInstanceName } from "../../api/kinds/names";
+import type { RaftConfiguration, DurableRaftState, RaftMessage, RaftState } from "../../agent/raft";
+import { TransactionSet, type SimulatedTransaction } from "./gtids";
+import type { SimulationGroundTruth } from "./truth";
 
-export class Violation extends Error {}
+export class InvariantViolation extends Error {}
 
-interface Win {
+interface ElectionWin {
   readonly clusterId: string;
   readonly term: number;
   readonly member: string;
   readonly memberId: string;
-  readonly received: TxSet;
+  readonly received: TransactionSet;
 }
-interface Promise_ {
+interface AcknowledgedCommit {
   readonly clusterId: string;
-  readonly tx: Tx;
+  readonly tx: SimulatedTransaction;
   readonly member: string;
   /** The commit did not wait for a replica. It may be lost, but an event must then report it. */
   readonly isLossy: boolean;
 }
-interface Grant {
+interface GrantedVote {
   readonly candidate: string;
   readonly abstain: boolean;
   readonly lastTerm: number;
-  readonly received: readonly Tx[];
+  readonly received: readonly SimulatedTransaction[];
 }
 
-interface Opened {
+interface WritableTerm {
   readonly term: number;
   readonly member: string;
   readonly at: number;
 }
-const NONE: Opened = { term: 0, member: "", at: 0 };
+const NONE: WritableTerm = { term: 0, member: "", at: 0 };
 /** Terms are unique within one cluster only. */
-const of = (clusterId: string, term: number): string => `${clusterId}/${term}`;
+const toTermKey = (clusterId: string, term: number): string => `${clusterId}/${term}`;
 
-export class Judge {
-  readonly acknowledged: Promise_[] = [];
-  readonly wins: Win[] = [];
+export class InvariantChecker {
+  readonly acknowledged: AcknowledgedCommit[] = [];
+  readonly wins: ElectionWin[] = [];
   readonly openTerms = new Map<string, string>();
   /** The number of configuration changes. */
   changes = 0;
   /** The number of recoveries from quorum loss. */
   recoveries = 0;
-  private readonly newestOf = new Map<string, Opened>();
+  private readonly newestByCluster = new Map<string, WritableTerm>();
   /** The cluster and term in which each member's mysqld last became writable. */
   private readonly openedAs = new Map<string, { readonly clusterId: string; readonly term: number }>();
   private readonly votes = new Map<string, string>();
-  private readonly grants = new Map<string, Grant>();
+  private readonly grants = new Map<string, GrantedVote>();
   /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
-  private readonly shown = new Map<string, number>();
-  private readonly configOf = new Map<string, Configuration>();
-  private readonly shut = new Set<string>();
+  private readonly disclosedTerms = new Map<string, number>();
+  private readonly configByMember = new Map<string, RaftConfiguration>();
+  private readonly excludedReplicas = new Set<string>();
   /** By source and removed member: the length of the source's binary log when the member was excluded. */
   private readonly silencedAt = new Map<string, number>();
   checks = 0;
   /** The number of commits that an asynchronous cluster had lost when it last settled. */
   lost = 0;
 
-  constructor(private readonly truth: Truth) {}
+  constructor(private readonly truth: SimulationGroundTruth) {}
 
   /** The newest term that became writable in the controller's cluster. */
-  get newest(): Opened {
-    return this.newestOf.get(this.truth.clusterId()) ?? NONE;
+  get newest(): WritableTerm {
+    return this.newestByCluster.get(this.truth.clusterId()) ?? NONE;
   }
 
   private fail(invariant: string, what: string): never {
-    throw new Violation(`${invariant}: ${what}`);
+    throw new InvariantViolation(`${invariant}: ${what}`);
   }
 
   /** I3, I4: checks the state that is about to be written to `state.json`. */
-  stored(before: Durable, after: Durable): void {
+  checkPersistedState(before: DurableRaftState, after: DurableRaftState): void {
     if (before.memberId !== after.memberId) return;
-    this.promised(before, after);
+    this.checkTermAndVote(before, after);
     for (const { member } of before.left)
-      if (!after.left.some((one) => one.member === member)) this.silenced(before, member);
-    this.configured(before, after);
+      if (!after.left.some((one) => one.member === member)) this.recordSilenced(before, member);
+    this.checkStoredConfiguration(before, after);
   }
 
-  private promised(before: Durable, after: Durable): void {
+  private checkTermAndVote(before: DurableRaftState, after: DurableRaftState): void {
     this.checks++;
     if (after.term < before.term)
       this.fail("I3", `${after.memberId}: term ${before.term} -> ${after.term} on disk`);
@@ -92,63 +92,63 @@ export class Judge {
       this.fail("I4", `${after.memberId}: vote of term ${after.term} ${before.vote} -> ${after.vote}`);
   }
 
-  private configured(before: Durable, after: Durable): void {
+  private checkStoredConfiguration(before: DurableRaftState, after: DurableRaftState): void {
     if (after.former.length > before.former.length) {
-      if (after.config !== undefined) this.recovered(before.clusterId, after);
+      if (after.config !== undefined) this.recordQuorumRecovery(before.clusterId, after);
       return; // The configurations of different clusters are not comparable.
     }
     const [old, config] = [before.config, after.config];
-    if (config !== undefined) this.configOf.set(after.memberId, config);
+    if (config !== undefined) this.configByMember.set(after.memberId, config);
     if (old !== undefined && (config === undefined || isOlder(config, old)))
       this.fail("I12", `${after.memberId} reverted to an older configuration`);
   }
 
-  private silenced({ memberId }: Durable, left: string): void {
-    const [name = ""] = this.truth.inConfiguration([memberId]).map((one) => one.name);
+  private recordSilenced({ memberId }: DurableRaftState, left: string): void {
+    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
     if (name !== "") this.silencedAt.set(`${name}/${left}`, this.truth.mysqld(name).volume.binlog.length);
   }
 
   /** The new cluster guarantees only the survivor's commits. An administrator accepted losing the rest. */
-  private recovered(old: string, { clusterId, memberId }: Durable): void {
+  private recordQuorumRecovery(old: string, { clusterId, memberId }: DurableRaftState): void {
     this.recoveries++;
-    const [name = ""] = this.truth.inConfiguration([memberId]).map((one) => one.name);
+    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
     const { received } = this.truth.mysqld(name);
-    for (const promise of [...this.acknowledged])
-      if (promise.clusterId === old && received.holds(promise.tx))
-        this.acknowledged.push({ ...promise, clusterId });
+    for (const commit of [...this.acknowledged])
+      if (commit.clusterId === old && received.holds(commit.tx))
+        this.acknowledged.push({ ...commit, clusterId });
   }
 
   /** I3, I4: checks an outgoing message. For a granted vote, `to` is the candidate. */
-  sent(member: string, message: Message, to: string | undefined): void {
+  checkSentMessage(member: string, message: RaftMessage, to: string | undefined): void {
     const disk = this.truth.durable(member);
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
       this.fail(
         "I3",
         `${member} sends ${message.type} of term ${message.term}, but its disk has ${disk.term}`,
       );
-    if (message.type === "vote") this.shown.set(disk.memberId, message.term);
-    const term = grantedIn(message);
+    if (message.type === "vote") this.disclosedTerms.set(disk.memberId, message.term);
+    const term = getGrantedTerm(message);
     if (term === undefined || to === undefined) return;
-    this.shown.set(disk.memberId, term);
+    this.disclosedTerms.set(disk.memberId, term);
     if (disk.vote !== to || disk.term !== term)
       this.fail("I4", `${member} grants ${to} its vote in term ${term}, but its disk has vote ${disk.vote}`);
     this.countVote(disk, term, to);
-    this.noteGrant(member, term, to);
+    this.recordGrant(member, term, to);
   }
 
-  private countVote({ memberId: voter, clusterId }: Durable, term: number, candidate: string): void {
+  private countVote({ memberId: voter, clusterId }: DurableRaftState, term: number, candidate: string): void {
     this.checks++;
-    const key = `${voter}/${of(clusterId, term)}`;
+    const key = `${voter}/${toTermKey(clusterId, term)}`;
     const before = this.votes.get(key);
     if (before !== undefined && before !== candidate)
       this.fail("I4", `${voter} voted for ${before} and ${candidate} in term ${term}`);
     this.votes.set(key, candidate);
   }
 
-  private noteGrant(member: string, term: number, candidate: string): void {
+  private recordGrant(member: string, term: number, candidate: string): void {
     const { abstain, clusterId } = this.truth.durable(member);
     const { received } = this.truth.mysqld(member);
-    const key = `${member}/${of(clusterId, term)}`;
+    const key = `${member}/${toTermKey(clusterId, term)}`;
     if (!this.grants.has(key))
       this.grants.set(key, {
         candidate,
@@ -160,14 +160,15 @@ export class Judge {
   }
 
   /** Checks a step of the Raft core, including election wins and configuration changes. */
-  stepped(member: string, before: State, after: State): void {
+  checkStep(member: string, before: RaftState, after: RaftState): void {
     if (after.durable.term < before.durable.term) this.fail("I3", `${member}: term went back in memory`);
     if (after.durable.quarantined !== "" && this.servesReads(member))
       this.fail("I9", `${member} serves reads though it holds ${after.durable.quarantined}`);
-    if (after.role.role === "leader" && before.role.role !== "leader") this.won(member, after, before);
+    if (after.role.role === "leader" && before.role.role !== "leader")
+      this.checkElectionWin(member, after, before);
     const [old, config] = [before.durable.config, after.durable.config];
     if (after.role.role === "leader" && before.role.role === "leader" && old !== config)
-      this.changed(member, before, after);
+      this.checkConfigurationChange(member, before, after);
   }
 
   private servesReads(member: string): boolean {
@@ -176,7 +177,11 @@ export class Judge {
   }
 
   /** I12: checks a leader's new configuration. */
-  private changed(member: string, { durable: before }: State, { durable: after }: State): void {
+  private checkConfigurationChange(
+    member: string,
+    { durable: before }: RaftState,
+    { durable: after }: RaftState,
+  ): void {
     const [old, config] = [before.config, after.config];
     if (old === undefined || config === undefined)
       return this.fail("I12", `${member} leads without a configuration`);
@@ -187,19 +192,19 @@ export class Judge {
     if (added.length + gone.length > 1)
       this.fail("I12", `${member} changes more than one voter: ${old.voters} -> ${config.voters}`);
     const has = old.voters.filter((id) => this.hasStored(id, old));
-    if (old.term !== after.term || has.length < electionQuorum(old.voters.length))
+    if (old.term !== after.term || has.length < computeElectionQuorum(old.voters.length))
       this.fail(
         "I12",
         `${member} replaces configuration ${old.term}.${old.version}, stored by ${has.length} of ${old.voters.length} voters`,
       );
-    for (const promise of this.acknowledged)
-      if (promise.clusterId === after.clusterId && !promise.isLossy)
-        this.overlaps(promise.tx, config, `${member} changes the voters to ${config.voters}`);
+    for (const commit of this.acknowledged)
+      if (commit.clusterId === after.clusterId && !commit.isLossy)
+        this.checkQuorumOverlap(commit.tx, config, `${member} changes the voters to ${config.voters}`);
   }
 
   /** A member that stored the configuration and then lost its volume counts, because it never votes again. */
-  private hasStored(id: string, { term, version }: Configuration): boolean {
-    const stored = this.configOf.get(id);
+  private hasStored(id: string, { term, version }: RaftConfiguration): boolean {
+    const stored = this.configByMember.get(id);
     return stored !== undefined && stored.term === term && stored.version >= version;
   }
 
@@ -207,18 +212,22 @@ export class Judge {
    * I12: every possible majority contains a member that has the transaction. `(holders) + (votes that need
    * data) > data voters`.
    */
-  private overlaps(tx: Tx, { voters, witnesses }: Configuration, what: string): void {
+  private checkQuorumOverlap(
+    tx: SimulatedTransaction,
+    { voters, witnesses }: RaftConfiguration,
+    what: string,
+  ): void {
     if (!this.truth.intact()) return; // After data loss, the abstention rule provides this guarantee.
-    const data = this.truth.inConfiguration(voters.filter((id) => !witnesses.includes(id)));
+    const data = this.truth.findMembersById(voters.filter((id) => !witnesses.includes(id)));
     const holders = data.filter(({ name }) => this.truth.mysqld(name).received.holds(tx)).length;
-    if (holders + electionQuorum(voters.length) - witnesses.length <= voters.length - witnesses.length)
+    if (holders + computeElectionQuorum(voters.length) - witnesses.length <= voters.length - witnesses.length)
       this.fail(
         "I12",
         `${what}: ${tx.gtid} is held by ${holders} of ${voters.length - witnesses.length} data voters`,
       );
   }
 
-  private won(member: string, state: State, before: State): void {
+  private checkElectionWin(member: string, state: RaftState, before: RaftState): void {
     this.checks++;
     const { term, memberId, clusterId } = state.durable;
     const other = this.wins.find((win) => win.clusterId === clusterId && win.term === term);
@@ -229,15 +238,19 @@ export class Judge {
     const own = { lastTerm: received.last(clusterId), received };
     if (before.role.role === "candidate") {
       const voters = [...this.grants].filter(
-        ([key, grant]) => key.endsWith(`/${of(clusterId, term)}`) && grant.candidate === memberId,
+        ([key, grant]) => key.endsWith(`/${toTermKey(clusterId, term)}`) && grant.candidate === memberId,
       );
       for (const [key, grant] of voters)
-        this.dominates(own, grant, `${member} won term ${term} by the vote ${key}`);
+        this.checkWinnerUpToDate(own, grant, `${member} won term ${term} by the vote ${key}`);
     }
     this.wins.push({ clusterId, term, member, memberId, received: received.copy() });
   }
 
-  private dominates(winner: { lastTerm: number; received: TxSet }, grant: Grant, who: string): void {
+  private checkWinnerUpToDate(
+    winner: { lastTerm: number; received: TransactionSet },
+    grant: GrantedVote,
+    who: string,
+  ): void {
     if (grant.abstain || winner.lastTerm > grant.lastTerm) return;
     if (winner.lastTerm < grant.lastTerm)
       this.fail("I11", `${who}, which has a later barrier (${grant.lastTerm} > ${winner.lastTerm})`);
@@ -246,16 +259,16 @@ export class Judge {
   }
 
   /** I1, I5: called just before the primary of `term` disables offline_mode. */
-  opened(member: string, term: number): void {
+  checkPrimaryOpening(member: string, term: number): void {
     this.checks++;
     const mysqld = this.truth.mysqld(member);
     const { config, clusterId } = this.truth.durable(member);
-    const other = this.openTerms.get(of(clusterId, term));
+    const other = this.openTerms.get(toTermKey(clusterId, term));
     if (other !== undefined && other !== member)
       this.fail("I4", `${other} and ${member} both opened term ${term}`);
-    this.openTerms.set(of(clusterId, term), member);
+    this.openTerms.set(toTermKey(clusterId, term), member);
     this.openedAs.set(member, { clusterId, term });
-    const executed = TxSet.of(mysqld.volume.binlog.slice(0, mysqld.volume.committed));
+    const executed = TransactionSet.of(mysqld.volume.binlog.slice(0, mysqld.volume.committed));
     const lost = this.acknowledged.find(
       (one) => one.clusterId === clusterId && !one.isLossy && !executed.holds(one.tx),
     );
@@ -267,12 +280,12 @@ export class Judge {
     if (mysqld.semisync !== k > 0 || mysqld.k !== k)
       this.fail("I5", `${member} opens with k=${mysqld.k}, semi-sync ${mysqld.semisync}`);
     if (mysqld.volume.relaxed) this.fail("I5", `${member} opens with relaxed flushes`);
-    if (term > (this.newestOf.get(clusterId) ?? NONE).term)
-      this.newestOf.set(clusterId, { term, member, at: this.truth.now() });
+    if (term > (this.newestByCluster.get(clusterId) ?? NONE).term)
+      this.newestByCluster.set(clusterId, { term, member, at: this.truth.now() });
   }
 
   /** Called when a member returns OK to a client. */
-  acknowledge(member: string, tx: Tx, ackers: readonly string[]): void {
+  checkAcknowledgedCommit(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
     this.checks++;
     const durable = this.truth.durable(member);
     // The member may just have learned of a quorum recovery. The commit still belongs to the old cluster.
@@ -284,8 +297,8 @@ export class Judge {
     if (ackers.length < k)
       this.fail("I5", `${member} returns OK for ${tx.gtid} with ${ackers.length} of ${k} acknowledgements`);
     if (isLossy) return;
-    if (k > 0) this.inTwoZones(member, tx, ackers);
-    if (config !== undefined) this.overlaps(tx, config, `${member} returns OK`);
+    if (k > 0) this.checkTwoZones(member, tx, ackers);
+    if (config !== undefined) this.checkQuorumOverlap(tx, config, `${member} returns OK`);
     for (const win of this.wins)
       if (win.clusterId === clusterId && win.term > term && !win.received.holds(tx))
         this.fail(
@@ -294,28 +307,28 @@ export class Judge {
         );
   }
 
-  private inTwoZones(member: string, tx: Tx, ackers: readonly string[]): void {
-    const zones = this.truth.zonesKeptBy(member);
+  private checkTwoZones(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
+    const zones = this.truth.getGuaranteedZones(member);
     if (zones && ackers.every((name) => zones[name] === zones[member]))
       this.fail("I13", `${member} returns OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
   }
 
   /** Records that a source has stopped (`out`) or resumed reading the member's acknowledgements. */
-  excluded(source: string, member: string, out: boolean): void {
-    const key = `${source}/${instanceOfMember(member)}`;
-    if (out) this.shut.add(key);
-    else this.shut.delete(key);
+  recordExclusion(source: string, member: string, out: boolean): void {
+    const key = `${source}/${getInstanceName(member)}`;
+    if (out) this.excludedReplicas.add(key);
+    else this.excludedReplicas.delete(key);
   }
 
   /**
    * I6: a source may count acknowledgements only from a voter, or from a removed member that it is still
    * excluding.
    */
-  counted(source: string, voter: string, upTo: number): void {
+  checkReplicaAcknowledgement(source: string, voter: string, upTo: number): void {
     this.checks++;
     if (!this.truth.mysqld(source).semisync) return;
     const { config, left } = this.truth.durable(source);
-    if (this.shut.has(`${source}/${instanceOfMember(voter)}`))
+    if (this.excludedReplicas.has(`${source}/${getInstanceName(voter)}`))
       this.fail("I6", `${source} counts an acknowledgement from ${voter}, which it had excluded`);
     if (left.some(({ member }) => member === voter)) return;
     // The acknowledgement was sent before the exclusion, so it covers nothing after the next marker.
@@ -325,8 +338,8 @@ export class Judge {
   }
 
   /** I8: called before a replica writes transactions from the leader of `term` to its relay log. */
-  receives(member: string, term: number): void {
-    const shown = this.shown.get(this.truth.durable(member).memberId) ?? 0;
+  checkRelayLogWrite(member: string, term: number): void {
+    const shown = this.disclosedTerms.get(this.truth.durable(member).memberId) ?? 0;
     if (term < shown)
       this.fail(
         "I8",
@@ -335,7 +348,7 @@ export class Judge {
   }
 
   /** I8, I9: called when a member starts replicating from the leader of `term`. */
-  followed(member: string, leader: string, term: number): void {
+  checkReplicationStart(member: string, leader: string, term: number): void {
     this.checks++;
     if (term < this.truth.durable(member).term)
       this.fail("I8", `${member} resumes receiving from term ${term}`);
@@ -354,20 +367,20 @@ export class Judge {
   }
 
   /** I7: called when a member serves a client as the primary. */
-  served(member: string): void {
+  checkServingPrimary(member: string): void {
     this.checks++;
     const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: "" };
     if (this.truth.clocksJumped()) return;
     const late = this.truth.now() - this.truth.leaseUntil(member);
     if (late > this.truth.fenceMs)
       this.fail("I7", `${member} serves ${late.toFixed(0)} ms after its lease expired (term ${term})`);
-    const newest = this.newestOf.get(clusterId) ?? NONE;
+    const newest = this.newestByCluster.get(clusterId) ?? NONE;
     if (term < newest.term)
       this.fail("I7", `${member} serves in term ${term} though ${newest.member} opened ${newest.term}`);
   }
 
   /** I10: in a settled cluster all members are equal and have every acknowledged commit. */
-  atRest(members: readonly string[], leader: string): void {
+  checkSettledCluster(members: readonly string[], leader: string): void {
     const reference = this.truth.mysqld(leader).received;
     const gone = this.acknowledged.filter(
       ({ tx, clusterId }) => clusterId === this.truth.clusterId() && !reference.holds(tx),
@@ -375,7 +388,7 @@ export class Judge {
     this.lost = gone.length;
     for (const { tx, member, isLossy } of gone) {
       if (!isLossy) this.fail("I1", `${tx.gtid}, acknowledged on ${member}, is missing after settling`);
-      if (!this.truth.isNamed(tx))
+      if (!this.truth.isReportedDiscarded(tx))
         this.fail("I1", `${tx.gtid}, acknowledged on ${member}, was lost, but no event reports it`);
     }
     for (const member of members) {
@@ -392,13 +405,13 @@ export class Judge {
   }
 }
 
-function grantedIn(message: Message): number | undefined {
+function getGrantedTerm(message: RaftMessage): number | undefined {
   if (message.type === "timeoutNow" && message.votedIf !== undefined) return message.term + 1;
   return message.type === "voteReply" && message.granted ? message.term : undefined;
 }
 
-const isOlder = (a: Configuration, b: Configuration): boolean =>
+const isOlder = (a: RaftConfiguration, b: RaftConfiguration): boolean =>
   a.term < b.term || (a.term === b.term && a.version < b.version);
 
-export const phaseOf = (state: State): string =>
+export const describeRaftPhase = (state: RaftState): string =>
   state.role.role === "leader" ? state.role.phase : state.role.role;

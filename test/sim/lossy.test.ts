@@ -3,9 +3,9 @@
  * changes lose none.
  */
 import { describe, expect, test } from "vitest";
-import { healthyCluster, newLeader } from "./healthyCluster";
-import { runSchedule, settle, shrink, transcript } from "./schedule";
-import type { Simulation } from "./simulation";
+import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
+import { runFaultSchedule, settleSimulation, shrinkFailingSchedule, traceFaultSchedule } from "./schedule";
+import type { ClusterSimulation } from "./simulation";
 
 const SEEDS = 60;
 
@@ -19,12 +19,12 @@ describe("an asynchronous cluster recovers from faults and reports every lost tr
     const options = { shape, lossy: { waitMs } };
     let [lost, acknowledged] = [0, 0];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const verdict = runSchedule(seed, options);
+      const verdict = runFaultSchedule(seed, options);
       lost += verdict.lost;
       acknowledged += verdict.acknowledged;
       if (verdict.failure === undefined) continue;
-      const least = shrink(verdict, options);
-      expect.fail(`seed ${seed}: ${verdict.failure}\n${transcript(least, options, 80)}`);
+      const shrunk = shrinkFailingSchedule(verdict, options);
+      expect.fail(`seed ${seed}: ${verdict.failure}\n${traceFaultSchedule(shrunk, options, 80)}`);
     }
     // The faults must cause some data loss, but only a little.
     expect(lost).toBeGreaterThan(0);
@@ -33,20 +33,20 @@ describe("an asynchronous cluster recovers from faults and reports every lost tr
 });
 
 const lossy = { waitMs: 0 };
-const isOpenAs = (sim: Simulation, wanted: boolean) => (): boolean =>
+const isSettledWithLossy = (sim: ClusterSimulation, wanted: boolean) => (): boolean =>
   sim.whyUnsettled() === undefined && (sim.openLeader()?.durable.config?.lossy === true) === wanted;
 
 describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed) => {
   test("a switchover loses no commits", () => {
-    const { sim, leader } = healthyCluster({ seed, lossy });
+    const { sim, leader } = simulateHealthyCluster({ seed, lossy });
     leader.post({ type: "transfer", reason: "requested" });
-    sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
-    settle(sim);
+    sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
+    settleSimulation(sim);
     expect(sim.judge.lost).toBe(0);
   });
 
   test("the primary abandons a switchover and resumes if no replica has caught up", () => {
-    const { sim, leader, followers } = healthyCluster({ seed, lossy });
+    const { sim, leader, followers } = simulateHealthyCluster({ seed, lossy });
     // The followers receive heartbeats, but no transactions.
     for (const { name } of followers) leader.mysqld.exclude(name);
     sim.run(300);
@@ -57,22 +57,22 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed)
       5_000,
       () => sim.openLeader() === leader && leader.durable.term > term,
     );
-    settle(sim);
+    settleSimulation(sim);
     expect(sim.judge.lost).toBe(0);
   });
 
   test("changing between async and raft under load takes effect without an election", () => {
-    const { sim } = healthyCluster({ seed, lossy });
+    const { sim } = simulateHealthyCluster({ seed, lossy });
     const { term } = sim.judge.newest;
     sim.controller.lossy = undefined;
-    sim.runUntil("semi-sync is enabled", 5_000, isOpenAs(sim, false));
+    sim.runUntil("semi-sync is enabled", 5_000, isSettledWithLossy(sim, false));
     sim.run(500);
     expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(false);
     sim.controller.lossy = lossy;
-    sim.runUntil("semi-sync is disabled", 5_000, isOpenAs(sim, true));
+    sim.runUntil("semi-sync is disabled", 5_000, isSettledWithLossy(sim, true));
     sim.run(500);
     expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(true);
     expect(sim.judge.newest.term).toBe(term);
-    settle(sim);
+    settleSimulation(sim);
   });
 });

@@ -4,55 +4,55 @@
  * faults needed to reproduce it. --ledger continues after the last recorded run and records this one, even if
  * a signal or --minutes N stops it early.
  */
-import { runMany, type Outcome } from "./processes";
-import { recorded } from "./recorded";
-import { runSchedule, shrink, transcript } from "./schedule";
-import { summary } from "./tally";
+import { runSchedulesInParallel, type SimulationRunResult } from "./processes";
+import { runAndRecordSimulation } from "./recorded";
+import { runFaultSchedule, shrinkFailingSchedule, traceFaultSchedule } from "./schedule";
+import { formatSimulationSummary } from "./tally";
 
-function numberOf(name: string): number | undefined {
+function readNumericFlag(name: string): number | undefined {
   const at = process.argv.indexOf(`--${name}`);
   return at < 0 ? undefined : Number(process.argv[at + 1]);
 }
 
-function show(seed: number, lines: number): boolean {
-  const verdict = runSchedule(seed);
-  const least = verdict.failure === undefined ? verdict : shrink(verdict);
-  console.log(transcript(least, {}, lines));
-  if (least.failure === undefined) {
+function replaySchedule(seed: number, lines: number): boolean {
+  const verdict = runFaultSchedule(seed);
+  const shrunk = verdict.failure === undefined ? verdict : shrinkFailingSchedule(verdict);
+  console.log(traceFaultSchedule(shrunk, {}, lines));
+  if (shrunk.failure === undefined) {
     const { acknowledged, terms, restMs } = verdict;
     console.log(
       `seed ${seed}: passed; ${acknowledged} commits acknowledged, ${terms} terms, settled after ${restMs} ms`,
     );
     return true;
   }
-  console.log(`seed ${seed}: ${least.failure}`);
+  console.log(`seed ${seed}: ${shrunk.failure}`);
   console.log(
-    `faults after shrinking (originally ${verdict.faults.length}): ${JSON.stringify(least.faults)}`,
+    `faults after shrinking (originally ${verdict.faults.length}): ${JSON.stringify(shrunk.faults)}`,
   );
   return false;
 }
 
-async function run(from: number, count: number): Promise<Outcome> {
-  const workers = numberOf("workers") ?? 2;
+async function run(from: number, count: number): Promise<SimulationRunResult> {
+  const workers = readNumericFlag("workers") ?? 2;
   console.log(`seeds ${from} to ${from + count - 1} in ${workers} processes`);
-  const stop = { at: Date.now() + (numberOf("minutes") ?? Infinity) * 60_000 };
+  const stop = { at: Date.now() + (readNumericFlag("minutes") ?? Infinity) * 60_000 };
   // A second signal terminates the process immediately.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (stop.at = 0));
   const say = (line: string): void => console.log(line);
-  return runMany({ from, count, workers, stop, say, progress: say });
+  return runSchedulesInParallel({ from, count, workers, stop, reportFailure: say, progress: say });
 }
 
-async function runOn(count: number): Promise<Outcome> {
-  if (numberOf("from") !== undefined)
+async function continueLedger(count: number): Promise<SimulationRunResult> {
+  if (readNumericFlag("from") !== undefined)
     throw new Error("--from cannot be combined with --ledger, which chooses the first seed");
-  return recorded((from) => run(from, count));
+  return runAndRecordSimulation((from) => run(from, count));
 }
 
 /** Prints the result, and returns true if every schedule passed. */
-function report({ tally, seconds }: Outcome): boolean {
+function report({ tally, seconds }: SimulationRunResult): boolean {
   const [first] = tally.failures;
-  if (first !== undefined) show(first.seed, 60);
-  for (const line of summary(tally, seconds)) console.log(line);
+  if (first !== undefined) replaySchedule(first.seed, 60);
+  for (const line of formatSimulationSummary(tally, seconds)) console.log(line);
   const { schedules, failures } = tally;
   console.log(
     `simulation: ${schedules - failures.length} of ${schedules} schedules hold, ${failures.length} fail`,
@@ -61,13 +61,13 @@ function report({ tally, seconds }: Outcome): boolean {
 }
 
 async function main(): Promise<boolean> {
-  const seed = numberOf("seed");
-  if (seed !== undefined) return show(seed, numberOf("lines") ?? 150);
-  const count = numberOf("schedules") ?? 1_000;
-  if (process.argv.includes("--ledger")) return report(await runOn(count));
-  const result = await run(numberOf("from") ?? Math.floor(Date.now() / 1000) % 1_000_000_000, count);
+  const seed = readNumericFlag("seed");
+  if (seed !== undefined) return replaySchedule(seed, readNumericFlag("lines") ?? 150);
+  const count = readNumericFlag("schedules") ?? 1_000;
+  if (process.argv.includes("--ledger")) return report(await continueLedger(count));
+  const result = await run(readNumericFlag("from") ?? Math.floor(Date.now() / 1000) % 1_000_000_000, count);
   // Completing fewer schedules than requested is a failure, unless --minutes limits the run.
-  return report(result) && (numberOf("minutes") !== undefined || result.tally.schedules === count);
+  return report(result) && (readNumericFlag("minutes") !== undefined || result.tally.schedules === count);
 }
 
 main().then(

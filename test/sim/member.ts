@@ -1,43 +1,52 @@
 /** A simulated pod: its volume, mysqld, agent and supervisor. */
-import { instanceOfMember } from "../../api/kinds/names";
-import { freshDurable } from "../../agent/raft";
-import type { Durable, Event, Message, State, Step, Announcement, Tuning, VerbName } from "../../agent/raft";
-import { AgentProcess, type AgentHost, type Core } from "./agent";
-import type { Tx } from "./gtids";
-import type { Judge } from "./invariants";
-import { Mysqld, Volume } from "./mysqld";
-import type { Fate } from "./port";
-import type { Environment } from "./replication";
-import { DataLost, type Bug } from "./verbHost";
+import { getInstanceName } from "../../api/kinds/names";
+import { createDurableRaftState } from "../../agent/raft";
+import type {
+  DurableRaftState,
+  RaftEvent,
+  RaftMessage,
+  RaftState,
+  RaftStepResult,
+  RaftAnnouncement,
+  ElectionTuning,
+  MysqldActionName,
+} from "../../agent/raft";
+import { SimulatedAgent, type SimulatedAgentHost, type RaftCore } from "./agent";
+import type { SimulatedTransaction } from "./gtids";
+import type { InvariantChecker } from "./invariants";
+import { SimulatedMysqld, SimulatedVolume } from "./mysqld";
+import type { MysqldActionFault } from "./port";
+import type { SimulatedReplicationHost } from "./replication";
+import { SimulatedDataLossError, type InjectedBugName } from "./verbHost";
 
-export type Intent = Extract<Event, { type: "intent" }>;
+export type RaftIntentEvent = Extract<RaftEvent, { type: "intent" }>;
 
-export interface MemberHost extends Environment {
-  readonly core: Core;
-  readonly bugs: ReadonlySet<Bug>;
+export interface SimulatedMemberHost extends SimulatedReplicationHost {
+  readonly core: RaftCore;
+  readonly bugs: ReadonlySet<InjectedBugName>;
   /** The timing that an agent uses until it receives an intent. */
-  readonly tuning: Tuning;
-  readonly judge: Judge;
-  readonly controller: { readonly intent: Intent };
+  readonly tuning: ElectionTuning;
+  readonly judge: InvariantChecker;
+  readonly controller: { readonly intent: RaftIntentEvent };
   readonly trace: ((line: string) => void) | undefined;
   /** The user-visible events. */
-  readonly events: { readonly member: string; readonly at: number; readonly event: Announcement }[];
+  readonly events: { readonly member: string; readonly at: number; readonly event: RaftAnnouncement }[];
   /** Transactions without a durability guarantee. */
-  readonly foreign: Tx[];
-  readonly began: ((member: Member, verb: VerbName) => void) | undefined;
-  send(from: string, to: string, message: Message): void;
+  readonly foreign: SimulatedTransaction[];
+  readonly began: ((member: SimulatedMember, verb: MysqldActionName) => void) | undefined;
+  send(from: string, to: string, message: RaftMessage): void;
   publish(member: string, term: number): void;
-  traceStep(member: Member, event: Event, before: State, step: Step): void;
+  traceStep(member: SimulatedMember, event: RaftEvent, before: RaftState, step: RaftStepResult): void;
   assertLeases(): void;
 }
 
 /** The supervisor kills mysqld this long after the lease expires. The agent should fence it first. */
 const WATCHDOG_GRACE_MS = 30;
 
-export class Member {
-  durable: Durable;
-  readonly mysqld: Mysqld;
-  agent: AgentProcess | undefined;
+export class SimulatedMember {
+  durable: DurableRaftState;
+  readonly mysqld: SimulatedMysqld;
+  agent: SimulatedAgent | undefined;
   stalledUntil = 0;
   /** Until this time, the supervisor and its watchdog are frozen with the rest of the machine. */
   frozenUntil = 0;
@@ -47,7 +56,7 @@ export class Member {
   failingUntil = 0;
   hangingUntil = 0;
   /** Actions that always fail on this member, regardless of the schedule. */
-  readonly failing = new Set<VerbName>();
+  readonly failing = new Set<MysqldActionName>();
   gateOpen = false;
   podUp = false;
   /** The member's pod has been deleted or not yet created. */
@@ -57,7 +66,7 @@ export class Member {
   /** The volume is full until this time. */
   fullUntil = 0;
   /** The intent that the agent keeps on disk. */
-  held: Intent | undefined;
+  held: RaftIntentEvent | undefined;
   ending = false;
   leaseUntil = -Infinity;
   private armed = false;
@@ -65,26 +74,26 @@ export class Member {
   private nonce = 1;
   private applying = false;
   /** mysqld returns OK without waiting for acknowledgements. */
-  private isDeaf = false;
+  private hasLostSemiSync = false;
   private readonly clockRate: number;
   private readonly applyMs: number;
 
   constructor(
     readonly name: string,
-    private readonly sim: MemberHost,
+    private readonly sim: SimulatedMemberHost,
     /** True for a witness, which runs no mysqld. */
     readonly dataless = false,
   ) {
     const { random } = sim;
     this.clockRate = 1 + random.between(-0.004, 0.004);
     this.applyMs = random.odds(0.15) ? random.between(5, 30) : random.between(0.2, 2);
-    this.durable = freshDurable(`${name}.n1`);
-    this.mysqld = new Mysqld(name, new Volume(random.uuid()), {
-      full: () => this.fullUntil > sim.clock.now,
-      acknowledged: (tx, ackers) => {
-        if (!this.isDeaf) sim.judge.acknowledge(name, tx, ackers);
+    this.durable = createDurableRaftState(`${name}.n1`);
+    this.mysqld = new SimulatedMysqld(name, new SimulatedVolume(random.uuid()), {
+      isDiskFull: () => this.fullUntil > sim.clock.now,
+      onAcknowledged: (tx, ackers) => {
+        if (!this.hasLostSemiSync) sim.judge.checkAcknowledgedCommit(name, tx, ackers);
       },
-      appended: () => undefined,
+      onAppended: () => undefined,
     });
   }
 
@@ -103,7 +112,7 @@ export class Member {
   }
 
   /** The controller deletes the pod and its volume. */
-  park(): void {
+  deletePodAndVolume(): void {
     if (this.parked || this.deleteNever) return;
     this.sim.trace?.(`${this.name} is deleted`);
     this.killPod(1);
@@ -111,7 +120,7 @@ export class Member {
     this.wipe();
   }
 
-  unpark(): void {
+  ensurePod(): void {
     if (!this.parked) return;
     this.parked = false;
     this.startPod();
@@ -121,7 +130,7 @@ export class Member {
     if (!this.podUp || this.agent !== undefined) return;
     this.onRestart();
     const { mysqld } = this;
-    this.agent = new AgentProcess(this.host(), this.durable);
+    this.agent = new SimulatedAgent(this.createAgentHost(), this.durable);
     const writable =
       mysqld.up && (this.armed || !mysqld.superReadOnly || !mysqld.readOnly || mysqld.semisync);
     this.sim.trace?.(
@@ -173,21 +182,21 @@ export class Member {
   loseSemiSync(): void {
     const { mysqld, sim } = this;
     const { incarnation } = mysqld;
-    const sure = mysqld.volume.committed;
-    this.isDeaf = true;
+    const guaranteedCount = mysqld.volume.committed;
+    this.hasLostSemiSync = true;
     mysqld.disarm();
-    const look = (): void => {
-      const goesOn = mysqld.up && mysqld.incarnation === incarnation;
-      if (goesOn && (this.agent === undefined || this.stalledUntil > sim.clock.now))
-        return sim.clock.after(50, look);
-      for (const tx of mysqld.volume.binlog.slice(sure)) {
+    const poll = (): void => {
+      const isStillRunning = mysqld.up && mysqld.incarnation === incarnation;
+      if (isStillRunning && (this.agent === undefined || this.stalledUntil > sim.clock.now))
+        return sim.clock.after(50, poll);
+      for (const tx of mysqld.volume.binlog.slice(guaranteedCount)) {
         tx.kind = "foreign";
         sim.foreign.push(tx);
       }
-      if (goesOn) this.killMysqld("semi-sync is off");
-      this.isDeaf = false;
+      if (isStillRunning) this.killMysqld("semi-sync is off");
+      this.hasLostSemiSync = false;
     };
-    sim.clock.after(sim.random.between(1, 50), look);
+    sim.clock.after(sim.random.between(1, 50), poll);
   }
 
   killPod(restartMs: number): void {
@@ -238,19 +247,19 @@ export class Member {
 
   /** Replaces the volume, so that the pod comes back with a new member ID. */
   wipe(): void {
-    this.durable = freshDurable(`${this.name}.n${++this.nonce}`);
+    this.durable = createDurableRaftState(`${this.name}.n${++this.nonce}`);
     this.held = undefined;
-    this.mysqld.volume = new Volume(this.sim.random.uuid());
+    this.mysqld.volume = new SimulatedVolume(this.sim.random.uuid());
     this.mysqld.locked.clear();
-    this.mysqld.rebuild();
+    this.mysqld.reloadFromVolume();
   }
 
   /** Deletes only the data directory, and keeps the agent's state. */
   emptyData(): void {
-    this.mysqld.volume = new Volume(this.sim.random.uuid());
+    this.mysqld.volume = new SimulatedVolume(this.sim.random.uuid());
     this.mysqld.volume.emptied = true;
     this.mysqld.locked.clear();
-    this.mysqld.rebuild();
+    this.mysqld.reloadFromVolume();
   }
 
   losePower(lost: number): void {
@@ -259,19 +268,19 @@ export class Member {
 
   // ------------------------------------------------------------ supervisor
 
-  private beat(until: number): void {
+  private renewLease(until: number): void {
     // Like the supervisor, the model shortens only an unlimited lease.
     this.leaseUntil = this.armed && this.leaseUntil < Infinity ? Math.max(this.leaseUntil, until) : until;
-    this.watch();
+    this.scheduleWatchdog();
   }
 
-  private watchdog(armed: boolean): void {
+  private setWatchdog(armed: boolean): void {
     this.armed = armed && this.mysqld.up;
     this.armedAt = this.sim.clock.now;
-    this.watch();
+    this.scheduleWatchdog();
   }
 
-  private watch(): void {
+  private scheduleWatchdog(): void {
     if (!this.armed || this.leaseUntil === Infinity) return;
     const endsAt = (): number =>
       Math.max(this.leaseUntil, this.armedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
@@ -284,7 +293,7 @@ export class Member {
   // ------------------------------------------------------------ applier
 
   /** Called when the applier starts or has new transactions. */
-  wake(): void {
+  wakeApplier(): void {
     if (this.applying) return;
     this.applying = true;
     this.sim.clock.after(this.applyMs, () => {
@@ -292,17 +301,17 @@ export class Member {
       const { mysqld } = this;
       if (!mysqld.up || !mysqld.applier || mysqld.volume.relay.length === 0) return;
       if (mysqld.stoppedUntil <= this.sim.clock.now && !mysqld.full) mysqld.apply(4);
-      this.wake();
+      this.wakeApplier();
     });
   }
 
   // ------------------------------------------------------------ agent inputs and outputs
 
-  receive(message: Message): void {
+  receive(message: RaftMessage): void {
     this.agent?.post({ type: "message", message });
   }
 
-  post(event: Event): void {
+  post(event: RaftEvent): void {
     this.agent?.post(event);
   }
 
@@ -318,7 +327,7 @@ export class Member {
     });
   }
 
-  private host(): AgentHost {
+  private createAgentHost(): SimulatedAgentHost {
     const { sim, name, clockRate, mysqld } = this;
     const { clock, random, core, judge } = sim;
     return {
@@ -329,7 +338,7 @@ export class Member {
       clockRate,
       tuning: sim.tuning,
       dataless: this.dataless,
-      diskFull: () => {
+      exitIfDiskFull: () => {
         if (this.fullUntil <= clock.now) return false;
         this.killAgent(300); // An agent that cannot persist its state exits and is restarted.
         return true;
@@ -341,27 +350,27 @@ export class Member {
         bugs: sim.bugs,
         now: () => clock.now,
         kill: () => this.killMysqld("fence or clone"),
-        instanceOf: instanceOfMember,
-        onFollowed: (target) => judge.followed(name, target.name, target.term),
-        onExcluded: (memberId, out) => judge.excluded(name, memberId, out),
-        onOpened: (term) => judge.opened(name, term),
+        getInstanceName,
+        onFollowed: (target) => judge.checkReplicationStart(name, target.name, target.term),
+        onExcluded: (memberId, out) => judge.recordExclusion(name, memberId, out),
+        onOpened: (term) => judge.checkPrimaryOpening(name, term),
         assertData: () => this.assertData(),
-        fateOf: (verb) => this.fateOf(verb),
+        chooseActionFault: (verb) => this.chooseActionFault(verb),
       },
       stalledUntil: () => this.stalledUntil,
       diskDelay: () =>
         clock.now < this.slowDiskUntil ? random.between(...this.slowWriteMs) : random.between(0.1, 3),
-      stored: (durable) => this.store(durable),
+      onPersisted: (durable) => this.store(durable),
       send: (to, message) => sim.send(name, to, message),
-      beat: (until) => this.beat(until),
-      watchdog: (armed) => this.watchdog(armed),
+      renewLease: (until) => this.renewLease(until),
+      setWatchdog: (armed) => this.setWatchdog(armed),
       publish: (term) => sim.publish(name, term),
-      gate: (open) => (this.gateOpen = open),
-      tell: (event) => sim.events.push({ member: name, at: clock.now, event }),
+      setGate: (open) => (this.gateOpen = open),
+      emitEvent: (event) => sim.events.push({ member: name, at: clock.now, event }),
       exit: (clean) => this.onExit(clean),
-      stepped: (_agent, event, before, step) => {
+      onStep: (_agent, event, before, step) => {
         sim.traceStep(this, event, before, step);
-        judge.stepped(name, before, step[0]);
+        judge.checkStep(name, before, step[0]);
         sim.assertLeases();
       },
     };
@@ -370,10 +379,11 @@ export class Member {
   /** Mirrors the check in agent/mysqld/boot.ts, which uses agent/store/record.ts. */
   private assertData(): void {
     const { config, cloning } = this.durable;
-    if (this.mysqld.volume.emptied && config !== undefined && !cloning) throw new DataLost("no data");
+    if (this.mysqld.volume.emptied && config !== undefined && !cloning)
+      throw new SimulatedDataLossError("no data");
   }
 
-  private fateOf(verb: VerbName): Fate {
+  private chooseActionFault(verb: MysqldActionName): MysqldActionFault {
     const { clock, began, random } = this.sim;
     began?.(this, verb);
     if (this.failing.has(verb)) return { failsAfterMs: 0 };
@@ -384,17 +394,21 @@ export class Member {
     return fails ? { failsAfterMs: random.between(1, 50) } : {};
   }
 
-  private store(durable: Durable): void {
+  private store(durable: DurableRaftState): void {
     const { bugs, judge } = this.sim;
-    const kept = this.spoil(durable, bugs.has("votesNotPersisted"), bugs.has("termsNotPersisted"));
-    judge.stored(this.durable, kept);
+    const kept = this.injectLostWrite(durable, bugs.has("votesNotPersisted"), bugs.has("termsNotPersisted"));
+    judge.checkPersistedState(this.durable, kept);
     this.durable = kept;
   }
 
   /** For mutants: reports the write as successful, as a broken disk would, but loses it on restart. */
-  private spoil(durable: Durable, vote: boolean, term: boolean): Durable {
-    if (vote) this.onRestart = () => (this.durable = { ...this.durable, vote: undefined });
-    if (term)
+  private injectLostWrite(
+    durable: DurableRaftState,
+    losesVote: boolean,
+    losesTerm: boolean,
+  ): DurableRaftState {
+    if (losesVote) this.onRestart = () => (this.durable = { ...this.durable, vote: undefined });
+    if (losesTerm)
       this.onRestart = () =>
         (this.durable = { ...this.durable, term: Math.max(0, this.durable.term - 1), vote: undefined });
     return durable;

@@ -1,10 +1,10 @@
 /** Membership faults: changes to the desired members, replaced volumes, and quorum loss with recovery. */
-import { recoveryRefusal } from "../../agent/raft";
-import { electionQuorum } from "../../api/plan/quorum";
-import { WITNESS } from "./controller";
-import { mayLoseData } from "./dataLoss";
-import type { Member } from "./member";
-import type { Simulation } from "./simulation";
+import { findQuorumRecoveryBlocker } from "../../agent/raft";
+import { computeElectionQuorum } from "../../api/plan/quorum";
+import { SIMULATED_WITNESS_NAME } from "./controller";
+import { tryReserveDataLoss } from "./dataLoss";
+import type { SimulatedMember } from "./member";
+import type { ClusterSimulation } from "./simulation";
 
 export type MembershipFault =
   | "scaleOut"
@@ -16,29 +16,36 @@ export type MembershipFault =
   | "loseMajority";
 
 /** The time that an administrator takes to decide on quorum recovery. */
-const GIVE_UP_MS = 2_500;
+const RECOVERY_DECISION_MS = 2_500;
 
-export function changeMembership(sim: Simulation, kind: MembershipFault, member: Member, ms: number): void {
+export function injectMembershipFault(
+  sim: ClusterSimulation,
+  kind: MembershipFault,
+  member: SimulatedMember,
+  ms: number,
+): void {
   const { controller, random, names } = sim;
-  const spare = names.find((name) => name !== WITNESS && controller.wants(name)?.role !== "voter");
+  const spare = names.find(
+    (name) => name !== SIMULATED_WITNESS_NAME && controller.findDesiredMember(name)?.role !== "voter",
+  );
   switch (kind) {
     case "scaleOut":
       return controller.add("voter", spare);
     case "scaleIn":
-      return controller.drop(random.pick(controller.names("voter")));
+      return controller.drop(random.pick(controller.listNames("voter")));
     case "addWitness":
       return controller.add(
         "witness",
-        names.find((name) => name === WITNESS),
+        names.find((name) => name === SIMULATED_WITNESS_NAME),
       );
     case "dropWitness":
-      return controller.drop(controller.names("witness")[0]);
+      return controller.drop(controller.listNames("witness")[0]);
     case "addLearner":
-      return controller.wants(spare ?? "") === undefined
+      return controller.findDesiredMember(spare ?? "") === undefined
         ? controller.add("learner", spare)
         : controller.drop(spare);
     case "replace": // Like `kubectl delete pvc,pod`, which immediately replaces the volume.
-      return mayLoseData(sim, member) ? (member.killPod(50), member.wipe()) : undefined;
+      return tryReserveDataLoss(sim, member) ? (member.killPod(50), member.wipe()) : undefined;
     case "loseMajority":
       return loseMajority(sim, member, ms);
   }
@@ -48,30 +55,31 @@ export function changeMembership(sim: Simulation, kind: MembershipFault, member:
  * Stops a majority until an administrator has recovered the cluster from one survivor. The lost members then
  * return.
  */
-function loseMajority(sim: Simulation, survivor: Member, ms: number): void {
+function loseMajority(sim: ClusterSimulation, survivor: SimulatedMember, ms: number): void {
   const config = sim.newestConfig();
   const { memberId } = survivor;
-  if (config === undefined || sim.losses > 0 || sim.isChanging()) return;
+  if (config === undefined || sim.losses > 0 || sim.isChangingMembership()) return;
   const others = sim.members.filter((one) => one !== survivor && config.voters.includes(one.memberId));
   if (others.length === 0 || !config.voters.includes(memberId) || config.witnesses.includes(memberId)) return;
   sim.losses++;
   const { clusterId } = survivor.durable;
-  for (const one of others.slice(0, electionQuorum(config.voters.length)))
-    one.killPod(GIVE_UP_MS + 1_500 + 3 * ms);
+  for (const one of others.slice(0, computeElectionQuorum(config.voters.length)))
+    one.killPod(RECOVERY_DECISION_MS + 1_500 + 3 * ms);
   const to = sim.random.uuid();
-  const ask = (): void => {
+  const requestRecovery = (): void => {
     const state = survivor.agent?.state;
     const now = survivor.agent?.localNow ?? 0;
     if (survivor.durable.clusterId !== clusterId || survivor.memberId !== memberId) return;
-    const majority = others.filter(({ podUp }) => podUp).length + 1 >= electionQuorum(config.voters.length);
+    const majority =
+      others.filter(({ podUp }) => podUp).length + 1 >= computeElectionQuorum(config.voters.length);
     if (majority) return; // The quorum is back, so no recovery is needed.
     if (state !== undefined)
       survivor.post(
-        recoveryRefusal(state, now) === undefined
+        findQuorumRecoveryBlocker(state, now) === undefined
           ? { type: "recover", clusterId: to }
           : { type: "recoveryPlanned" },
       );
-    sim.clock.after(300, ask);
+    sim.clock.after(300, requestRecovery);
   };
-  sim.clock.after(GIVE_UP_MS, ask);
+  sim.clock.after(RECOVERY_DECISION_MS, requestRecovery);
 }

@@ -4,23 +4,23 @@
  * must fail within a limited number of random schedules or, if it is rare, in a dedicated scenario
  * (scenarios.ts).
  */
-import type { Event, PreVote, State, Vote } from "../../agent/raft";
-import { countGtid, parseGtidSet, unionGtid, formatGtidSet } from "../../api/mysql/gtid";
-import type { SimulationOptions } from "./simulation";
-import { ofHandOvers } from "./mutants.handOver";
+import type { RaftEvent, PreVoteRequest, RaftState, VoteRequest } from "../../agent/raft";
+import { countGtids, parseGtidSet, unionGtidSets, formatGtidSet } from "../../api/mysql/gtid";
+import type { ClusterSimulationOptions } from "./simulation";
+import { SWITCHOVER_MUTANTS } from "./mutants.handOver";
 import * as membership from "./mutants.membership";
 import * as membershipScenarios from "./scenarios.membership";
 import * as scenarios from "./scenarios";
-import type { Scenario } from "./scenarios";
-import { runSchedule } from "./schedule";
-import type { Bug } from "./verbHost";
-import { errorText } from "../../testkit/errors";
+import type { SimulationScenario } from "./scenarios";
+import { runFaultSchedule } from "./schedule";
+import type { InjectedBugName } from "./verbHost";
+import { formatThrownValue } from "../../testkit/errors";
 
 /** A mutant without a scenario must be detected within this many random schedules. */
-const SCHEDULES = 250;
+const MAX_SCHEDULES = 250;
 export const SEEDS_PER_SCENARIO = 20;
 
-export interface Mutant {
+export interface RaftMutant {
   readonly name: string;
   /** Describes the check that is expected to detect the mutant. */
   readonly breaks: string;
@@ -28,48 +28,54 @@ export interface Mutant {
    * Triggers a bug that random schedules rarely reach. The failure must start with the first word of
    * `breaks`.
    */
-  readonly scenario?: Scenario;
-  readonly options: Pick<SimulationOptions, "core" | "bugs" | "retune">;
+  readonly scenario?: SimulationScenario;
+  readonly options: Pick<ClusterSimulationOptions, "core" | "bugs" | "retune">;
 }
 
-const bug = (name: Bug, breaks: string, scenario?: Scenario): Mutant => ({
+const buildMutant = (name: InjectedBugName, breaks: string, scenario?: SimulationScenario): RaftMutant => ({
   name,
   breaks,
   scenario,
   options: { bugs: new Set([name]) },
 });
 
-const core = membership.before;
+const core = membership.mutateCoreBeforeStep;
 
 /** The longest log wins: the number of transactions counts, and not their terms. */
-function byCount(state: State, event: Event): readonly [State, Event] {
+function comparesByCount(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
   if (event.type === "receivedRead")
-    return [{ ...state, preVotes: state.preVotes.map((asked) => flattered(asked, event)) }, event];
+    return [{ ...state, preVotes: state.preVotes.map((request) => inflateStanding(request, event)) }, event];
   if (event.type !== "receiverStopped" || state.ballot === undefined) return [state, event];
-  return [{ ...state, ballot: { ...state.ballot, request: flattered(state.ballot.request, event) } }, event];
+  return [
+    { ...state, ballot: { ...state.ballot, request: inflateStanding(state.ballot.request, event) } },
+    event,
+  ];
 }
 
 /**
  * If the candidate has at least as many transactions as the voter, pretends that it has all of the voter's.
  */
-function flattered<R extends PreVote | Vote>(request: R, voter: { received: string; term: number }): R {
+function inflateStanding<R extends PreVoteRequest | VoteRequest>(
+  request: R,
+  voter: { received: string; term: number },
+): R {
   const [theirs, own] = [parseGtidSet(request.standing.received), parseGtidSet(voter.received)];
-  if (countGtid(theirs) < countGtid(own)) return request;
+  if (countGtids(theirs) < countGtids(own)) return request;
   const lastTerm = Math.max(request.standing.lastTerm, voter.term);
-  return { ...request, standing: { lastTerm, received: formatGtidSet(unionGtid(theirs, own)) } };
+  return { ...request, standing: { lastTerm, received: formatGtidSet(unionGtidSets(theirs, own)) } };
 }
 
-const asks = (event: Event): boolean =>
+const isVoteRequest = (event: RaftEvent): boolean =>
   event.type === "message" && (event.message.type === "vote" || event.message.type === "preVote");
 
 /** Votes although the leader is alive. */
-function votesUnderALivingLeader(state: State, event: Event): readonly [State, Event] {
-  if (!asks(event) || state.role.role !== "follower") return [state, event];
+function votesUnderALivingLeader(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
+  if (!isVoteRequest(event) || state.role.role !== "follower") return [state, event];
   return [{ ...state, startedAt: -Infinity, role: { ...state.role, answeredAt: -Infinity } }, event];
 }
 
 /** Assumes that an already running mysqld will receive no more transactions. */
-function trustsWhatItFinds(state: State, event: Event): readonly [State, Event] {
+function assumesReceiverStopped(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
   if (event.type !== "mysqldReady" || state.ballot === undefined) return [state, event];
   const { term } = state.durable;
   const ballot = { ...state.ballot, stage: "stopping" } as const;
@@ -80,108 +86,116 @@ function trustsWhatItFinds(state: State, event: Event): readonly [State, Event] 
 }
 
 /** Treats an interrupted clone as valid data. */
-function trustsHalfAClone(state: State, event: Event): readonly [State, Event] {
+function trustsInterruptedClone(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
   const trusting = { ...state.durable, cloning: false, abstain: false };
   return [event.type === "started" ? { ...state, durable: trusting } : state, event];
 }
 
 /** Assumes that every follower has caught up. */
-const asksUnseen = (state: State, event: Event): readonly [State, Event] => [
+const skipsSwitchoverCatchUp = (state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] => [
   state,
   event.type === "quiesced" ? { ...event, executed: "" } : event,
 ];
 
-export const mutants: readonly Mutant[] = [
-  bug(
+export const RAFT_MUTANTS: readonly RaftMutant[] = [
+  buildMutant(
     "readsBeforeStop",
     "I11: the GTID set was read while the receiver was still running",
-    scenarios.commitWhileTheVoterStops,
+    scenarios.commitDuringVoteScenario,
   ),
-  ...ofHandOvers,
-  bug("skipsBarrier", "I5"),
-  bug("skipsFence", "I7: the old primary keeps serving"),
-  bug("armsWithoutSemisync", "I5"),
-  bug("followsWithoutComparing", "I9"),
-  bug("repointsAtRest", "I1: relay logs that were acknowledged are purged", scenarios.turnsWithABacklog),
-  bug("cutsNothing", "I9, I10: unacknowledged transactions are kept"),
-  bug("keepsServerUuid", "I9: one GTID, two transactions", scenarios.cutAndLeadAgain),
-  bug("votesNotPersisted", "I4", scenarios.lateRequestAfterRestart),
-  bug("termsNotPersisted", "I3"),
-  bug("terminatesOnFence", "I5: SIGTERM returns OK to every waiting client"),
-  bug("learnersAcknowledge", "I6"),
-  bug("drainSkipped", "I1: opens before it has applied what it received", scenarios.backlogAtTheLeadersEnd),
+  ...SWITCHOVER_MUTANTS,
+  buildMutant("skipsBarrier", "I5"),
+  buildMutant("skipsFence", "I7: the old primary keeps serving"),
+  buildMutant("armsWithoutSemisync", "I5"),
+  buildMutant("followsWithoutComparing", "I9"),
+  buildMutant(
+    "repointsAtRest",
+    "I1: relay logs that were acknowledged are purged",
+    scenarios.repointWithBacklogScenario,
+  ),
+  buildMutant("cutsNothing", "I9, I10: unacknowledged transactions are kept"),
+  buildMutant("keepsServerUuid", "I9: one GTID, two transactions", scenarios.reelectionAfterRewindScenario),
+  buildMutant("votesNotPersisted", "I4", scenarios.lateVoteRequestAfterRestartScenario),
+  buildMutant("termsNotPersisted", "I3"),
+  buildMutant("terminatesOnFence", "I5: SIGTERM returns OK to every waiting client"),
+  buildMutant("learnersAcknowledge", "I6"),
+  buildMutant(
+    "drainSkipped",
+    "I1: opens before it has applied what it received",
+    scenarios.failoverWithBacklogScenario,
+  ),
   {
     name: "dominanceByCount",
     breaks: "I11",
-    scenario: scenarios.longTailOfAnOldTerm,
-    options: { core: core(byCount) },
+    scenario: scenarios.longerLogFromOldTermScenario,
+    options: { core: core(comparesByCount) },
   },
   {
     name: "votesUnderALivingLeader",
     breaks: "I7",
-    scenario: scenarios.standsAgainstALivingLeader,
+    scenario: scenarios.electionWithLiveLeaderScenario,
     options: { core: core(votesUnderALivingLeader) },
   },
   {
     name: "trustsInterruptedClone",
     breaks: "I1",
-    scenario: scenarios.halfAClone,
-    options: { core: core(trustsHalfAClone) },
+    scenario: scenarios.interruptedCloneScenario,
+    options: { core: core(trustsInterruptedClone) },
   },
   {
     name: "assumesReceiverStopped",
     breaks: "I8: a member still acknowledges to the old leader after voting",
-    scenario: scenarios.restartedBesideItsMysqld,
-    options: { core: core(trustsWhatItFinds) },
+    scenario: scenarios.agentRestartDuringElectionScenario,
+    options: { core: core(assumesReceiverStopped) },
   },
   {
     name: "skipsSwitchoverCatchUp",
     breaks: "transfer: a member other than the target becomes the leader",
-    scenario: scenarios.handOverToOneThatLacksTheLast,
-    options: { core: core(asksUnseen) },
+    scenario: scenarios.switchoverAwaitsLastCommitScenario,
+    options: { core: core(skipsSwitchoverCatchUp) },
   },
   {
     name: "uncommittedConfigChange",
     breaks: "I12",
-    scenario: membershipScenarios.twoAfterAnother,
-    options: { core: membership.changesUnsettled },
+    scenario: membershipScenarios.promoteTwoLearnersScenario,
+    options: { core: membership.uncommittedConfigChangeMutant },
   },
   {
     name: "skippedMarkerWait",
     breaks: "I12",
-    scenario: membershipScenarios.comesBackAndHangs,
-    options: { core: membership.addsWithoutHolders },
+    scenario: membershipScenarios.rejoiningVoterStallsScenario,
+    options: { core: membership.skippedMarkerWaitMutant },
   },
   {
     name: "earlyAckReduction",
     breaks: "I12: k is lowered before the remaining voters have every commit",
-    scenario: membershipScenarios.onlyTheLeavingAcknowledges,
-    options: { core: membership.lowersFirst },
+    scenario: membershipScenarios.onlyRemovedVoterAcksScenario,
+    options: { core: membership.earlyAckReductionMutant },
   },
-  { name: "forgetRemovedMembers", breaks: "I6", options: { core: membership.forgetsWhoLeft } },
-  { name: "addTwoVoters", breaks: "I12", options: { core: membership.addsTwoAtOnce } },
+  { name: "forgetRemovedMembers", breaks: "I6", options: { core: membership.forgetRemovedMembersMutant } },
+  { name: "addTwoVoters", breaks: "I12", options: { core: membership.addTwoVotersMutant } },
   {
     name: "witnessGrantsAll",
     breaks: "I12",
-    scenario: membershipScenarios.theWitnessKnowsBetter,
-    options: { core: membership.witnessGrantsAll },
+    scenario: membershipScenarios.witnessHasNewerConfigScenario,
+    options: { core: membership.witnessGrantsAllMutant },
   },
   {
     name: "recoveryKeepsClusterId",
     breaks: "I1",
-    scenario: membershipScenarios.theLostComeBack,
-    options: { core: membership.recoversUnderTheOldId },
+    scenario: membershipScenarios.lostMajorityReturnsScenario,
+    options: { core: membership.recoveryKeepsClusterIdMutant },
   },
-  bug("excludesNobody", "I6", membershipScenarios.itsAgentIsDead),
+  buildMutant("excludesNobody", "I6", membershipScenarios.removeVoterWithDeadAgentScenario),
   {
     name: "forgetRemovedOnElection",
     breaks: "I6",
-    scenario: membershipScenarios.itsAgentIsDeadForLong,
-    options: { core: membership.forgetsWhoLeftByTerms },
+    scenario: membershipScenarios.reelectionWithStaleReceiverScenario,
+    options: { core: membership.forgetRemovedOnElectionMutant },
   },
-  bug("setAcksIgnored", "I5"),
-  bug("finiteTimeout", "I5: semi-sync times out and the client gets OK"),
-  bug("waitsForNoReplica", "I5: the client gets OK while no replica is connected"),
+  buildMutant("setAcksIgnored", "I5"),
+  buildMutant("finiteTimeout", "I5: semi-sync times out and the client gets OK"),
+  buildMutant("waitsForNoReplica", "I5: the client gets OK while no replica is connected"),
   {
     name: "leaseBeyondTheElectionTimeout",
     breaks: "I7",
@@ -190,22 +204,24 @@ export const mutants: readonly Mutant[] = [
   {
     name: "localLeaseTiming",
     breaks: "I7",
-    scenario: scenarios.isPatientBeforeTheOthers,
-    options: { core: membership.leaseByItsOwnSettings },
+    scenario: scenarios.leaderTimeoutRaisedFirstScenario,
+    options: { core: membership.localLeaseTimingMutant },
   },
 ];
 
-export interface Noticed {
+export interface MutantDetection {
   readonly seed: number;
   readonly failure: string;
 }
 
 /** Finds the first seed that fails with the mutant and passes without it. */
-export function noticed({ options, scenario, breaks }: Mutant): Noticed | undefined {
-  const fails = (seed: number, how: Mutant["options"]): string | undefined =>
-    scenario === undefined ? runSchedule(seed, how).failure : runScenario(scenario, { ...how, seed });
+export function detectMutant({ options, scenario, breaks }: RaftMutant): MutantDetection | undefined {
+  const fails = (seed: number, how: RaftMutant["options"]): string | undefined =>
+    scenario === undefined
+      ? runFaultSchedule(seed, how).failure
+      : runSimulationScenario(scenario, { ...how, seed });
   const expected = scenario === undefined ? "" : `${breaks.split(/\W/, 1).join()}:`;
-  for (let seed = 1; seed <= (scenario === undefined ? SCHEDULES : SEEDS_PER_SCENARIO); seed++) {
+  for (let seed = 1; seed <= (scenario === undefined ? MAX_SCHEDULES : SEEDS_PER_SCENARIO); seed++) {
     const failure = fails(seed, options);
     if (failure?.startsWith(expected) === true && fails(seed, {}) === undefined) return { seed, failure };
   }
@@ -213,11 +229,14 @@ export function noticed({ options, scenario, breaks }: Mutant): Noticed | undefi
 }
 
 /** Returns the failure message, or undefined if the scenario passes. */
-export function runScenario(scenario: Scenario, options: Partial<SimulationOptions>): string | undefined {
+export function runSimulationScenario(
+  scenario: SimulationScenario,
+  options: Partial<ClusterSimulationOptions>,
+): string | undefined {
   try {
     scenario(options);
     return undefined;
   } catch (error) {
-    return errorText(error);
+    return formatThrownValue(error);
   }
 }

@@ -5,34 +5,34 @@
  * - Crash recovery commits everything in the binary log.
  * - Dump threads skip what a replica already has, so a lost acknowledgement is never repeated.
  */
-import { newTx, TxSet, type Tx } from "./gtids";
+import { createSimulatedTransaction, TransactionSet, type SimulatedTransaction } from "./gtids";
 
 /** The part of the receiver thread (replication.ts) that the rest of the model uses. */
-export interface ReceiverThread {
+export interface ReplicaReceiverThread {
   readonly target: { readonly name: string; readonly term: number; readonly acknowledge: boolean };
   readonly connected: boolean;
-  readonly wire: DumpThread | undefined;
+  readonly wire: BinlogDumpThread | undefined;
   stop(): void;
 }
 
 /** The connection to a replica's receiver, from the source's side. */
-export interface DumpThread {
+export interface BinlogDumpThread {
   readonly replicaName: string;
   /** Sends new transactions from the binary log. */
   pump(): void;
   /** Called when the source's process exits. */
   sourceGone(): void;
   /** Drops the connection and all data in transit. */
-  breakOff(): void;
+  dropConnection(): void;
 }
 
-export class Volume {
+export class SimulatedVolume {
   /** Replicas also log the transactions that they apply (log_replica_updates). */
-  binlog: Tx[] = [];
+  binlog: SimulatedTransaction[] = [];
   /** The length of the prefix of `binlog` that the storage engine has committed. */
   committed = 0;
   /** Transactions that have been received but not applied. */
-  relay: Tx[] = [];
+  relay: SimulatedTransaction[] = [];
   /** An unfinished CLONE has deleted the old data without completing the new data. */
   broken = false;
   /** Flushing is relaxed, so a power loss may lose the most recent transactions. */
@@ -45,21 +45,21 @@ export class Volume {
   constructor(public uuid: string) {}
 }
 
-export type Outcome = "ok" | "unknown";
-export interface Session {
-  readonly tx: Tx;
-  readonly done: (outcome: Outcome) => void;
+export type ClientCommitOutcome = "ok" | "unknown";
+export interface PendingClientCommit {
+  readonly tx: SimulatedTransaction;
+  readonly done: (outcome: ClientCommitOutcome) => void;
 }
 
-export interface Watcher {
-  full(): boolean;
+export interface SimulatedMysqldHooks {
+  isDiskFull(): boolean;
   /** Called when the engine has committed a client's transaction and returns OK. */
-  acknowledged(tx: Tx, ackers: readonly string[]): void;
+  onAcknowledged(tx: SimulatedTransaction, ackers: readonly string[]): void;
   /** Called after each append to the binary log. */
-  appended(): void;
+  onAppended(): void;
 }
 
-export class Mysqld {
+export class SimulatedMysqld {
   up = false;
   /** Identifies the process. An action fails if mysqld restarts while it runs. */
   incarnation = 0;
@@ -69,25 +69,25 @@ export class Mysqld {
   semisync = false;
   k = 0;
   applier = false;
-  receiver: ReceiverThread | undefined;
+  receiver: ReplicaReceiverThread | undefined;
   /** The process is suspended (SIGSTOP) until this true time. */
   stoppedUntil = 0;
   /** The union of the retrieved and executed sets. Commits that await acknowledgement are in neither. */
-  received = new TxSet();
-  readonly wires = new Set<DumpThread>();
+  received = new TransactionSet();
+  readonly wires = new Set<BinlogDumpThread>();
   /** Dump threads that still read acknowledgements, unaware that the replica has closed the connection. */
-  readonly lingering = new Set<DumpThread>();
+  readonly lingering = new Set<BinlogDumpThread>();
   /** Instances whose replication account is locked on this server. Locks survive a restart. */
   readonly locked = new Set<string>();
-  private sessions = new Map<Tx, Session>();
+  private sessions = new Map<SimulatedTransaction, PendingClientCommit>();
   /** How far each semi-sync replica has acknowledged: an index into the binary log. */
   private readonly acked = new Map<string, number>();
   private next = 1;
 
   constructor(
     readonly name: string,
-    public volume: Volume,
-    private readonly watcher: Watcher,
+    public volume: SimulatedVolume,
+    private readonly watcher: SimulatedMysqldHooks,
   ) {}
 
   get waiting(): number {
@@ -95,7 +95,7 @@ export class Mysqld {
   }
 
   get full(): boolean {
-    return this.watcher.full();
+    return this.watcher.isDiskFull();
   }
 
   get openForWrites(): boolean {
@@ -105,10 +105,10 @@ export class Mysqld {
   /** Starts mysqld. Crash recovery commits the binary log up to its last complete transaction. */
   boot(): void {
     const { volume } = this;
-    if (volume.broken) this.volume = new Volume(volume.uuid);
+    if (volume.broken) this.volume = new SimulatedVolume(volume.uuid);
     this.volume.committed = this.volume.binlog.length;
     this.volume.unsafe = this.volume.emptied = false;
-    this.rebuild();
+    this.reloadFromVolume();
     this.incarnation++;
     this.up = true;
     this.superReadOnly = this.readOnly = this.offline = true;
@@ -120,9 +120,9 @@ export class Mysqld {
   }
 
   /** Recomputes the GTID set and the next transaction number from the volume. */
-  rebuild(): void {
+  reloadFromVolume(): void {
     const { binlog, committed, relay, uuid } = this.volume;
-    this.received = TxSet.of(binlog.slice(0, committed));
+    this.received = TransactionSet.of(binlog.slice(0, committed));
     this.next = Math.max(0, ...binlog.filter(({ source }) => source === uuid).map(({ n }) => n)) + 1;
     for (const tx of relay) this.received.add(tx);
   }
@@ -131,7 +131,7 @@ export class Mysqld {
   kill(): void {
     if (!this.up) return;
     this.up = false;
-    this.cutClients();
+    this.disconnectClients();
     this.semisync = this.applier = false;
     this.receiver?.stop();
     this.receiver = undefined;
@@ -150,22 +150,22 @@ export class Mysqld {
   }
 
   /** Simulates offline_mode=ON and KILL of the remaining sessions. Their commits keep waiting. */
-  cutClients(): void {
+  disconnectClients(): void {
     for (const { done } of this.sessions.values()) done("unknown");
     this.sessions.clear();
   }
 
-  write(kind: Tx["kind"], done?: Session["done"]): Tx {
-    const tx = newTx(this.volume.uuid, this.next++, kind);
+  write(kind: SimulatedTransaction["kind"], done?: PendingClientCommit["done"]): SimulatedTransaction {
+    const tx = createSimulatedTransaction(this.volume.uuid, this.next++, kind);
     this.append(tx, done);
     return tx;
   }
 
   /** Appends to the binary log; the commit waits for acknowledgements if semi-sync is on. */
-  append(tx: Tx, done?: Session["done"]): void {
+  append(tx: SimulatedTransaction, done?: PendingClientCommit["done"]): void {
     this.volume.binlog.push(tx);
     if (done !== undefined) this.sessions.set(tx, { tx, done });
-    this.watcher.appended();
+    this.watcher.onAppended();
     for (const wire of this.wires) wire.pump();
     this.tryCommit();
   }
@@ -196,7 +196,8 @@ export class Mysqld {
    */
   exclude(instance: string): void {
     this.locked.add(instance);
-    for (const wire of [...this.wires, ...this.lingering]) if (wire.replicaName === instance) wire.breakOff();
+    for (const wire of [...this.wires, ...this.lingering])
+      if (wire.replicaName === instance) wire.dropConnection();
   }
 
   disarm(): void {
@@ -208,12 +209,12 @@ export class Mysqld {
     const { volume } = this;
     const until = this.semisync ? this.acknowledgedUpTo() : volume.binlog.length;
     while (volume.committed < until) {
-      const tx = volume.binlog[volume.committed++] as Tx;
+      const tx = volume.binlog[volume.committed++] as SimulatedTransaction;
       this.received.add(tx);
       const session = this.sessions.get(tx);
       if (session === undefined) continue;
       this.sessions.delete(tx);
-      this.watcher.acknowledged(tx, this.ackersOf(volume.committed));
+      this.watcher.onAcknowledged(tx, this.listAcknowledgers(volume.committed));
       session.done("ok");
     }
   }
@@ -224,20 +225,20 @@ export class Mysqld {
     return [...this.acked.values()].sort((a, b) => b - a)[this.k - 1] ?? 0;
   }
 
-  private ackersOf(index: number): string[] {
+  private listAcknowledgers(index: number): string[] {
     return [...this.acked].filter(([, upTo]) => upTo >= index).map(([name]) => name);
   }
 
   /** Appends a transaction from the source to the relay log, where it survives a process crash. */
-  receive(tx: Tx): void {
+  receive(tx: SimulatedTransaction): void {
     if (this.received.has(tx.gtid)) return; // MySQL compares only the GTID.
     this.received.add(tx);
     this.volume.relay.push(tx);
   }
 
   /** Applies up to `limit` transactions from the relay log. */
-  apply(most: number): void {
-    for (const tx of this.volume.relay.splice(0, most)) this.append(tx);
+  apply(limit: number): void {
+    for (const tx of this.volume.relay.splice(0, limit)) this.append(tx);
   }
 
   /**
@@ -247,11 +248,11 @@ export class Mysqld {
   changeSource(): void {
     if (this.applier || this.volume.relay.length === 0) return;
     this.volume.relay = [];
-    this.rebuild();
+    this.reloadFromVolume();
   }
 
   /** An administrator writes on a replica. */
-  foreignWrite(): Tx {
+  writeErrantTransaction(): SimulatedTransaction {
     return this.write("foreign");
   }
 
@@ -267,8 +268,8 @@ export class Mysqld {
   }
 
   /** Copies the donor's engine-committed data, under a new server UUID. */
-  cloneFrom(donor: Mysqld, uuid: string): void {
-    const copy = new Volume(uuid);
+  cloneFrom(donor: SimulatedMysqld, uuid: string): void {
+    const copy = new SimulatedVolume(uuid);
     copy.binlog = donor.volume.binlog.slice(0, donor.volume.committed);
     copy.committed = copy.binlog.length;
     for (const instance of donor.locked) this.locked.add(instance); // Accounts are data, too.

@@ -1,7 +1,7 @@
 /** The network between members. Messages in a blocked direction are lost, and the sender does not notice. */
-import type { Random } from "./random";
+import type { SeededRandom } from "./random";
 
-export class Network {
+export class SimulatedNetwork {
   private readonly blocked = new Set<string>();
   loss = 0;
   duplication = 0;
@@ -10,7 +10,7 @@ export class Network {
   /** The maximum normal delay. One message in a hundred takes ten times as long. */
   delayMs = 4;
 
-  constructor(private readonly random: Random) {}
+  constructor(private readonly random: SeededRandom) {}
 
   block(from: string, to: string): void {
     this.blocked.add(`${from}>${to}`);
@@ -20,7 +20,7 @@ export class Network {
     this.blocked.clear();
   }
 
-  up(from: string, to: string): boolean {
+  canReach(from: string, to: string): boolean {
     return this.blocked.size === 0 || !this.blocked.has(`${from}>${to}`);
   }
 
@@ -30,8 +30,8 @@ export class Network {
   }
 
   /** Returns the delay of each copy of a message that will arrive, or none if the message is lost. */
-  copies(from: string, to: string): number[] {
-    if (!this.up(from, to) || this.random.odds(this.loss)) return [];
+  drawDeliveryDelays(from: string, to: string): number[] {
+    if (!this.canReach(from, to) || this.random.odds(this.loss)) return [];
     const delays = [this.random.odds(this.lateness) ? this.random.between(200, 3_000) : this.delay()];
     if (this.random.odds(this.duplication)) delays.push(this.delay() + this.random.between(0, 300));
     return delays;

@@ -1,7 +1,7 @@
 /** Slow disks and stalled agents cause a failover only when a failover helps. */
 import { expect, test } from "vitest";
-import { healthyCluster, leaderOf, newLeader } from "./healthyCluster";
-import { settle } from "./schedule";
+import { simulateHealthyCluster, requireWritableLeader, hasLeaderOtherThan } from "./healthyCluster";
+import { settleSimulation } from "./schedule";
 
 const SEEDS = [1, 2, 3, 4, 5];
 
@@ -20,20 +20,20 @@ const awaitVoters = (sim, count) =>
 test.each(SEEDS)(
   "scaling from 3 to 5 and back keeps the primary when disk writes outlast the lease (seed %i)",
   (seed) => {
-    const { sim, leader } = healthyCluster({ seed, shape: { voters: 3, spares: 2 } });
+    const { sim, leader } = simulateHealthyCluster({ seed, shape: { voters: 3, spares: 2 } });
     const { term } = leader.durable;
     for (const member of sim.members) slowDown(member, 100, 1_500);
     for (const name of ["m-3", "m-4"]) sim.controller.add("voter", name);
     awaitVoters(sim, 5);
     for (const name of ["m-3", "m-4"]) sim.controller.drop(name);
     awaitVoters(sim, 3);
-    expect(leaderOf(sim).durable.term).toBe(term);
+    expect(requireWritableLeader(sim).durable.term).toBe(term);
   },
 );
 
 /** Returns a cluster whose leader has just started a write that takes a minute. */
 function createClusterWithHungLeader() {
-  const { sim, leader } = healthyCluster({ shape: { voters: 3, spares: 1 } });
+  const { sim, leader } = simulateHealthyCluster({ shape: { voters: 3, spares: 1 } });
   slowDown(leader, 60_000, 60_001);
   sim.controller.add("voter", "m-3");
   sim.runUntil("the leader writes its state", 15_000, () => leader.agent.state.durable !== leader.durable);
@@ -43,29 +43,29 @@ function createClusterWithHungLeader() {
 test("a leader whose disk hangs is replaced after a grace period", () => {
   const { sim, leader } = createClusterWithHungLeader();
   sim.run(4_000);
-  expect(leaderOf(sim)).toBe(leader);
-  expect(sim.reaches(5_000, newLeader(sim, leader))).toBe(true);
+  expect(requireWritableLeader(sim)).toBe(leader);
+  expect(sim.tryRunUntil(5_000, hasLeaderOtherThan(sim, leader))).toBe(true);
 });
 
 test("a leader whose mysqld dies during a slow write gets no grace period", () => {
   const { sim, leader } = createClusterWithHungLeader();
   leader.killMysqld("scenario");
-  expect(sim.reaches(2 * sim.tuning.electionMaxMs, newLeader(sim, leader))).toBe(true);
+  expect(sim.tryRunUntil(2 * sim.tuning.electionMaxMs, hasLeaderOtherThan(sim, leader))).toBe(true);
 });
 
 test("a single instance keeps serving while its agent is stalled", () => {
-  const { sim, leader } = healthyCluster({ shape: { voters: 1 } });
+  const { sim, leader } = simulateHealthyCluster({ shape: { voters: 1 } });
   const { term } = leader.durable;
   leader.stalledUntil = sim.clock.now + 10_000;
-  expect(sim.reaches(15_000, () => !leader.mysqld.openForWrites)).toBe(false);
-  expect(leaderOf(sim).durable.term).toBe(term);
+  expect(sim.tryRunUntil(15_000, () => !leader.mysqld.openForWrites)).toBe(false);
+  expect(requireWritableLeader(sim).durable.term).toBe(term);
 });
 
 test("I7: the watchdog fences a stalled primary again after a single instance is scaled out", () => {
-  const { sim, leader } = healthyCluster({ shape: { voters: 1, spares: 2 } });
+  const { sim, leader } = simulateHealthyCluster({ shape: { voters: 1, spares: 2 } });
   for (const name of ["m-1", "m-2"]) sim.controller.add("voter", name);
   awaitVoters(sim, 3);
   leader.stalledUntil = sim.clock.now + 10_000;
-  expect(sim.reaches(5_000, () => !leader.mysqld.up)).toBe(true);
-  settle(sim);
+  expect(sim.tryRunUntil(5_000, () => !leader.mysqld.up)).toBe(true);
+  settleSimulation(sim);
 });

@@ -3,40 +3,46 @@
  * newer term cancels older actions, and mysqld's exit fails those that need it. Each action finishes exactly
  * once.
  */
-import type { Event, Term, Verb, VerbName } from "../../agent/raft";
-import { DataLost, VerbFailure, type Program, type VerbHost, type Wait } from "./verbHost";
-import { programOf, UNBOUND } from "./verbs";
+import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionName } from "../../agent/raft";
+import {
+  SimulatedDataLossError,
+  SimulatedActionError,
+  type SimulatedActionSteps,
+  type SimulatedActionHost,
+  type DelayOrCondition,
+} from "./verbHost";
+import { simulateMysqldAction, TERM_INDEPENDENT_ACTIONS } from "./verbs";
 
 const POLL_MS = 8;
 
 /** A fault that the schedule injects into an action, unless the action finishes first. */
-export interface Fate {
+export interface MysqldActionFault {
   readonly failsAfterMs?: number;
   /** The first (0) or second (1) statement hangs, as if waiting for a lock. Other actions continue. */
   readonly hangs?: { readonly at: number; readonly ms: number };
 }
 
 interface Job {
-  readonly term: Term;
-  readonly verb: Verb;
-  readonly program: Program;
+  readonly term: RaftTerm;
+  readonly verb: MysqldAction;
+  readonly program: SimulatedActionSteps;
   /** The mysqld process on which the action started. Undefined for actions that start mysqld. */
   readonly incarnation: number | undefined;
   ended: boolean;
-  hangs: Fate["hangs"];
+  hangs: MysqldActionFault["hangs"];
   /** The number of statements started. */
   statements: number;
 }
 
-export interface PortHost extends VerbHost {
+export interface SimulatedMysqldPortHost extends SimulatedActionHost {
   after(ms: number, run: () => void): void;
   /** Returns the true time until which the agent is suspended, or 0 if it is running. */
   stalledUntil(): number;
-  post(event: Event): void;
-  fateOf(verb: VerbName): Fate;
+  post(event: RaftEvent): void;
+  chooseActionFault(verb: MysqldActionName): MysqldActionFault;
 }
 
-const ENDED_BY_FENCE: ReadonlySet<VerbName> = new Set([
+const CANCELLED_BY_FENCE: ReadonlySet<MysqldActionName> = new Set([
   "drain",
   "arm",
   "barrier",
@@ -50,18 +56,19 @@ const ENDED_BY_FENCE: ReadonlySet<VerbName> = new Set([
 ]);
 
 /** `follow` and `stopReceiver` both control the receiver, so they share a queue. */
-const laneOf = (verb: VerbName): VerbName => (verb === "follow" ? "stopReceiver" : verb);
+const getQueueName = (verb: MysqldActionName): MysqldActionName =>
+  verb === "follow" ? "stopReceiver" : verb;
 
-export class Port {
-  private readonly running = new Map<VerbName, Job>();
+export class SimulatedMysqldPort {
+  private readonly running = new Map<MysqldActionName, Job>();
   private readonly queued: Job[] = [];
   private dead = false;
 
-  constructor(private readonly host: PortHost) {}
+  constructor(private readonly host: SimulatedMysqldPortHost) {}
 
-  start(term: Term, verb: Verb): void {
-    const program = programOf(this.host, term, verb);
-    const needsMysqld = !UNBOUND.has(verb.verb);
+  start(term: RaftTerm, verb: MysqldAction): void {
+    const program = simulateMysqldAction(this.host, term, verb);
+    const needsMysqld = !TERM_INDEPENDENT_ACTIONS.has(verb.verb);
     const job: Job = {
       term,
       verb,
@@ -71,20 +78,20 @@ export class Port {
       hangs: undefined,
       statements: 0,
     };
-    if (verb.verb === "fence") this.endWriters();
-    if (this.running.has(laneOf(verb.verb))) this.queued.push(job);
+    if (verb.verb === "fence") this.cancelForFence();
+    if (this.running.has(getQueueName(verb.verb))) this.queued.push(job);
     else this.begin(job);
   }
 
   /** Cancels the actions that could undo the fence. */
-  private endWriters(): void {
+  private cancelForFence(): void {
     for (const job of [...this.running.values(), ...this.queued])
-      if (ENDED_BY_FENCE.has(job.verb.verb)) this.fail(job, "fenced");
+      if (CANCELLED_BY_FENCE.has(job.verb.verb)) this.fail(job, "fenced");
   }
 
-  supersede(term: Term): void {
+  supersede(term: RaftTerm): void {
     for (const job of [...this.running.values(), ...this.queued])
-      if (job.term < term && !UNBOUND.has(job.verb.verb)) this.fail(job, "superseded");
+      if (job.term < term && !TERM_INDEPENDENT_ACTIONS.has(job.verb.verb)) this.fail(job, "superseded");
   }
 
   /** While one of these actions runs, it handles mysqld's exit. */
@@ -105,8 +112,8 @@ export class Port {
   }
 
   private begin(job: Job): void {
-    this.running.set(laneOf(job.verb.verb), job);
-    const { failsAfterMs, hangs } = this.host.fateOf(job.verb.verb);
+    this.running.set(getQueueName(job.verb.verb), job);
+    const { failsAfterMs, hangs } = this.host.chooseActionFault(job.verb.verb);
     job.hangs = hangs;
     if (failsAfterMs !== undefined) this.host.after(failsAfterMs, () => this.fail(job, "injected failure"));
     this.host.after(0, () => this.advance(job));
@@ -130,12 +137,12 @@ export class Port {
       if (done === true) this.end(job, value);
       else this.waitFor(job, value);
     } catch (error) {
-      if (!(error instanceof VerbFailure)) throw error;
-      this.fail(job, error.message, error instanceof DataLost && { dataLost: true });
+      if (!(error instanceof SimulatedActionError)) throw error;
+      this.fail(job, error.message, error instanceof SimulatedDataLossError && { dataLost: true });
     }
   }
 
-  private waitFor(job: Job, wait: Wait): void {
+  private waitFor(job: Job, wait: DelayOrCondition): void {
     if (typeof wait === "number") {
       const hangsMs = job.hangs?.at === job.statements++ ? job.hangs.ms : 0;
       return this.host.after(wait + hangsMs, () => this.advance(job));
@@ -153,7 +160,7 @@ export class Port {
     this.host.after(POLL_MS, () => this.poll(job, wait));
   }
 
-  private end(job: Job, events: readonly Event[]): void {
+  private end(job: Job, events: readonly RaftEvent[]): void {
     this.finish(job);
     for (const event of events) this.host.post(event);
     if (events.some(({ type }) => type === "mysqldReady") && !this.host.mysqld.up)
@@ -173,9 +180,9 @@ export class Port {
       this.queued.splice(at, 1);
       return;
     }
-    const name = laneOf(job.verb.verb);
+    const name = getQueueName(job.verb.verb);
     if (this.running.get(name) === job) this.running.delete(name);
-    const following = this.queued.findIndex(({ verb }) => laneOf(verb.verb) === name);
+    const following = this.queued.findIndex(({ verb }) => getQueueName(verb.verb) === name);
     if (following >= 0 && !this.running.has(name)) this.begin(this.queued.splice(following, 1)[0] as Job);
   }
 }

@@ -2,18 +2,18 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { NODE } from "../../images/node";
-import { add, emptyTally, type Tally } from "./tally";
-import type { Range } from "./worker";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { mergeSimulationTotals, createSimulationTotals, type SimulationTotals } from "./tally";
+import type { SeedRange } from "./worker";
 
 const ROOT = join(__dirname, "..", "..");
-const CHUNK = 250;
+const SEEDS_PER_BATCH = 250;
 const PROGRESS_MS = 15_000;
 const DUTY_MS = 1_000;
 /** The run stops after this many failures, because more would reveal nothing new. */
-const FAILURES_MAX = 40;
+const MAX_FAILURES = 40;
 
-export interface Run extends Range {
+export interface ParallelSimulationOptions extends SeedRange {
   readonly workers: number;
   /**
    * No batch starts after this time (epoch milliseconds), which may change during the run. Running batches
@@ -22,60 +22,70 @@ export interface Run extends Range {
   readonly stop: { readonly at: number };
   /** The fraction of a core that each process may use, which may change during the run. Defaults to 1. */
   readonly duty?: { readonly share: number };
-  readonly say: (line: string) => void;
+  readonly reportFailure: (line: string) => void;
   /** Called with the progress. */
   readonly progress?: (line: string) => void;
 }
 
-export interface Outcome {
-  readonly tally: Tally;
+export interface SimulationRunResult {
+  readonly tally: SimulationTotals;
   readonly seconds: number;
 }
 
-export async function runMany({ from, count, workers, stop, duty, say, progress }: Run): Promise<Outcome> {
+export async function runSchedulesInParallel({
+  from,
+  count,
+  workers,
+  stop,
+  duty,
+  reportFailure: say,
+  progress,
+}: ParallelSimulationOptions): Promise<SimulationRunResult> {
   const script = join(ROOT, "out", "sim", "worker.cjs");
   buildSync({ entryPoints: [join(__dirname, "worker.ts")], bundle: true, platform: "node", outfile: script });
   const started = Date.now();
-  const tally = emptyTally();
+  const tally = createSimulationTotals();
   const seconds = (): number => (Date.now() - started) / 1000;
   let next = from;
-  const take = (): Range | undefined => {
-    if (next >= from + count || tally.failures.length >= FAILURES_MAX || Date.now() >= stop.at)
+  const take = (): SeedRange | undefined => {
+    if (next >= from + count || tally.failures.length >= MAX_FAILURES || Date.now() >= stop.at)
       return undefined;
-    const range = { from: next, count: Math.min(CHUNK, from + count - next) };
+    const range = { from: next, count: Math.min(SEEDS_PER_BATCH, from + count - next) };
     next += range.count;
     return range;
   };
-  const done = (part: Tally): void => {
+  const done = (part: SimulationTotals): void => {
     for (const { seed, failure } of part.failures) say(`seed ${seed}: ${failure}`);
-    add(tally, part);
+    mergeSimulationTotals(tally, part);
   };
-  const telling = setInterval(() => {
+  const progressTimer = setInterval(() => {
     const { schedules, acknowledged, failures } = tally;
     const rate = (schedules / seconds()).toFixed(0);
     progress?.(
       `${schedules} of ${count} schedules, ${rate} per second, ${acknowledged} commits, ${failures.length} failed`,
     );
   }, PROGRESS_MS);
-  const processes = Array.from({ length: workers }, () => fork(script, [], { execPath: NODE, execArgv: [] }));
-  const tellDuty = (): void =>
+  const processes = Array.from({ length: workers }, () =>
+    fork(script, [], { execPath: POD_NODEJS_BINARY, execArgv: [] }),
+  );
+  const sendCpuShare = (): void =>
     processes.forEach((child) => duty !== undefined && child.connected && child.send(duty.share));
-  const pacing = setInterval(tellDuty, DUTY_MS);
+  const cpuShareTimer = setInterval(sendCpuShare, DUTY_MS);
   try {
-    tellDuty();
-    await Promise.all(processes.map((child) => work(child, take, done)));
+    sendCpuShare();
+    await Promise.all(processes.map((child) => feedWorker(child, take, done)));
   } finally {
-    clearInterval(telling);
-    clearInterval(pacing);
+    clearInterval(progressTimer);
+    clearInterval(cpuShareTimer);
   }
   return { tally, seconds: seconds() };
 }
 
 /** Sends batches to one process until none is left. Rejects if the process exits early. */
-function work(
+function feedWorker(
   child: ChildProcess,
-  take: () => Range | undefined,
-  done: (part: Tally) => void,
+  take: () => SeedRange | undefined,
+  done: (part: SimulationTotals) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const feed = (): void => {
@@ -86,7 +96,7 @@ function work(
       resolve();
     };
     child.on("message", (part) => {
-      done(part as Tally);
+      done(part as SimulationTotals);
       feed();
     });
     child.on("exit", (code, signal) =>

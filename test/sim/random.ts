@@ -1,7 +1,7 @@
 /**
  * A small, fast pseudorandom generator (Mulberry32). The same seed reproduces a simulation event for event.
  */
-export class Random {
+export class SeededRandom {
   private state: number;
 
   constructor(seed: number) {

@@ -3,24 +3,24 @@
  * receiver's acknowledgements may still be in transit. After reconnecting, a replica never repeats an
  * acknowledgement (mysql.md, Lost acknowledgements).
  */
-import type { Tx } from "./gtids";
-import type { DumpThread, Mysqld, ReceiverThread } from "./mysqld";
-import type { Clock } from "./clock";
-import type { Network } from "./network";
-import type { Random } from "./random";
+import type { SimulatedTransaction } from "./gtids";
+import type { BinlogDumpThread, SimulatedMysqld, ReplicaReceiverThread } from "./mysqld";
+import type { SimulatedClock } from "./clock";
+import type { SimulatedNetwork } from "./network";
+import type { SeededRandom } from "./random";
 
-export interface Environment {
-  readonly clock: Clock;
-  readonly network: Network;
-  readonly random: Random;
-  mysqldOf(member: string): Mysqld | undefined;
+export interface SimulatedReplicationHost {
+  readonly clock: SimulatedClock;
+  readonly network: SimulatedNetwork;
+  readonly random: SeededRandom;
+  findMysqld(member: string): SimulatedMysqld | undefined;
   /** Returns the member ID of the instance's current volume. */
-  identityOf(instance: string): string;
+  getMemberId(instance: string): string;
   /** Called before a source counts the member's acknowledgement. */
   beforeAck(source: string, memberId: string, upTo: number): void;
   /** Called before a replica writes transactions from the leader of `term` to its relay log. */
   beforeReceive(replica: string, term: number): void;
-  wake(replica: string): void;
+  wakeApplier(replica: string): void;
 }
 
 /** A stalled connection is reset after this time (replica_net_timeout, TCP). */
@@ -28,18 +28,18 @@ const STALL_LIMIT_MS = 1_500;
 const RESEND_MS = 40;
 
 /** Connects and reconnects to the source until it is stopped. */
-export class Receiver implements ReceiverThread {
+export class SimulatedReceiverThread implements ReplicaReceiverThread {
   stopped = false;
-  wire: Wire | undefined;
+  wire: SimulatedDumpThread | undefined;
   readonly identity: string;
   private connecting = true;
 
   constructor(
-    readonly replica: Mysqld,
+    readonly replica: SimulatedMysqld,
     public target: { readonly name: string; readonly term: number; readonly acknowledge: boolean },
-    readonly env: Environment,
+    readonly env: SimulatedReplicationHost,
   ) {
-    this.identity = env.identityOf(replica.name);
+    this.identity = env.getMemberId(replica.name);
     this.tryConnect();
   }
 
@@ -55,10 +55,10 @@ export class Receiver implements ReceiverThread {
   reconnect(): void {
     if (this.connecting) return;
     this.connecting = true;
-    this.later();
+    this.scheduleRetry();
   }
 
-  private later(): void {
+  private scheduleRetry(): void {
     if (!this.stopped) this.env.clock.after(this.env.random.between(50, 300), () => this.tryConnect());
   }
 
@@ -66,37 +66,38 @@ export class Receiver implements ReceiverThread {
     if (this.stopped) return;
     const { network, clock } = this.env;
     const [here, there] = [this.replica.name, this.target.name];
-    const source = this.env.mysqldOf(there);
+    const source = this.env.findMysqld(there);
     if (
       source === undefined ||
       !source.up ||
       source.locked.has(here) ||
-      !network.up(here, there) ||
-      !network.up(there, here)
+      !network.canReach(here, there) ||
+      !network.canReach(there, here)
     )
-      return this.later();
+      return this.scheduleRetry();
     const { incarnation } = source;
     clock.after(network.delay() * 2, () => {
       if (this.stopped) return;
-      if (!source.up || source.incarnation !== incarnation || source.locked.has(here)) return this.later();
+      if (!source.up || source.incarnation !== incarnation || source.locked.has(here))
+        return this.scheduleRetry();
       this.connecting = false;
-      this.wire = new Wire(this, source, this.env);
+      this.wire = new SimulatedDumpThread(this, source, this.env);
       source.wires.add(this.wire);
       this.wire.pump();
     });
   }
 }
 
-interface Parcel {
-  readonly list: readonly Tx[];
+interface TransactionBatch {
+  readonly list: readonly SimulatedTransaction[];
   readonly upTo: number;
 }
 
-export class Wire implements DumpThread {
+export class SimulatedDumpThread implements BinlogDumpThread {
   closed = false;
   private position = 0;
-  private down: Parcel[] = [];
-  private downBusy = false;
+  private inTransit: TransactionBatch[] = [];
+  private isDelivering = false;
   private ackUpTo = 0;
   private ackBusy = false;
   private dropped = false;
@@ -104,9 +105,9 @@ export class Wire implements DumpThread {
   private stalledSince: number | undefined;
 
   constructor(
-    private readonly receiver: Receiver,
-    private readonly source: Mysqld,
-    private readonly env: Environment,
+    private readonly receiver: SimulatedReceiverThread,
+    private readonly source: SimulatedMysqld,
+    private readonly env: SimulatedReplicationHost,
   ) {
     this.incarnation = source.incarnation;
   }
@@ -123,17 +124,17 @@ export class Wire implements DumpThread {
     const list = binlog.slice(this.position).filter(({ gtid }) => !held.has(gtid));
     this.position = binlog.length;
     if (list.length === 0) return; // Skipped transactions are never acknowledged.
-    this.down.push({ list, upTo: this.position });
-    if (!this.downBusy) this.deliverAfter(this.env.network.delay());
+    this.inTransit.push({ list, upTo: this.position });
+    if (!this.isDelivering) this.deliverAfter(this.env.network.delay());
   }
 
   private deliverAfter(ms: number): void {
-    this.downBusy = true;
+    this.isDelivering = true;
     this.env.clock.after(ms, () => this.deliver());
   }
 
   private deliver(): void {
-    this.downBusy = false;
+    this.isDelivering = false;
     const { replica } = this.receiver;
     if (this.receiver.stopped || this.receiver.wire !== this || !replica.up) return;
     if (!this.linkUp(this.source.name, replica.name))
@@ -142,13 +143,13 @@ export class Wire implements DumpThread {
       return this.deliverAfter(replica.stoppedUntil - this.env.clock.now);
     if (replica.full) return this.deliverAfter(100);
     this.stalledSince = undefined;
-    const parcel = this.down.shift();
-    if (parcel === undefined) return;
+    const batch = this.inTransit.shift();
+    if (batch === undefined) return;
     this.env.beforeReceive(replica.name, this.receiver.target.term);
-    for (const tx of parcel.list) replica.receive(tx);
-    this.env.wake(replica.name);
-    if (this.receiver.target.acknowledge) this.acknowledge(parcel.upTo);
-    if (this.down.length > 0) this.deliverAfter(this.env.network.delay());
+    for (const tx of batch.list) replica.receive(tx);
+    this.env.wakeApplier(replica.name);
+    if (this.receiver.target.acknowledge) this.acknowledge(batch.upTo);
+    if (this.inTransit.length > 0) this.deliverAfter(this.env.network.delay());
   }
 
   /** While the link is blocked, TCP retransmits for a while and then resets the connection. */
@@ -161,11 +162,11 @@ export class Wire implements DumpThread {
 
   private acknowledge(upTo: number): void {
     this.ackUpTo = upTo;
-    if (!this.ackBusy) this.carryAck(this.env.network.delay(), this.env.clock.now);
+    if (!this.ackBusy) this.deliverAck(this.env.network.delay(), this.env.clock.now);
   }
 
   /** An acknowledgement in transit may still arrive after the replica has closed the connection. */
-  private carryAck(ms: number, since: number): void {
+  private deliverAck(ms: number, since: number): void {
     this.ackBusy = true;
     if (this.closed) this.source.lingering.add(this);
     this.env.clock.after(ms, () => {
@@ -176,7 +177,7 @@ export class Wire implements DumpThread {
       if (this.dropped || !source.up || source.incarnation !== this.incarnation) return;
       const stopped = source.stoppedUntil > env.clock.now;
       if (stopped || !this.linkUp(replica.name, source.name)) {
-        if (env.clock.now - since < STALL_LIMIT_MS) this.carryAck(RESEND_MS, since);
+        if (env.clock.now - since < STALL_LIMIT_MS) this.deliverAck(RESEND_MS, since);
         else this.reset();
         return;
       }
@@ -186,13 +187,13 @@ export class Wire implements DumpThread {
   }
 
   private linkUp(from: string, to: string): boolean {
-    return this.env.network.up(from, to);
+    return this.env.network.canReach(from, to);
   }
 
   /** Drops the connection at both ends, with all data in transit. */
-  breakOff(): void {
+  dropConnection(): void {
     this.dropped = true;
-    this.down = [];
+    this.inTransit = [];
     this.reset();
   }
 
@@ -207,7 +208,7 @@ export class Wire implements DumpThread {
   /** Data in transit still arrives after the source's process has exited. */
   sourceGone(): void {
     this.closed = true;
-    if (this.down.length === 0) this.receiver.reconnect();
+    if (this.inTransit.length === 0) this.receiver.reconnect();
     else
       this.env.clock.after(
         this.env.network.delay() * 20,

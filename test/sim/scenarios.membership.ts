@@ -1,14 +1,18 @@
 /** Scenarios about membership, the witness and recovery; see scenarios.ts. */
-import type { Message } from "../../agent/raft";
-import { healthyCluster, newLeader } from "./healthyCluster";
-import { healAndSettle, type Scenario } from "./scenarios";
-import type { Member } from "./member";
-import type { Simulation } from "./simulation";
+import type { RaftMessage } from "../../agent/raft";
+import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
+import { healAndSettleSimulation, type SimulationScenario } from "./scenarios";
+import type { SimulatedMember } from "./member";
+import type { ClusterSimulation } from "./simulation";
 
-const versionOf = (sim: Simulation): number => sim.newestConfig()?.version ?? 0;
-const votersOf = (sim: Simulation): readonly string[] => sim.newestConfig()?.voters ?? [];
+const getConfigVersion = (sim: ClusterSimulation): number => sim.newestConfig()?.version ?? 0;
+const listVoters = (sim: ClusterSimulation): readonly string[] => sim.newestConfig()?.voters ?? [];
 
-function cutOff(sim: Simulation, one: Member, ...others: readonly Member[]): void {
+function partition(
+  sim: ClusterSimulation,
+  one: SimulatedMember,
+  ...others: readonly SimulatedMember[]
+): void {
   for (const { name } of others) {
     sim.network.block(one.name, name);
     sim.network.block(name, one.name);
@@ -16,72 +20,78 @@ function cutOff(sim: Simulation, one: Member, ...others: readonly Member[]): voi
 }
 
 /** Two learners are promoted, and the existing voters receive the first change late. */
-export const twoAfterAnother: Scenario = (options) => {
-  const { sim, leader } = healthyCluster({ ...options, shape: { voters: 3, learners: 2 } });
-  const slow = sim.members.filter(({ memberId }) => votersOf(sim).includes(memberId));
-  sim.carry = (message: Message, _from, to) =>
+export const promoteTwoLearnersScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateHealthyCluster({ ...options, shape: { voters: 3, learners: 2 } });
+  const slow = sim.members.filter(({ memberId }) => listVoters(sim).includes(memberId));
+  sim.carry = (message: RaftMessage, _from, to) =>
     message.type === "heartbeat" && message.config.version > 1 && slow.includes(to) ? 300 : undefined;
   for (const name of ["m-3", "m-4"]) sim.controller.add("voter", name);
-  sim.reaches(4_000, () => leader.durable.config?.voters.length === 5);
-  healAndSettle(sim);
+  sim.tryRunUntil(4_000, () => leader.durable.config?.voters.length === 5);
+  healAndSettleSimulation(sim);
 };
 
 /** With two instances and a witness, the lost instance returns, starts replicating and then stalls. */
-export const comesBackAndHangs: Scenario = (options) => {
-  const { sim, leader, followers } = healthyCluster({ ...options, shape: { voters: 2, witness: true } });
+export const rejoiningVoterStallsScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers } = simulateHealthyCluster({
+    ...options,
+    shape: { voters: 2, witness: true },
+  });
   const other = followers.find(({ dataless }) => !dataless);
   if (other === undefined) throw new Error("no other data voter");
   other.killPod(4_500);
-  sim.runUntil("one instance and the witness remain", 8_000, () => votersOf(sim).length === 2);
+  sim.runUntil("one instance and the witness remain", 8_000, () => listVoters(sim).length === 2);
   sim.began = (member, verb) => {
     if (verb !== "mark" || member !== leader || other.mysqld.stoppedUntil > 0) return;
     other.mysqld.stoppedUntil = sim.clock.now + 1_200;
     for (let n = 0; n < 3; n++) sim.clients.write(leader, () => undefined);
   };
-  sim.reaches(6_000, () => votersOf(sim).length === 3);
+  sim.tryRunUntil(6_000, () => listVoters(sim).length === 3);
   sim.run(300);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * One of four voters learns late that it was removed. Until then, it is the only replica that acknowledges.
  */
-export const onlyTheLeavingAcknowledges: Scenario = (options) => {
-  const { sim, followers, f1: leaving } = healthyCluster({ ...options, members: 4 });
+export const onlyRemovedVoterAcksScenario: SimulationScenario = (options) => {
+  const { sim, followers, f1: leaving } = simulateHealthyCluster({ ...options, members: 4 });
   for (const one of followers) if (one !== leaving) one.mysqld.stoppedUntil = sim.clock.now + 1_500;
   sim.carry = (message, _from, to) =>
     to === leaving && message.type === "heartbeat" && message.config.version > 1 ? 600 : undefined;
   sim.controller.drop(leaving.name);
   sim.run(2_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * With two instances and a witness, the leader removes the other instance and is then partitioned itself. The
  * other instance knows only the old configuration, and requests the witness's vote.
  */
-export const theWitnessKnowsBetter: Scenario = (options) => {
-  const { sim, leader, followers } = healthyCluster({ ...options, shape: { voters: 2, witness: true } });
+export const witnessHasNewerConfigScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers } = simulateHealthyCluster({
+    ...options,
+    shape: { voters: 2, witness: true },
+  });
   const other = followers.find(({ dataless }) => !dataless);
   const witness = followers.find(({ dataless }) => dataless);
   if (other === undefined || witness === undefined)
     throw new Error("the scenario requires two instances and a witness");
-  cutOff(sim, other, leader, witness);
-  sim.runUntil("one instance and the witness remain", 8_000, () => votersOf(sim).length === 2);
+  partition(sim, other, leader, witness);
+  sim.runUntil("one instance and the witness remain", 8_000, () => listVoters(sim).length === 2);
   const { ok } = sim.clients;
   sim.runUntil("the leader commits without a replica", 2_000, () => sim.clients.ok > ok + 3);
   sim.network.heal();
-  cutOff(sim, leader, other, witness);
+  partition(sim, leader, other, witness);
   sim.run(9_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * Two of five voters have longer election timeouts and are removed in quick succession. The leader is then
  * partitioned from the remaining voters.
  */
-export const leaversWerePatient: Scenario = (options) => {
-  const { sim, leader, followers } = healthyCluster({ ...options, members: 5 });
+export const removeLongTimeoutVotersScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers } = simulateHealthyCluster({ ...options, members: 5 });
   const leaving = followers.slice(-2);
   sim.wantedTuning = sim.tuningFor(4_000);
   for (const one of leaving) one.postIntent();
@@ -89,18 +99,18 @@ export const leaversWerePatient: Scenario = (options) => {
   sim.wantedTuning = sim.tuning;
   for (const { name } of leaving) sim.controller.drop(name);
   leader.postIntent();
-  sim.runUntil("three voters remain", 8_000, () => votersOf(sim).length === 3);
-  cutOff(sim, leader, ...followers);
+  sim.runUntil("three voters remain", 8_000, () => listVoters(sim).length === 3);
+  partition(sim, leader, ...followers);
   sim.run(4_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * Two of three members are lost, and an administrator recovers the cluster from the third. The lost members
  * then return, unaware of the recovery.
  */
-export const theLostComeBack: Scenario = (options) => {
-  const { sim, leader, followers, f1: survivor } = healthyCluster(options);
+export const lostMajorityReturnsScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers, f1: survivor } = simulateHealthyCluster(options);
   const lost = [leader, ...followers.filter((one) => one !== survivor)];
   for (const one of lost) one.killPod(6_000);
   sim.losses++;
@@ -110,34 +120,38 @@ export const theLostComeBack: Scenario = (options) => {
   sim.runUntil("the survivor becomes writable", 3_000, () => survivor.mysqld.openForWrites);
   const { ok } = sim.clients;
   sim.runUntil("the survivor acknowledges commits", 2_000, () => sim.clients.ok > ok + 3);
-  for (const one of lost) cutOff(sim, survivor, one);
+  for (const one of lost) partition(sim, survivor, one);
   sim.run(9_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /** One of four voters is removed while its agent is down, so its mysqld keeps acknowledging. */
-export const itsAgentIsDead: Scenario = (options) => {
-  const { sim, f1: leaving } = healthyCluster({ ...options, members: 4 });
+export const removeVoterWithDeadAgentScenario: SimulationScenario = (options) => {
+  const { sim, f1: leaving } = simulateHealthyCluster({ ...options, members: 4 });
   leaving.killAgent(5_000);
   sim.controller.drop(leaving.name);
   sim.run(4_500);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /** A removed voter's agent stays down, so its receiver still points at the leader when that is re-elected. */
-export const itsAgentIsDeadForLong: Scenario = (options) => {
-  const { sim, leader, f1: leaving, f2: next } = healthyCluster({ ...options, members: 4 });
+export const reelectionWithStaleReceiverScenario: SimulationScenario = (options) => {
+  const { sim, leader, f1: leaving, f2: next } = simulateHealthyCluster({ ...options, members: 4 });
   leaving.killAgent(12_000);
   leaving.deleteNever = true;
   sim.controller.drop(leaving.name);
-  sim.runUntil("the voter is removed", 5_000, () => votersOf(sim).length === 3 && versionOf(sim) >= 3);
+  sim.runUntil(
+    "the voter is removed",
+    5_000,
+    () => listVoters(sim).length === 3 && getConfigVersion(sim) >= 3,
+  );
   sim.run(300);
   leader.post({ type: "transfer", to: next.name, reason: "requested" });
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   sim.run(600);
   next.post({ type: "transfer", to: leader.name, reason: "requested" });
   sim.runUntil("the original leader is re-elected", 5_000, () => sim.openLeader() === leader);
   sim.run(1_500);
   leaving.deleteNever = false;
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };

@@ -3,40 +3,40 @@
  * and detects its mutant (mutants.ts) within the first few seeds. The seed varies only the delays. The faults
  * are fixed, but a random schedule could also draw them.
  */
-import type { Message } from "../../agent/raft";
-import { healthyCluster, newLeader } from "./healthyCluster";
-import { healAll } from "./faults";
-import type { Member } from "./member";
-import { settle } from "./schedule";
-import type { Simulation, SimulationOptions } from "./simulation";
+import type { RaftMessage } from "../../agent/raft";
+import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
+import { healSimulatedFaults } from "./faults";
+import type { SimulatedMember } from "./member";
+import { settleSimulation } from "./schedule";
+import type { ClusterSimulation, ClusterSimulationOptions } from "./simulation";
 
-export type Scenario = (options: Partial<SimulationOptions>) => void;
+export type SimulationScenario = (options: Partial<ClusterSimulationOptions>) => void;
 
 const LOST = Infinity;
 
 /** Stops the clients and waits for replication to catch up. */
-function pauseWrites(sim: Simulation): void {
+function pauseWrites(sim: ClusterSimulation): void {
   sim.clients.paused = true;
   sim.run(400);
 }
 
 /** Clears all faults and waits until the cluster has settled. */
-export function healAndSettle(sim: Simulation): void {
+export function healAndSettleSimulation(sim: ClusterSimulation): void {
   sim.carry = sim.began = undefined;
   sim.clients.paused = false;
-  healAll(sim);
-  settle(sim);
+  healSimulatedFaults(sim);
+  settleSimulation(sim);
 }
 
-const isGrant = (message: Message): boolean => message.type === "voteReply" && message.granted;
+const isGrant = (message: RaftMessage): boolean => message.type === "voteReply" && message.granted;
 
 /**
  * The leader's machine freezes until the others hold an election, and resumes just as a voter is stopping its
  * receiver. That voter acknowledges a client's commit before the leader is fenced, so it must read its GTID
  * set only after the receiver has stopped.
  */
-export const commitWhileTheVoterStops: Scenario = (options) => {
-  const { sim, leader } = healthyCluster(options);
+export const commitDuringVoteScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateHealthyCluster(options);
   pauseWrites(sim);
   sim.network.delayMs = 0.4;
   sim.clocksJumped = true; // A frozen machine cannot measure the pause, so no lease can prevent stale reads.
@@ -48,28 +48,28 @@ export const commitWhileTheVoterStops: Scenario = (options) => {
     sim.clock.after(0.01, () => sim.clients.write(leader, () => undefined));
   };
   sim.run(4_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /** The leader is lost when the replicas have received its acknowledged commits but applied none of them. */
-export const backlogAtTheLeadersEnd: Scenario = (options) => {
-  const { sim, leader, followers } = healthyCluster(options);
+export const failoverWithBacklogScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers } = simulateHealthyCluster(options);
   pauseWrites(sim);
   for (const { mysqld } of followers) mysqld.applier = false;
   const { ok } = sim.clients;
   for (let n = 0; n < 40; n++) sim.clients.write(leader, () => undefined);
   sim.runUntil("all commits are acknowledged", 1_000, () => sim.clients.ok >= ok + 40);
   leader.killPod(2_000);
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
-  healAndSettle(sim);
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
+  healAndSettleSimulation(sim);
 };
 
 /**
  * The only replica that acknowledged some commits crashes before applying them. It repoints to the leader but
  * receives nothing, and then the leader is lost. Its relay logs hold the only copy of those commits.
  */
-export const turnsWithABacklog: Scenario = (options) => {
-  const { sim, leader, f1, f2 } = healthyCluster(options);
+export const repointWithBacklogScenario: SimulationScenario = (options) => {
+  const { sim, leader, f1, f2 } = simulateHealthyCluster(options);
   pauseWrites(sim);
   sim.network.block(leader.name, f2.name);
   f1.mysqld.applier = false;
@@ -83,8 +83,8 @@ export const turnsWithABacklog: Scenario = (options) => {
     sim.clock.after(20, () => leader.killPod(4_000));
   };
   f1.killMysqld("scenario");
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
-  healAndSettle(sim);
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
+  healAndSettleSimulation(sim);
 };
 
 /**
@@ -92,8 +92,8 @@ export const turnsWithABacklog: Scenario = (options) => {
  * The target must still become the leader in one election. It reports too much lag for the other replica to
  * repoint to it in advance.
  */
-export const handOverToOneThatLacksTheLast: Scenario = (options) => {
-  const { sim, leader, f1: target } = healthyCluster(options);
+export const switchoverAwaitsLastCommitScenario: SimulationScenario = (options) => {
+  const { sim, leader, f1: target } = simulateHealthyCluster(options);
   const { term } = leader.durable;
   pauseWrites(sim);
   sim.network.block(leader.name, target.name);
@@ -106,21 +106,21 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
     leader.agent.state.role.peers[target.durable.memberId]?.health;
   if (health) Object.assign(health, { lagMs: 1_000 });
   leader.post({ type: "transfer", to: target.name, reason: "requested" });
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   const { member, term: won } = sim.judge.newest;
   if (member !== target.name || won !== term + 1)
     throw new Error(
       `transfer: expected ${target.name} to win term ${term + 1}, but ${member} won term ${won}`,
     );
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * One of five members receives unacknowledged transactions and goes down. The former primary discards them,
  * is re-elected and writes new transactions. The member then returns with the discarded ones.
  */
-export const cutAndLeadAgain: Scenario = (options) => {
-  const { sim, leader, followers, f1: holder } = healthyCluster({ ...options, members: 5 });
+export const reelectionAfterRewindScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers, f1: holder } = simulateHealthyCluster({ ...options, members: 5 });
   for (const { name } of followers) if (name !== holder.name) sim.network.block(leader.name, name);
   sim.runUntil("unacknowledged commits reach only one replica", 400, () => leader.mysqld.waiting >= 2);
   sim.run(20);
@@ -128,24 +128,24 @@ export const cutAndLeadAgain: Scenario = (options) => {
   holder.killPod(9_000);
   sim.run(50); // Data in transit is lost.
   sim.network.heal();
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   sim.runUntil("the ex-primary follows", 5_000, () => leader.mysqld.receiver?.connected === true);
   sim.run(600);
   sim.openLeader()?.post({ type: "transfer", to: leader.name, reason: "requested" });
   sim.run(600);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * Two of five members are candidates in the same term. A voter grants one vote and its agent restarts. The
  * other candidate's request then arrives, and must be rejected.
  */
-export const lateRequestAfterRestart: Scenario = (options) => {
-  const { sim, leader } = healthyCluster({ ...options, members: 5 });
+export const lateVoteRequestAfterRestartScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateHealthyCluster({ ...options, members: 5 });
   pauseWrites(sim);
-  let first: Member | undefined;
-  let voter: Member | undefined;
-  let late: Message | undefined;
+  let first: SimulatedMember | undefined;
+  let voter: SimulatedMember | undefined;
+  let late: RaftMessage | undefined;
   let granted = false;
   sim.carry = (message, from, to) => {
     if (message.type === "vote" && first === undefined) first = from;
@@ -161,12 +161,12 @@ export const lateRequestAfterRestart: Scenario = (options) => {
     return to === voter && granted ? LOST : undefined;
   };
   leader.killPod(8_000);
-  if (sim.reaches(2_500, () => granted) && voter !== undefined && late !== undefined) {
+  if (sim.tryRunUntil(2_500, () => granted) && voter !== undefined && late !== undefined) {
     sim.run(20 + sim.tuning.electionMinMs * 1.01);
     voter.receive(late);
     sim.run(100);
   }
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
@@ -175,8 +175,8 @@ export const lateRequestAfterRestart: Scenario = (options) => {
  * of the election. If the voter still acknowledged, a client would get OK for a commit that the new leader
  * does not have.
  */
-export const restartedBesideItsMysqld: Scenario = (options) => {
-  const { sim, leader, followers, f1: voter } = healthyCluster({ ...options, members: 5 });
+export const agentRestartDuringElectionScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers, f1: voter } = simulateHealthyCluster({ ...options, members: 5 });
   const unaware = followers[3];
   pauseWrites(sim);
   sim.clocksJumped = true;
@@ -190,24 +190,24 @@ export const restartedBesideItsMysqld: Scenario = (options) => {
     granted ||= from === voter && isGrant(message);
     return to === unaware && message.type !== "preVote" ? LOST : undefined;
   };
-  if (sim.reaches(6_000, () => granted)) sim.clients.write(leader, () => undefined);
+  if (sim.tryRunUntil(6_000, () => granted)) sim.clients.write(leader, () => undefined);
   sim.run(50);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * The first leader has many unacknowledged transactions, and the second term's survivor has a few
  * acknowledged ones. The later term must win despite having fewer transactions.
  */
-export const longTailOfAnOldTerm: Scenario = (options) => {
-  const { sim, leader, followers } = healthyCluster(options);
+export const longerLogFromOldTermScenario: SimulationScenario = (options) => {
+  const { sim, leader, followers } = simulateHealthyCluster(options);
   for (const { name } of followers) {
     sim.network.block(leader.name, name);
     sim.network.block(name, leader.name);
   }
   for (let n = 0; n < 60; n++) sim.clients.write(leader, () => undefined);
   leader.killMysqld("scenario");
-  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   const second = sim.openLeader();
   const { ok } = sim.clients;
   sim.runUntil("the second leader acknowledges commits", 1_000, () => sim.clients.ok >= ok + 3);
@@ -219,33 +219,33 @@ export const longTailOfAnOldTerm: Scenario = (options) => {
   second?.killPod(12_000);
   sim.network.heal();
   sim.run(9_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * Only one of the two followers receives heartbeats. If the other is elected, the leader does not learn of it
  * immediately.
  */
-export const standsAgainstALivingLeader: Scenario = (options) => {
-  const { sim, leader, f1: candidate, f2: voter } = healthyCluster(options);
+export const electionWithLiveLeaderScenario: SimulationScenario = (options) => {
+  const { sim, leader, f1: candidate, f2: voter } = simulateHealthyCluster(options);
   pauseWrites(sim);
   sim.carry = (message, from, to) => {
     if (from === voter && isGrant(message))
       for (const { name } of [candidate, voter]) sim.network.block(name, leader.name);
     return from === leader && to === candidate ? LOST : undefined;
   };
-  sim.reaches(3_000, () => sim.judge.newest.member === candidate.name);
+  sim.tryRunUntil(3_000, () => sim.judge.newest.member === candidate.name);
   sim.clients.paused = false;
   sim.run(200);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * The only replica with an acknowledged commit dies during a rebuild, and the replica without it becomes a
  * candidate.
  */
-export const halfAClone: Scenario = (options) => {
-  const { sim, leader, f1: holder, f2: behind } = healthyCluster(options);
+export const interruptedCloneScenario: SimulationScenario = (options) => {
+  const { sim, leader, f1: holder, f2: behind } = simulateHealthyCluster(options);
   sim.network.block(leader.name, behind.name);
   const { ok } = sim.clients;
   sim.runUntil("one replica falls behind", 1_000, () => sim.clients.ok >= ok + 3);
@@ -256,15 +256,15 @@ export const halfAClone: Scenario = (options) => {
   sim.run(100); // Data in transit is lost.
   sim.network.heal();
   sim.run(5_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };
 
 /**
  * The election timeout is increased. The leader receives the change and is partitioned before its followers
  * receive it.
  */
-export const isPatientBeforeTheOthers: Scenario = (options) => {
-  const { sim, leader } = healthyCluster(options);
+export const leaderTimeoutRaisedFirstScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateHealthyCluster(options);
   sim.wantedTuning = sim.tuningFor(4_000);
   leader.postIntent();
   sim.run(150);
@@ -274,5 +274,5 @@ export const isPatientBeforeTheOthers: Scenario = (options) => {
       sim.network.block(name, leader.name);
     }
   sim.run(3_000);
-  healAndSettle(sim);
+  healAndSettleSimulation(sim);
 };

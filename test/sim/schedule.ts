@@ -2,11 +2,16 @@
  * Runs one schedule: elects a primary, injects faults, heals them and waits for the cluster to settle. A
  * failing schedule can be shrunk.
  */
-import { faultsFor, healAll, inject, type Fault } from "./faults";
-import type { Shape } from "./controller";
-import type { Member } from "./member";
-import { Random } from "./random";
-import { Simulation, type SimulationOptions } from "./simulation";
+import {
+  generateSimulatedFaults,
+  healSimulatedFaults,
+  injectSimulatedFault,
+  type SimulatedFault,
+} from "./faults";
+import type { SimulatedClusterShape } from "./controller";
+import type { SimulatedMember } from "./member";
+import { SeededRandom } from "./random";
+import { ClusterSimulation, type ClusterSimulationOptions } from "./simulation";
 
 const FIRST_PRIMARY_MS = 20_000;
 const SPAN_MS = 4_500;
@@ -15,15 +20,15 @@ const SPAN_MS = 4_500;
  * seeds also lose semi-sync and data directories, may have a second round of faults, and check every lease
  * after every step.
  */
-export const ON_RECORD = 413_750;
+export const LAST_RECORDED_SEED = 413_750;
 /** protocol.md promises about a second. Exceeding this limit indicates a hang. */
-const REST_LIMIT_MS = 25_000;
+const SETTLE_TIMEOUT_MS = 25_000;
 
-export interface Verdict {
+export interface FaultScheduleResult {
   readonly seed: number;
   /** Undefined if the schedule passed. */
   readonly failure: string | undefined;
-  readonly faults: readonly Fault[];
+  readonly faults: readonly SimulatedFault[];
   readonly acknowledged: number;
   /** The number of acknowledged commits that an asynchronous cluster lost. */
   readonly lost: number;
@@ -36,10 +41,10 @@ export interface Verdict {
   readonly recoveries: number;
 }
 
-type Options = Omit<SimulationOptions, "seed"> & { readonly faults?: readonly Fault[] };
+type Options = Omit<ClusterSimulationOptions, "seed"> & { readonly faults?: readonly SimulatedFault[] };
 
 /** Covers every kind of cluster, with three voters as the most common. */
-const SHAPES: readonly (readonly [weight: number, Shape])[] = [
+const SHAPES: readonly (readonly [weight: number, SimulatedClusterShape])[] = [
   [44, { voters: 3 }],
   [8, { voters: 5 }],
   [8, { voters: 1 }],
@@ -49,22 +54,22 @@ const SHAPES: readonly (readonly [weight: number, Shape])[] = [
   [4, { voters: 3, witness: true }],
 ];
 
-function shapeOf(random: Random): Shape {
+function drawShape(random: SeededRandom): SimulatedClusterShape {
   let left = random.next() * SHAPES.reduce((sum, [weight]) => sum + weight, 0);
   const [, shape] = SHAPES.find(([weight]) => (left -= weight) < 0) ?? [0, { voters: 3 }];
   const learners = random.odds(0.2) ? 1 : 0;
   return { ...shape, learners, spares: random.odds(0.4) ? 1 + random.int(2) : 0 };
 }
 
-export function runSchedule(seed: number, options: Options = {}): Verdict {
-  const random = new Random(seed ^ 0x5eed);
-  const shape = options.shape ?? shapeOf(random);
-  const sim = new Simulation({ ...options, seed, shape });
-  const isNew = seed > ON_RECORD;
+export function runFaultSchedule(seed: number, options: Options = {}): FaultScheduleResult {
+  const random = new SeededRandom(seed ^ 0x5eed);
+  const shape = options.shape ?? drawShape(random);
+  const sim = new ClusterSimulation({ ...options, seed, shape });
+  const isNew = seed > LAST_RECORDED_SEED;
   sim.isWatched = isNew;
   const faults = options.faults ?? [
-    ...faultsFor(random, sim.names.length, { spanMs: SPAN_MS, isNew }),
-    ...(isNew ? secondRound(new Random(seed ^ 0x2_5eed), sim.names.length) : []),
+    ...generateSimulatedFaults(random, sim.names.length, { spanMs: SPAN_MS, isNew }),
+    ...(isNew ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), sim.names.length) : []),
   ];
   let restMs = 0;
   let failure: string | undefined;
@@ -97,46 +102,49 @@ export function runSchedule(seed: number, options: Options = {}): Verdict {
 /**
  * A quarter of the schedules get a second round, because a healed cluster must be as resilient as a new one.
  */
-function secondRound(random: Random, members: number): Fault[] {
+function drawSecondRound(random: SeededRandom, members: number): SimulatedFault[] {
   return random.odds(0.25)
-    ? faultsFor(random, members, { spanMs: SPAN_MS, isNew: true }).map((fault) => ({ ...fault, round: 1 }))
+    ? generateSimulatedFaults(random, members, { spanMs: SPAN_MS, isNew: true }).map((fault) => ({
+        ...fault,
+        round: 1,
+      }))
     : [];
 }
 
 /** Runs all rounds, and returns the longest settling time in simulated milliseconds. */
-function runFaults(sim: Simulation, faults: readonly Fault[]): number {
+function runFaults(sim: ClusterSimulation, faults: readonly SimulatedFault[]): number {
   sim.runUntil("the first primary accepts writes", FIRST_PRIMARY_MS, () => sim.openLeader() !== undefined);
   const rounds = 1 + Math.max(0, ...faults.map(({ round = 0 }) => round));
-  const rests = Array.from({ length: rounds }, (_, now) =>
+  const settleTimes = Array.from({ length: rounds }, (_, now) =>
     runRound(
       sim,
       faults.filter(({ round = 0 }) => round === now),
     ),
   );
-  return Math.max(...rests);
+  return Math.max(...settleTimes);
 }
 
 /** Runs one round of faults and waits for the cluster to settle. */
-function runRound(sim: Simulation, faults: readonly Fault[]): number {
+function runRound(sim: ClusterSimulation, faults: readonly SimulatedFault[]): number {
   sim.clients.paused = false;
   const start = sim.clock.now;
-  for (const fault of faults) sim.clock.at(start + fault.at, () => inject(sim, fault));
+  for (const fault of faults) sim.clock.at(start + fault.at, () => injectSimulatedFault(sim, fault));
   sim.runTo(start + SPAN_MS + 600);
-  healAll(sim);
-  return settle(sim);
+  healSimulatedFaults(sim);
+  return settleSimulation(sim);
 }
 
 /**
  * Checks liveness: after healing, a primary accepts writes, and all members replicate from it and have the
  * same data.
  */
-export function settle(sim: Simulation): number {
+export function settleSimulation(sim: ClusterSimulation): number {
   const from = sim.clock.now;
   const { ok } = sim.clients;
   const serves = (): boolean => sim.clients.ok > ok && sim.whyUnsettled() === undefined;
-  if (!sim.reaches(REST_LIMIT_MS, serves))
+  if (!sim.tryRunUntil(SETTLE_TIMEOUT_MS, serves))
     throw new Error(
-      `liveness: ${sim.whyUnsettled() ?? "no write is acknowledged"} ${REST_LIMIT_MS} ms after healing`,
+      `liveness: ${sim.whyUnsettled() ?? "no write is acknowledged"} ${SETTLE_TIMEOUT_MS} ms after healing`,
     );
   const restMs = sim.clock.now - from;
   sim.clients.paused = true;
@@ -152,11 +160,11 @@ export function settle(sim: Simulation): number {
       )
     );
   };
-  sim.reaches(6_000, equal);
+  sim.tryRunUntil(6_000, equal);
   const leader = sim.openLeader();
   if (leader === undefined)
     throw new Error(`liveness: the primary was lost after the cluster had settled (${sim.describe()})`);
-  sim.judge.atRest(
+  sim.judge.checkSettledCluster(
     dataMembers(sim).map(({ name }) => name),
     leader.name,
   );
@@ -164,23 +172,28 @@ export function settle(sim: Simulation): number {
 }
 
 /** Lists the desired members other than the witness. */
-const dataMembers = (sim: Simulation): Member[] => sim.wanted.filter(({ dataless }) => !dataless);
+const dataMembers = (sim: ClusterSimulation): SimulatedMember[] =>
+  sim.desiredMembers.filter(({ dataless }) => !dataless);
 
 /** Removes the faults that are not needed to reproduce the failure, which is identified by its prefix. */
-export function shrink(verdict: Verdict, options: Options = {}): Verdict {
-  const same = ({ failure }: Verdict): boolean => failure?.slice(0, 3) === verdict.failure?.slice(0, 3);
+export function shrinkFailingSchedule(
+  verdict: FaultScheduleResult,
+  options: Options = {},
+): FaultScheduleResult {
+  const same = ({ failure }: FaultScheduleResult): boolean =>
+    failure?.slice(0, 3) === verdict.failure?.slice(0, 3);
   let best = verdict;
   for (let at = best.faults.length - 1; at >= 0; at--) {
     const faults = best.faults.filter((_, index) => index !== at);
-    const tried = runSchedule(verdict.seed, { ...options, faults });
+    const tried = runFaultSchedule(verdict.seed, { ...options, faults });
     if (same(tried)) best = tried;
   }
   return best;
 }
 
 /** Replays the schedule and returns the last lines of its trace. */
-export function transcript(verdict: Verdict, options: Options = {}, lines = 120): string {
-  const story: string[] = [];
-  runSchedule(verdict.seed, { ...options, faults: verdict.faults, log: (line) => story.push(line) });
-  return story.slice(-lines).join("\n");
+export function traceFaultSchedule(verdict: FaultScheduleResult, options: Options = {}, lines = 120): string {
+  const trace: string[] = [];
+  runFaultSchedule(verdict.seed, { ...options, faults: verdict.faults, log: (line) => trace.push(line) });
+  return trace.slice(-lines).join("\n");
 }

@@ -5,21 +5,27 @@
  */
 import { expect, test } from "vitest";
 import ledger from "../../docs/figures/simulation.json";
-import { ON_RECORD, runSchedule, shrink, transcript, type Verdict } from "./schedule";
+import {
+  LAST_RECORDED_SEED,
+  runFaultSchedule,
+  shrinkFailingSchedule,
+  traceFaultSchedule,
+  type FaultScheduleResult,
+} from "./schedule";
 
-const FIXED = 100;
+const BASIC_SCHEDULES = 100;
 /** Seeds above the recorded range have harder schedules, which only manual runs of `make sim` reach. */
-const HARDER = 150;
+const HARDER_SCHEDULES = 150;
 
-function explain(verdict: Verdict): string {
-  const least = shrink(verdict);
-  return `seed ${verdict.seed}: ${verdict.failure}\nfaults left: ${JSON.stringify(least.faults)}\n${transcript(least, {}, 80)}`;
+function explain(verdict: FaultScheduleResult): string {
+  const shrunk = shrinkFailingSchedule(verdict);
+  return `seed ${verdict.seed}: ${verdict.failure}\nfaults left: ${JSON.stringify(shrunk.faults)}\n${traceFaultSchedule(shrunk, {}, 80)}`;
 }
 
-function holds(from: number, count: number): { acknowledged: number; terms: number } {
+function expectSchedulesToPass(from: number, count: number): { acknowledged: number; terms: number } {
   let [acknowledged, terms] = [0, 0];
   for (let seed = from; seed < from + count; seed++) {
-    const verdict = runSchedule(seed);
+    const verdict = runFaultSchedule(seed);
     if (verdict.failure !== undefined) expect.fail(explain(verdict));
     acknowledged += verdict.acknowledged;
     terms += verdict.terms;
@@ -28,45 +34,48 @@ function holds(from: number, count: number): { acknowledged: number; terms: numb
 }
 
 test("I1-I12 and liveness hold over fixed schedules", () => {
-  const { acknowledged, terms } = holds(1, FIXED);
+  const { acknowledged, terms } = expectSchedulesToPass(1, BASIC_SCHEDULES);
   // The schedules must be meaningful: writes succeed, and the leader changes in most of them.
-  expect(acknowledged).toBeGreaterThan(FIXED * 50);
-  expect(terms).toBeGreaterThan(FIXED * 2);
+  expect(acknowledged).toBeGreaterThan(BASIC_SCHEDULES * 50);
+  expect(terms).toBeGreaterThan(BASIC_SCHEDULES * 2);
 });
 
 test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {
-  expect(holds(ON_RECORD + 1, HARDER).terms).toBeGreaterThan(HARDER * 2);
+  expect(expectSchedulesToPass(LAST_RECORDED_SEED + 1, HARDER_SCHEDULES).terms).toBeGreaterThan(
+    HARDER_SCHEDULES * 2,
+  );
 });
 
 test("shrinks a failing schedule to the faults needed to reproduce it", () => {
   const broken = { bugs: new Set(["setAcksIgnored"] as const) };
-  const fails = ({ failure, faults }: Verdict): boolean => failure !== undefined && faults.length > 3;
-  let failing = runSchedule(1, broken);
-  while (!fails(failing) && failing.seed < 250) failing = runSchedule(failing.seed + 1, broken);
+  const fails = ({ failure, faults }: FaultScheduleResult): boolean =>
+    failure !== undefined && faults.length > 3;
+  let failing = runFaultSchedule(1, broken);
+  while (!fails(failing) && failing.seed < 250) failing = runFaultSchedule(failing.seed + 1, broken);
   expect(fails(failing), "no schedule failed").toBe(true);
-  const least = shrink(failing, broken);
-  expect(least.failure?.slice(0, 3)).toBe(failing.failure?.slice(0, 3));
-  expect(least.faults.length).toBeLessThan(failing.faults.length);
-  for (const at of least.faults.keys()) {
-    const faults = least.faults.filter((_, index) => index !== at);
-    expect(runSchedule(failing.seed, { ...broken, faults }).failure?.slice(0, 3)).not.toBe(
-      least.failure?.slice(0, 3),
+  const shrunk = shrinkFailingSchedule(failing, broken);
+  expect(shrunk.failure?.slice(0, 3)).toBe(failing.failure?.slice(0, 3));
+  expect(shrunk.faults.length).toBeLessThan(failing.faults.length);
+  for (const at of shrunk.faults.keys()) {
+    const faults = shrunk.faults.filter((_, index) => index !== at);
+    expect(runFaultSchedule(failing.seed, { ...broken, faults }).failure?.slice(0, 3)).not.toBe(
+      shrunk.failure?.slice(0, 3),
     );
   }
-  expect(transcript(least, broken)).toContain("FAULT");
+  expect(traceFaultSchedule(shrunk, broken)).toContain("FAULT");
 });
 
 test("every seed that failed in a recorded run now passes", () => {
   const seeds = ledger.runs.flatMap(({ failures }) => failures.map(({ seed }) => seed));
   expect(seeds.length).toBeGreaterThan(0);
   for (const seed of seeds) {
-    const verdict = runSchedule(seed);
+    const verdict = runFaultSchedule(seed);
     if (verdict.failure !== undefined) expect.fail(explain(verdict));
   }
 });
 
 test("the same seed produces the same trace", () => {
-  const verdict = runSchedule(7);
-  expect(transcript(verdict)).toBe(transcript(verdict));
-  expect(runSchedule(7)).toEqual(verdict);
+  const verdict = runFaultSchedule(7);
+  expect(traceFaultSchedule(verdict)).toBe(traceFaultSchedule(verdict));
+  expect(runFaultSchedule(7)).toEqual(verdict);
 });

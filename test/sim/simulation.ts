@@ -3,33 +3,45 @@
  * and one clock drive everything, and the invariant checker observes every step.
  */
 import * as raft from "../../agent/raft";
-import type { Action, Event, Message, State, Step, Tuning } from "../../agent/raft";
-import type { Core } from "./agent";
-import { Clients } from "./clients";
-import { Controller, dataNames, WITNESS, type Shape } from "./controller";
-import { Clock } from "./clock";
-import { Judge, phaseOf } from "./invariants";
-import { Member } from "./member";
-import type { Mysqld } from "./mysqld";
-import { names, type Tx } from "./gtids";
-import { Network } from "./network";
-import { Random } from "./random";
-import type { Environment } from "./replication";
-import type { Bug } from "./verbHost";
+import type {
+  RaftAction,
+  RaftEvent,
+  RaftMessage,
+  RaftState,
+  RaftStepResult,
+  ElectionTuning,
+} from "../../agent/raft";
+import type { RaftCore } from "./agent";
+import { SimulatedClients } from "./clients";
+import {
+  SimulatedController,
+  listDataMemberNames,
+  SIMULATED_WITNESS_NAME,
+  type SimulatedClusterShape,
+} from "./controller";
+import { SimulatedClock } from "./clock";
+import { InvariantChecker, describeRaftPhase } from "./invariants";
+import { SimulatedMember } from "./member";
+import type { SimulatedMysqld } from "./mysqld";
+import { eventReportsDiscarded, type SimulatedTransaction } from "./gtids";
+import { SimulatedNetwork } from "./network";
+import { SeededRandom } from "./random";
+import type { SimulatedReplicationHost } from "./replication";
+import type { InjectedBugName } from "./verbHost";
 
-export interface SimulationOptions {
+export interface ClusterSimulationOptions {
   readonly seed: number;
   /** The initial number of data voters, unless `shape` is given. */
   readonly members?: number;
-  readonly shape?: Shape;
-  readonly core?: Core;
-  readonly bugs?: ReadonlySet<Bug>;
+  readonly shape?: SimulatedClusterShape;
+  readonly core?: RaftCore;
+  readonly bugs?: ReadonlySet<InjectedBugName>;
   /** Lets a mutant change the agents' timing. */
-  readonly retune?: (tuning: Tuning) => Tuning;
+  readonly retune?: (tuning: ElectionTuning) => ElectionTuning;
   /** Receives a line per event. The simulation is faster without it. */
   readonly log?: (line: string) => void;
   /** Requires commits to be stored in two zones. */
-  readonly zones?: raft.ZoneRule;
+  readonly zones?: raft.ZoneDurabilityPolicy;
   /** Selects asynchronous replication. */
   readonly lossy?: { readonly waitMs: number };
   /** The average pause between a writer's attempts. */
@@ -37,30 +49,31 @@ export interface SimulationOptions {
 }
 
 /** More steps than this indicate an infinite loop. */
-const TICKS_MAX = 600_000;
+const MAX_TICKS = 600_000;
 
-export class Simulation implements Environment {
-  readonly clock = new Clock();
-  readonly random: Random;
-  readonly network: Network;
-  readonly core: Core;
-  readonly bugs: ReadonlySet<Bug>;
+export class ClusterSimulation implements SimulatedReplicationHost {
+  readonly clock = new SimulatedClock();
+  readonly random: SeededRandom;
+  readonly network: SimulatedNetwork;
+  readonly core: RaftCore;
+  readonly bugs: ReadonlySet<InjectedBugName>;
   /** The timing that an agent uses until it receives an intent. */
-  readonly tuning: Tuning;
+  readonly tuning: ElectionTuning;
   /** The timing in the cluster's current spec. */
-  wantedTuning: Tuning;
-  readonly tuningFor: (electionTimeoutMs: number) => Tuning;
-  readonly controller: Controller;
+  wantedTuning: ElectionTuning;
+  readonly tuningFor: (electionTimeoutMs: number) => ElectionTuning;
+  readonly controller: SimulatedController;
   readonly names: readonly string[];
-  readonly members: readonly Member[];
-  readonly judge: Judge;
-  readonly clients: Clients;
+  readonly members: readonly SimulatedMember[];
+  readonly judge: InvariantChecker;
+  readonly clients: SimulatedClients;
   readonly trace: ((line: string) => void) | undefined;
   /** The primary's EndpointSlice. `version` is its resourceVersion. */
   slice = { member: "", term: 0, version: 0, clusterId: "" };
   apiDownUntil = 0;
   /** The user-visible events. */
-  readonly events: { readonly member: string; readonly at: number; readonly event: raft.Announcement }[] = [];
+  readonly events: { readonly member: string; readonly at: number; readonly event: raft.RaftAnnouncement }[] =
+    [];
   ticks = 0;
   /** Counts wiped volumes, power losses and quorum recoveries. */
   losses = 0;
@@ -73,80 +86,84 @@ export class Simulation implements Environment {
   /**
    * Transactions without a durability guarantee: errant writes, and commits on a primary that lost semi-sync.
    */
-  readonly foreign: Tx[] = [];
+  readonly foreign: SimulatedTransaction[] = [];
   /**
    * Lets a scenario set a message's delay in milliseconds. Infinity drops it, and undefined defers to the
    * network.
    */
-  carry: ((message: Message, from: Member, to: Member) => number | undefined) | undefined;
+  carry:
+    | ((message: RaftMessage, from: SimulatedMember, to: SimulatedMember) => number | undefined)
+    | undefined;
   /** Lets a scenario observe the start of each mysqld action. */
-  began: ((member: Member, verb: raft.VerbName) => void) | undefined;
+  began: ((member: SimulatedMember, verb: raft.MysqldActionName) => void) | undefined;
 
-  constructor(options: SimulationOptions) {
+  constructor(options: ClusterSimulationOptions) {
     const { seed, members = 3, log } = options;
-    const shape: Shape = options.shape ?? { voters: members };
-    this.random = new Random(seed);
-    this.network = new Network(this.random);
+    const shape: SimulatedClusterShape = options.shape ?? { voters: members };
+    this.random = new SeededRandom(seed);
+    this.network = new SimulatedNetwork(this.random);
     this.core = options.core ?? raft;
     this.bugs = options.bugs ?? new Set();
     const heartbeatMs = Math.round(this.random.between(100, 150));
-    const { retune = (same: Tuning): Tuning => same } = options;
+    const { retune = (same: ElectionTuning): ElectionTuning => same } = options;
     this.tuningFor = (electionTimeoutMs) =>
-      retune(raft.tuningOf({ heartbeatMs, electionTimeoutMs: Math.round(electionTimeoutMs) }, true));
+      retune(
+        raft.computeElectionTuning({ heartbeatMs, electionTimeoutMs: Math.round(electionTimeoutMs) }, true),
+      );
     this.tuning = this.wantedTuning = this.tuningFor(this.random.between(800, 1200));
-    this.controller = new Controller(this, shape, this.random.uuid());
+    this.controller = new SimulatedController(this, shape, this.random.uuid());
     this.controller.zones = options.zones;
     this.controller.lossy = options.lossy;
     const witness = shape.witness === true || (shape.spares ?? 0) > 0;
-    this.names = [...dataNames(shape), ...(witness ? [WITNESS] : [])];
+    this.names = [...listDataMemberNames(shape), ...(witness ? [SIMULATED_WITNESS_NAME] : [])];
     this.trace =
       log === undefined ? undefined : (line) => log(`${this.clock.now.toFixed(1).padStart(9)} ${line}`);
-    this.judge = new Judge({
+    this.judge = new InvariantChecker({
       now: () => this.clock.now,
       mysqld: (name) => this.member(name).mysqld,
       durable: (name) => this.member(name).durable,
       leaseUntil: (name) => this.member(name).leaseUntil,
       clusterId: () => this.controller.clusterId,
-      inConfiguration: (ids) => this.members.filter(({ memberId }) => ids.includes(memberId)),
+      findMembersById: (ids) => this.members.filter(({ memberId }) => ids.includes(memberId)),
       clocksJumped: () => this.clocksJumped,
       intact: () => this.losses === 0,
-      zonesKeptBy: (name) => this.zonesKeptBy(this.member(name)),
-      isNamed: (tx) => this.events.some(({ event }) => names(event, tx)),
+      getGuaranteedZones: (name) => this.getGuaranteedZones(this.member(name)),
+      isReportedDiscarded: (tx) => this.events.some(({ event }) => eventReportsDiscarded(event, tx)),
       fenceMs: 100,
     });
-    this.members = this.names.map((name) => new Member(name, this, name === WITNESS));
+    this.members = this.names.map((name) => new SimulatedMember(name, this, name === SIMULATED_WITNESS_NAME));
     for (const member of this.members) this.byName.set(member.name, member);
-    this.clients = new Clients(this, options.writeEveryMs ?? 70);
+    this.clients = new SimulatedClients(this, options.writeEveryMs ?? 70);
     for (const member of this.members) {
-      if (this.controller.wants(member.name) === undefined) member.parked = true;
+      if (this.controller.findDesiredMember(member.name) === undefined) member.parked = true;
       this.clock.after(this.random.between(0, 200), () => member.startPod());
       this.every(400, () => member.observe());
       this.every(1_000, () => member.postIntent());
     }
-    this.every(300, () => this.controller.look());
+    this.every(300, () => this.controller.reconcile());
   }
 
-  private readonly byName = new Map<string, Member>();
+  private readonly byName = new Map<string, SimulatedMember>();
 
-  member(name: string): Member {
+  member(name: string): SimulatedMember {
     const found = this.byName.get(name);
     if (found === undefined) throw new Error(`no member ${name}`);
     return found;
   }
 
-  get wanted(): Member[] {
-    return this.members.filter(({ name }) => this.controller.wants(name) !== undefined);
+  get desiredMembers(): SimulatedMember[] {
+    return this.members.filter(({ name }) => this.controller.findDesiredMember(name) !== undefined);
   }
 
   /** The newest configuration on any disk. */
-  newestConfig(): raft.Configuration | undefined {
+  newestConfig(): raft.RaftConfiguration | undefined {
     const ours = this.members.filter(({ durable }) => durable.clusterId === this.controller.clusterId);
     const configs = ours.flatMap(({ durable: { config } }) => config ?? []);
     return configs.sort((a, b) => b.term - a.term || b.version - a.version)[0];
   }
 
   /** Returns true while a leader is changing the configuration. */
-  isChanging(): boolean {
+  isChangingMembership(): boolean {
     return this.members.some(({ agent }) => {
       const role = agent?.state.role;
       return (
@@ -156,7 +173,7 @@ export class Simulation implements Environment {
   }
 
   /** Returns true if a writable leader has recently received a reply from every voter. */
-  hearsAll(): boolean {
+  areAllVotersResponsive(): boolean {
     const leader = this.openLeader();
     const role = leader?.agent?.state.role;
     if (leader?.agent === undefined || role?.role !== "leader") return false;
@@ -168,12 +185,12 @@ export class Simulation implements Environment {
   }
 
   /** Returns each instance's zone, if this leader reports that its commits are stored in two zones. */
-  private zonesKeptBy({ agent }: Member): raft.ZoneRule["of"] | undefined {
-    const isKept = agent && raft.secondZoneOf(agent.state, agent.localNow)?.is === "kept";
+  private getGuaranteedZones({ agent }: SimulatedMember): raft.ZoneDurabilityPolicy["of"] | undefined {
+    const isKept = agent && raft.buildZoneDurabilityStatus(agent.state, agent.localNow)?.is === "kept";
     return isKept === true ? agent?.state.intent?.zones?.of : undefined;
   }
 
-  inConfiguration({ durable }: Member, { memberId }: Member): boolean {
+  inConfiguration({ durable }: SimulatedMember, { memberId }: SimulatedMember): boolean {
     return durable.config?.voters.includes(memberId) ?? false;
   }
 
@@ -192,16 +209,16 @@ export class Simulation implements Environment {
   }
 
   runTo(limit: number): void {
-    while (this.clock.tick(limit)) this.count();
+    while (this.clock.tick(limit)) this.countTick();
   }
 
   /** Throws if the condition does not hold within `limitMs` of simulated time. */
   runUntil(what: string, limitMs: number, holds: () => boolean): void {
-    if (!this.reaches(limitMs, holds))
+    if (!this.tryRunUntil(limitMs, holds))
       throw new Error(`condition not met within ${limitMs} simulated ms: ${what}`);
   }
 
-  reaches(limitMs: number, holds: () => boolean): boolean {
+  tryRunUntil(limitMs: number, holds: () => boolean): boolean {
     const limit = this.clock.now + limitMs;
     while (this.clock.now < limit) {
       if (holds()) return true;
@@ -210,8 +227,8 @@ export class Simulation implements Environment {
     return holds();
   }
 
-  private count(): void {
-    if (++this.ticks > TICKS_MAX)
+  private countTick(): void {
+    if (++this.ticks > MAX_TICKS)
       throw new Error(
         "the simulation exceeded its step limit, probably in a loop that does not advance time",
       );
@@ -219,38 +236,43 @@ export class Simulation implements Environment {
 
   // ------------------------------------------------------------ environment of mysqld
 
-  mysqldOf(name: string): Mysqld | undefined {
+  findMysqld(name: string): SimulatedMysqld | undefined {
     return this.byName.get(name)?.mysqld;
   }
 
-  identityOf(instance: string): string {
+  getMemberId(instance: string): string {
     return this.member(instance).durable.memberId;
   }
 
   beforeAck(source: string, memberId: string, upTo: number): void {
-    this.judge.counted(source, memberId, upTo);
+    this.judge.checkReplicaAcknowledgement(source, memberId, upTo);
   }
 
   beforeReceive(replica: string, term: number): void {
-    this.judge.receives(replica, term);
+    this.judge.checkRelayLogWrite(replica, term);
   }
 
-  wake(replica: string): void {
-    this.member(replica).wake();
+  wakeApplier(replica: string): void {
+    this.member(replica).wakeApplier();
   }
 
   // ------------------------------------------------------------ messages and the API
 
-  send(from: string, to: string, message: Message): void {
+  send(from: string, to: string, message: RaftMessage): void {
     const dot = to.indexOf(".");
     const name = dot < 0 ? to : to.slice(0, dot);
     const target = this.byName.get(name);
-    this.judge.sent(from, message, to);
+    this.judge.checkSentMessage(from, message, to);
     if (target === undefined) return;
-    const told = this.carry?.(message, this.member(from), target);
-    const delays = told === undefined ? this.network.copies(from, name) : told < Infinity ? [told] : [];
+    const override = this.carry?.(message, this.member(from), target);
+    const delays =
+      override === undefined
+        ? this.network.drawDeliveryDelays(from, name)
+        : override < Infinity
+          ? [override]
+          : [];
     for (const delay of delays)
-      this.clock.after(delay, () => this.network.up(from, name) && target.receive(message));
+      this.clock.after(delay, () => this.network.canReach(from, name) && target.receive(message));
   }
 
   /** Updates the slice with optimistic concurrency, unless it already has a higher term. */
@@ -275,7 +297,7 @@ export class Simulation implements Environment {
   // ------------------------------------------------------------ inspection
 
   /** Returns the leader that accepts writes, if there is exactly one. */
-  openLeader(): Member | undefined {
+  openLeader(): SimulatedMember | undefined {
     const open = this.members.filter(({ agent, mysqld, durable }) => {
       const role = agent?.state.role;
       const ours = durable.clusterId === this.controller.clusterId;
@@ -288,7 +310,7 @@ export class Simulation implements Environment {
   assertLeases(): void {
     if (!this.isWatched) return;
     for (const { name, mysqld } of this.members)
-      if (mysqld.openForWrites && mysqld.stoppedUntil <= this.clock.now) this.judge.served(name);
+      if (mysqld.openForWrites && mysqld.stoppedUntil <= this.clock.now) this.judge.checkServingPrimary(name);
   }
 
   /**
@@ -299,16 +321,20 @@ export class Simulation implements Environment {
     const leader = this.openLeader();
     if (leader === undefined) return `no writable primary (${this.describe()})`;
     const term = leader.durable.term;
-    const unlike = this.unlikeWanted(leader);
-    if (unlike !== undefined) return `${unlike} (${this.describe()})`;
-    for (const member of this.wanted) {
-      const behind = this.lags(member, leader, term);
+    const mismatch = this.findConfigMismatch(leader);
+    if (mismatch !== undefined) return `${mismatch} (${this.describe()})`;
+    for (const member of this.desiredMembers) {
+      const behind = this.findReplicationProblem(member, leader, term);
       if (behind !== undefined) return behind;
     }
     return this.slice.member === leader.name ? undefined : `the EndpointSlice points to ${this.slice.member}`;
   }
 
-  private lags(member: Member, leader: Member, term: number): string | undefined {
+  private findReplicationProblem(
+    member: SimulatedMember,
+    leader: SimulatedMember,
+    term: number,
+  ): string | undefined {
     if (member === leader || member.dataless) return undefined;
     const { mysqld, durable } = member;
     if (durable.quarantined !== "") return `${member.name} is quarantined: ${durable.quarantined}`;
@@ -321,21 +347,23 @@ export class Simulation implements Environment {
     if (durable.abstain && durable.config?.voters.includes(durable.memberId))
       return `${member.name} abstains`;
     if (mysqld.offline) return `${member.name} serves no reads`;
-    return mysqld.receiver.target.acknowledge === this.isToAcknowledge(leader, member)
+    return mysqld.receiver.target.acknowledge === this.shouldAcknowledge(leader, member)
       ? undefined
       : `${member.name} has the wrong semi-sync acknowledgement setting`;
   }
 
-  private isToAcknowledge(leader: Member, member: Member): boolean {
+  private shouldAcknowledge(leader: SimulatedMember, member: SimulatedMember): boolean {
     const role = leader.agent?.state.role;
     const isSilent = role?.role === "leader" && role.silence?.members.includes(member.memberId) === true;
     return this.inConfiguration(leader, member) && !isSilent;
   }
 
   /** Compares the leader's configuration with the desired members. */
-  private unlikeWanted({ durable, mysqld, agent }: Member): string | undefined {
+  private findConfigMismatch({ durable, mysqld, agent }: SimulatedMember): string | undefined {
     const { config } = durable;
-    const wanted = this.wanted.filter(({ name }) => this.controller.wants(name)?.role !== "learner");
+    const wanted = this.desiredMembers.filter(
+      ({ name }) => this.controller.findDesiredMember(name)?.role !== "learner",
+    );
     const absent = wanted.find(({ memberId }) => config?.voters.includes(memberId) !== true);
     if (absent !== undefined) return `${absent.name} should be a voter but is not`;
     if (config === undefined || config.voters.length !== wanted.length)
@@ -349,8 +377,8 @@ export class Simulation implements Environment {
   }
 
   describe(): string {
-    const one = ({ name, agent, mysqld, durable }: Member): string => {
-      const role = agent === undefined ? "dead" : `${phaseOf(agent.state)}/${agent.state.mysqld}`;
+    const one = ({ name, agent, mysqld, durable }: SimulatedMember): string => {
+      const role = agent === undefined ? "dead" : `${describeRaftPhase(agent.state)}/${agent.state.mysqld}`;
       return `${name} ${role} t${durable.term} mysqld ${mysqld.up ? "up" : "down"} ${mysqld.waiting}w${mysqld.volume.relay.length}r`;
     };
     return this.members.map(one).join("; ");
@@ -358,26 +386,32 @@ export class Simulation implements Environment {
 
   // ------------------------------------------------------------ transcript
 
-  traceStep(member: Member, event: Event, before: State, [after, actions]: Step): void {
+  traceStep(
+    member: SimulatedMember,
+    event: RaftEvent,
+    before: RaftState,
+    [after, actions]: RaftStepResult,
+  ): void {
     if (this.trace === undefined) return;
     const quiet =
       actions.every(({ do: what }) => what === "lease" || what === "send") &&
       before.role.role === after.role.role;
-    const dull = ["timer", "observed", "intent"].includes(event.type) || isChatter(event);
-    if (quiet && dull && phaseOf(before) === phaseOf(after)) return;
-    const said = actions.filter(
+    const isRoutine = ["timer", "observed", "intent"].includes(event.type) || isHeartbeatEvent(event);
+    if (quiet && isRoutine && describeRaftPhase(before) === describeRaftPhase(after)) return;
+    const traced = actions.filter(
       (action) => action.do !== "lease" && !(action.do === "send" && isHeartbeat(action.message)),
     );
-    const state = `[${phaseOf(after)} t${after.durable.term}${after.durable.vote === undefined ? "" : ` vote ${after.durable.vote}`} ${after.mysqld}${after.writable ? " writable" : ""}]`;
-    this.trace(`${member.name} ${sayEvent(event)} -> ${state} ${said.map(sayAction).join(", ")}`);
+    const state = `[${describeRaftPhase(after)} t${after.durable.term}${after.durable.vote === undefined ? "" : ` vote ${after.durable.vote}`} ${after.mysqld}${after.writable ? " writable" : ""}]`;
+    this.trace(`${member.name} ${formatEvent(event)} -> ${state} ${traced.map(formatAction).join(", ")}`);
   }
 }
 
-const isHeartbeat = ({ type }: Message): boolean => type === "heartbeat" || type === "heartbeatReply";
-const isChatter = (event: Event): boolean => event.type === "message" && isHeartbeat(event.message);
+const isHeartbeat = ({ type }: RaftMessage): boolean => type === "heartbeat" || type === "heartbeatReply";
+const isHeartbeatEvent = (event: RaftEvent): boolean =>
+  event.type === "message" && isHeartbeat(event.message);
 
 /** A JSON replacer that omits bulky fields and shortens UUIDs to four digits. */
-const brief = (_key: string, value: unknown): unknown => {
+const abbreviate = (_key: string, value: unknown): unknown => {
   if (
     _key === "knownUuids" ||
     _key === "serverUuids" ||
@@ -391,18 +425,18 @@ const brief = (_key: string, value: unknown): unknown => {
     : value;
 };
 
-function sayEvent(event: Event): string {
+function formatEvent(event: RaftEvent): string {
   return event.type === "message"
-    ? `<${event.message.type} ${JSON.stringify(event.message, brief)}>`
-    : JSON.stringify(event, brief);
+    ? `<${event.message.type} ${JSON.stringify(event.message, abbreviate)}>`
+    : JSON.stringify(event, abbreviate);
 }
 
-function sayAction(action: Action): string {
+function formatAction(action: RaftAction): string {
   if (action.do === "persist") {
     const { term, vote, tail, uncut, abstain, cloning, quarantined } = action.durable;
-    return `persist ${JSON.stringify({ term, vote, tail, uncut, abstain, cloning, quarantined }, brief)}`;
+    return `persist ${JSON.stringify({ term, vote, tail, uncut, abstain, cloning, quarantined }, abbreviate)}`;
   }
-  if (action.do === "verb") return `VERB ${JSON.stringify(action.verb, brief)}`;
-  if (action.do === "send") return `send ${action.to} ${JSON.stringify(action.message, brief)}`;
-  return JSON.stringify(action, brief);
+  if (action.do === "verb") return `VERB ${JSON.stringify(action.verb, abbreviate)}`;
+  if (action.do === "send") return `send ${action.to} ${JSON.stringify(action.message, abbreviate)}`;
+  return JSON.stringify(action, abbreviate);
 }

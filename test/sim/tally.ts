@@ -1,8 +1,8 @@
 /** Aggregates the results of many schedules. */
-import type { FaultKind } from "./faults";
-import type { Verdict } from "./schedule";
+import type { SimulatedFaultKind } from "./faults";
+import type { FaultScheduleResult } from "./schedule";
 
-export interface Failure {
+export interface SimulationFailure {
   readonly seed: number;
   readonly failure: string;
 }
@@ -11,20 +11,20 @@ export interface Failure {
 const BUCKET_MS = 25;
 
 /** Contains only plain data, because it is sent between processes. */
-export interface Tally {
+export interface SimulationTotals {
   schedules: number;
   acknowledged: number;
   terms: number;
   checks: number;
   changes: number;
   recoveries: number;
-  faults: Partial<Record<FaultKind, number>>;
+  faults: Partial<Record<SimulatedFaultKind, number>>;
   /** A histogram of settling times, in 25 ms buckets. */
   rests: Record<number, number>;
-  failures: Failure[];
+  failures: SimulationFailure[];
 }
 
-export const emptyTally = (): Tally => ({
+export const createSimulationTotals = (): SimulationTotals => ({
   schedules: 0,
   acknowledged: 0,
   terms: 0,
@@ -36,7 +36,7 @@ export const emptyTally = (): Tally => ({
   failures: [],
 });
 
-export function note(tally: Tally, verdict: Verdict): void {
+export function addScheduleResult(tally: SimulationTotals, verdict: FaultScheduleResult): void {
   tally.schedules++;
   for (const key of ["acknowledged", "terms", "checks", "changes", "recoveries"] as const)
     tally[key] += verdict[key];
@@ -46,10 +46,10 @@ export function note(tally: Tally, verdict: Verdict): void {
   if (verdict.failure !== undefined) tally.failures.push({ seed: verdict.seed, failure: verdict.failure });
 }
 
-export function add(to: Tally, more: Tally): void {
+export function mergeSimulationTotals(to: SimulationTotals, more: SimulationTotals): void {
   for (const key of ["schedules", "acknowledged", "terms", "checks", "changes", "recoveries"] as const)
     to[key] += more[key];
-  for (const [kind, count] of Object.entries(more.faults) as [FaultKind, number][])
+  for (const [kind, count] of Object.entries(more.faults) as [SimulatedFaultKind, number][])
     to.faults[kind] = (to.faults[kind] ?? 0) + count;
   for (const [bucket, count] of Object.entries(more.rests))
     to.rests[Number(bucket)] = (to.rests[Number(bucket)] ?? 0) + count;
@@ -57,23 +57,23 @@ export function add(to: Tally, more: Tally): void {
 }
 
 /** Formats counts, rates, faults by kind and failures by kind. */
-export function summary(tally: Tally, seconds: number): string[] {
+export function formatSimulationSummary(tally: SimulationTotals, seconds: number): string[] {
   const { schedules, acknowledged, terms, checks, changes, recoveries, failures } = tally;
   const faults = Object.entries(tally.faults).sort(([, a], [, b]) => b - a);
   const all = faults.reduce((sum, [, count]) => sum + count, 0);
   return [
-    `${n(schedules)} schedules in ${seconds.toFixed(0)} s, ${(schedules / Math.max(seconds, 0.001)).toFixed(0)} per second: ` +
-      `${n(acknowledged)} commits acknowledged, ${n(terms)} terms won, ${n(changes)} configuration changes, ` +
-      `${n(recoveries)} recoveries, ${n(checks)} checks`,
-    `${n(all)} faults: ${faults.map(([kind, count]) => `${kind} ${n(count)}`).join(", ")}`,
-    `settling time in simulated ms: p50 ${rest(tally, 0.5)}, p99 ${rest(tally, 0.99)}, max ${rest(tally, 1)}`,
-    ...[...byKind(failures)].map(
+    `${formatNumber(schedules)} schedules in ${seconds.toFixed(0)} s, ${(schedules / Math.max(seconds, 0.001)).toFixed(0)} per second: ` +
+      `${formatNumber(acknowledged)} commits acknowledged, ${formatNumber(terms)} terms won, ${formatNumber(changes)} configuration changes, ` +
+      `${formatNumber(recoveries)} recoveries, ${formatNumber(checks)} checks`,
+    `${formatNumber(all)} faults: ${faults.map(([kind, count]) => `${kind} ${formatNumber(count)}`).join(", ")}`,
+    `settling time in simulated ms: p50 ${computeSettleQuantile(tally, 0.5)}, p99 ${computeSettleQuantile(tally, 0.99)}, max ${computeSettleQuantile(tally, 1)}`,
+    ...[...groupSeedsByKind(failures)].map(
       ([kind, seeds]) => `${kind}: ${seeds.length} (seeds ${seeds.slice(0, 10).join(", ")})`,
     ),
   ];
 }
 
-function byKind(failures: readonly Failure[]): Map<string, number[]> {
+function groupSeedsByKind(failures: readonly SimulationFailure[]): Map<string, number[]> {
   const kinds = new Map<string, number[]>();
   for (const { seed, failure } of failures) {
     const kind = failure.split(":", 1)[0] ?? "";
@@ -82,7 +82,7 @@ function byKind(failures: readonly Failure[]): Map<string, number[]> {
   return kinds;
 }
 
-function rest({ rests, schedules }: Tally, quantile: number): number {
+function computeSettleQuantile({ rests, schedules }: SimulationTotals, quantile: number): number {
   let left = Math.ceil(schedules * quantile);
   const buckets = Object.keys(rests)
     .map(Number)
@@ -90,4 +90,4 @@ function rest({ rests, schedules }: Tally, quantile: number): number {
   return BUCKET_MS * (buckets.find((bucket) => (left -= rests[bucket] ?? 0) <= 0) ?? 0);
 }
 
-const n = (count: number): string => count.toLocaleString("en-US");
+const formatNumber = (count: number): string => count.toLocaleString("en-US");

@@ -1,11 +1,11 @@
 /** The dependencies and results of actions on the mysqld model. */
-import type { Event, Term, VerbEvent } from "../../agent/raft";
-import type { Mysqld } from "./mysqld";
-import type { Random } from "./random";
-import type { Environment } from "./replication";
+import type { RaftEvent, RaftTerm, MysqldActionEvent } from "../../agent/raft";
+import type { SimulatedMysqld } from "./mysqld";
+import type { SeededRandom } from "./random";
+import type { SimulatedReplicationHost } from "./replication";
 
 /** Ways to break a guarantee of the mysqld port or the runner. mutants.ts checks that each is detected. */
-export type Bug =
+export type InjectedBugName =
   | "readsBeforeStop"
   | "skipsBarrier"
   | "skipsFence"
@@ -25,27 +25,27 @@ export type Bug =
   | "finiteTimeout"
   | "waitsForNoReplica";
 
-export interface VerbHost {
-  readonly mysqld: Mysqld;
-  readonly random: Random;
-  readonly env: Environment;
-  readonly bugs: ReadonlySet<Bug>;
+export interface SimulatedActionHost {
+  readonly mysqld: SimulatedMysqld;
+  readonly random: SeededRandom;
+  readonly env: SimulatedReplicationHost;
+  readonly bugs: ReadonlySet<InjectedBugName>;
   readonly now: () => number;
   /** SIGKILL mysqld, as the fence does. */
   kill(): void;
-  instanceOf(memberId: string): string;
+  getInstanceName(memberId: string): string;
   /** Called before the agent learns that the action has finished. */
-  onFollowed(target: { readonly name: string; readonly term: Term }): void;
-  onOpened(term: Term): void;
+  onFollowed(target: { readonly name: string; readonly term: RaftTerm }): void;
+  onOpened(term: RaftTerm): void;
   onExcluded(member: string, out: boolean): void;
   /** @throws SimulatedDataLossError */
   assertData(): void;
 }
 
 /** `follow` finishes with `receiverLost` if the member needs a clone. */
-export type Ended = VerbEvent | Extract<Event, { type: "receiverLost" }>;
-export type Wait = number | (() => boolean);
-export type Program = Generator<Wait, readonly Ended[], void>;
+export type ActionResultEvent = MysqldActionEvent | Extract<RaftEvent, { type: "receiverLost" }>;
+export type DelayOrCondition = number | (() => boolean);
+export type SimulatedActionSteps = Generator<DelayOrCondition, readonly ActionResultEvent[], void>;
 
-export class VerbFailure extends Error {}
-export class DataLost extends VerbFailure {}
+export class SimulatedActionError extends Error {}
+export class SimulatedDataLossError extends SimulatedActionError {}

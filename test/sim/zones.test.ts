@@ -1,17 +1,21 @@
 /** Commits that are stored in two zones (protocol.md, Zones) must survive the loss of either zone. */
 import { describe, expect, test } from "vitest";
-import type { ZoneRule } from "../../agent/raft";
-import { healthyCluster, newLeader } from "./healthyCluster";
-import type { Member } from "./member";
-import { runSchedule, settle } from "./schedule";
-import type { Simulation } from "./simulation";
+import type { ZoneDurabilityPolicy } from "../../agent/raft";
+import { simulateHealthyCluster, hasLeaderOtherThan } from "./healthyCluster";
+import type { SimulatedMember } from "./member";
+import { runFaultSchedule, settleSimulation } from "./schedule";
+import type { ClusterSimulation } from "./simulation";
 
 const SEEDS = 25;
 
 /** Puts the first `firstZoneSize` instances in one zone and the rest in another. */
-const split = (rule: ZoneRule["rule"], near: number, all = 7): ZoneRule => ({
+const buildZoneRule = (
+  rule: ZoneDurabilityPolicy["rule"],
+  firstZoneSize: number,
+  all = 7,
+): ZoneDurabilityPolicy => ({
   rule,
-  of: Object.fromEntries(Array.from({ length: all }, (_, i) => [`m-${i}`, i < near ? "a" : "b"])),
+  of: Object.fromEntries(Array.from({ length: all }, (_, i) => [`m-${i}`, i < firstZoneSize ? "a" : "b"])),
 });
 
 describe("a two-zone cluster maintains I13 under faults and recovers", () => {
@@ -21,36 +25,40 @@ describe("a two-zone cluster maintains I13 under faults and recovers", () => {
     ["3+2 instances, zones required", 5, 3, "required"],
     ["4+1 instances, zones preferred", 5, 4, "preferred"],
     ["2+2 instances, zones required", 4, 2, "required"],
-  ] as const)("%s", (_, voters, near, rule) => {
+  ] as const)("%s", (_, voters, firstZoneSize, rule) => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const verdict = runSchedule(seed, { shape: { voters, spares: 1 }, zones: split(rule, near) });
+      const verdict = runFaultSchedule(seed, {
+        shape: { voters, spares: 1 },
+        zones: buildZoneRule(rule, firstZoneSize),
+      });
       expect(verdict.failure, `seed ${seed}`).toBeUndefined();
     }
   });
 });
 
 /** Starts a cluster whose primary shares its zone with one replica. The other replica is in a second zone. */
-function twoAndOne(rule: ZoneRule["rule"], seed: number) {
-  const { sim, leader } = healthyCluster({ seed, zones: split(rule, 2) });
+function startTwoZoneCluster(rule: ZoneDurabilityPolicy["rule"], seed: number) {
+  const { sim, leader } = simulateHealthyCluster({ seed, zones: buildZoneRule(rule, 2) });
   if (leader.name === "m-2") {
     leader.post({ type: "transfer", to: "m-0", reason: "requested" });
-    sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
     sim.runUntil("the cluster has settled", 5_000, () => sim.whyUnsettled() === undefined);
   }
   return { sim, here: [sim.member("m-0"), sim.member("m-1")], elsewhere: sim.member("m-2") };
 }
 
-const acknowledgedIn = (sim: Simulation, ms: number): number => {
+const countCommitsDuring = (sim: ClusterSimulation, ms: number): number => {
   const { ok } = sim.clients;
   sim.run(ms);
   return sim.clients.ok - ok;
 };
 
-const kill = (members: readonly Member[], ms: number): void => members.forEach((one) => one.killPod(ms));
+const kill = (members: readonly SimulatedMember[], ms: number): void =>
+  members.forEach((one) => one.killPod(ms));
 
 describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) => {
   test("the survivor has every acknowledged commit after the primary's zone and the majority are lost", () => {
-    const { sim, here, elsewhere } = twoAndOne("required", seed);
+    const { sim, here, elsewhere } = startTwoZoneCluster("required", seed);
     kill(here, 60_000);
     sim.run(50);
     const lost = sim.judge.acknowledged.filter(({ tx }) => !elsewhere.mysqld.received.holds(tx));
@@ -59,21 +67,21 @@ describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) =>
   });
 
   test("required: writes block while the other zone is down, and resume without a failover", () => {
-    const { sim, elsewhere } = twoAndOne("required", seed);
+    const { sim, elsewhere } = startTwoZoneCluster("required", seed);
     const { term } = sim.judge.newest;
     elsewhere.killPod(30_000);
     sim.run(100);
-    expect(acknowledgedIn(sim, 25_000)).toBe(0);
-    settle(sim);
+    expect(countCommitsDuring(sim, 25_000)).toBe(0);
+    settleSimulation(sim);
     expect(sim.judge.newest.term).toBe(term);
   });
 
   test("preferred: writes resume while the other zone is down, and reach both zones again when it returns", () => {
-    const { sim, elsewhere } = twoAndOne("preferred", seed);
+    const { sim, elsewhere } = startTwoZoneCluster("preferred", seed);
     elsewhere.killPod(15_000);
     sim.run(6_000);
-    expect(acknowledgedIn(sim, 5_000)).toBeGreaterThan(5);
-    settle(sim);
+    expect(countCommitsDuring(sim, 5_000)).toBeGreaterThan(5);
+    settleSimulation(sim);
     sim.clients.paused = false;
     sim.runUntil("commits reach both zones again", 5_000, () => {
       const role = sim.openLeader()?.agent?.state.role;

@@ -12,21 +12,32 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { isOfData } from "../../agent/mysqld/config";
+import { isDataDirectoryOption } from "../../agent/mysqld/config";
 import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
-import { after, begin, candidate, type Search } from "./search";
-import { endTrial, ENDS, tryOut, WAYS, type SweepMode } from "./trial";
-import { groupsOf, isChangeable, type Setting } from "./values";
+import {
+  advanceDeltaDebugSearch,
+  startDeltaDebugSearch,
+  selectNextSubset,
+  type DeltaDebugSearch,
+} from "./search";
+import {
+  abortOptionTrial,
+  MYSQLD_STARTUP_FAILURE,
+  runOptionTrial,
+  OPTION_SWEEP_MODES,
+  type OptionSweepMode,
+} from "./trial";
+import { groupOptionSettings, isChangeableAfterCreation, type MysqlOptionSetting } from "./values";
 
-const FILE = join(__dirname, "../../out/sweep.json");
+const STATE_FILE = join(__dirname, "../../out/sweep.json");
 
 interface Trial {
-  readonly way: SweepMode;
-  readonly settings: readonly Setting[];
+  readonly way: OptionSweepMode;
+  readonly settings: readonly MysqlOptionSetting[];
   /** This trial repeats a failed one, because a busy machine may have caused the failure. */
   readonly again?: true;
   /** The state of the search for the responsible options. */
-  readonly search?: Search<Setting>;
+  readonly search?: DeltaDebugSearch<MysqlOptionSetting>;
 }
 
 interface Sweep {
@@ -45,17 +56,17 @@ interface Sweep {
 }
 
 const env = (name: string): string | undefined => process.env[name] || undefined;
-const told = (settings: readonly Setting[]): string =>
+const formatSettings = (settings: readonly MysqlOptionSetting[]): string =>
   settings.map(({ name, value }) => `${name}=${value}`).join(" ");
 
-function plan(): Sweep {
+function planSweep(): Sweep {
   const seed = Number(env("SEED") ?? Math.floor(Date.now() / 1_000));
   const [size, only] = [env("GROUP"), env("ONLY")?.split(",")];
   // Run the cheapest mode first, so that its failures need not be repeated with three members.
-  const queue = WAYS.filter((way) => way === (env("WAY") ?? way)).flatMap((way) => {
-    const isWanted = (setting: Setting): boolean =>
-      (only?.includes(setting.name) ?? true) && isFor(way, setting);
-    const groups = groupsOf(seed, { isWanted, ...(size !== undefined && { size: Number(size) }) });
+  const queue = OPTION_SWEEP_MODES.filter((way) => way === (env("WAY") ?? way)).flatMap((way) => {
+    const isWanted = (setting: MysqlOptionSetting): boolean =>
+      (only?.includes(setting.name) ?? true) && appliesToMode(way, setting);
+    const groups = groupOptionSettings(seed, { isWanted, ...(size !== undefined && { size: Number(size) }) });
     return groups.slice(0, Number(env("N") ?? Infinity)).map((settings): Trial => ({ way, settings }));
   });
   return { seed, queue, tried: [], harmful: [], stopped: [], unusable: [], refused: [], longest: 0 };
@@ -64,52 +75,58 @@ function plan(): Sweep {
 /**
  * The creation mode tests options that affect initialisation. The other modes test all changeable options.
  */
-const isFor = (way: SweepMode, setting: Setting): boolean =>
-  way === "creation" ? isOfData(setting.name) : isChangeable(setting);
+const appliesToMode = (way: OptionSweepMode, setting: MysqlOptionSetting): boolean =>
+  way === "creation" ? isDataDirectoryOption(setting.name) : isChangeableAfterCreation(setting);
 
-async function next(sweep: Sweep, { way, settings: all, again, search }: Trial): Promise<void> {
-  const settings = all.filter((one) => !sweep.harmful.includes(told([one])));
-  const some = search === undefined ? settings : candidate(search);
-  if (search !== undefined && some === undefined) return found(sweep, { way, settings, search });
+async function runQueuedTrial(sweep: Sweep, { way, settings: all, again, search }: Trial): Promise<void> {
+  const settings = all.filter((one) => !sweep.harmful.includes(formatSettings([one])));
+  const some = search === undefined ? settings : selectNextSubset(search);
+  if (search !== undefined && some === undefined) return recordFinding(sweep, { way, settings, search });
   if (some === undefined || some.length === 0) return;
   const startedAt = performance.now();
-  const { stopped, unusable, refused } = await tryOut(way, some);
+  const { stopped, unusable, refused } = await runOptionTrial(way, some);
   const seconds = (performance.now() - startedAt) / 1_000;
   sweep.longest = Math.max(sweep.longest, seconds);
   const problem =
     stopped === undefined ? unusable && `clients cannot write: ${unusable}` : `stopped: ${stopped}`;
-  const what = some.length <= 2 ? told(some) : `${some.length} options`;
+  const what = some.length <= 2 ? formatSettings(some) : `${some.length} options`;
   console.log(`${way}, ${what}: ${problem ?? "passed"} (${seconds.toFixed(0)} s)`);
   sweep.refused.push(...refused.filter((one) => !sweep.refused.includes(one)));
-  if (search !== undefined) sweep.queue.unshift({ way, settings, search: after(search, problem) });
-  else if (problem === undefined) sweep.tried.push(...some.map((one) => `${way} ${told([one])}`));
-  else if (again === undefined && !ENDS.test(problem)) sweep.queue.unshift({ way, settings, again: true });
-  else sweep.queue.unshift({ way, settings, search: begin(some, problem, isNamedIn(problem)) });
+  if (search !== undefined)
+    sweep.queue.unshift({ way, settings, search: advanceDeltaDebugSearch(search, problem) });
+  else if (problem === undefined) sweep.tried.push(...some.map((one) => `${way} ${formatSettings([one])}`));
+  else if (again === undefined && !MYSQLD_STARTUP_FAILURE.test(problem))
+    sweep.queue.unshift({ way, settings, again: true });
+  else
+    sweep.queue.unshift({ way, settings, search: startDeltaDebugSearch(some, problem, isNamedIn(problem)) });
 }
 
 /** Matches the option's name, or its value if that is too long to be a common word. */
 const isNamedIn =
   (problem: string) =>
-  ({ name, value }: Setting): boolean =>
+  ({ name, value }: MysqlOptionSetting): boolean =>
     problem.toLowerCase().replaceAll("-", "_").includes(name) ||
     (value.length > 5 && problem.includes(value));
 
 /** Records the result of a search, and queues the remaining settings again. */
-function found(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "again">>): void {
+function recordFinding(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "again">>): void {
   const { harmful, problem } = search;
   const list = problem.startsWith("stopped") ? sweep.stopped : sweep.unusable;
   const together = harmful.length > 1 ? " (only together)" : "";
-  list.push(`${way} ${told(harmful)}${together}: ${problem}`);
+  list.push(`${way} ${formatSettings(harmful)}${together}: ${problem}`);
   console.log(`FOUND: ${list.at(-1)}`);
-  if (harmful.length === 1) sweep.harmful.push(told(harmful));
+  if (harmful.length === 1) sweep.harmful.push(formatSettings(harmful));
   // If the settings fail only in combination, removing one of them is enough.
   const [first, ...others] = harmful;
   if (first === undefined) return;
-  sweep.queue.unshift({ way, settings: settings.filter((one) => told([one]) !== told([first])) });
+  sweep.queue.unshift({
+    way,
+    settings: settings.filter((one) => formatSettings([one]) !== formatSettings([first])),
+  });
   if (others.length > 0) sweep.queue.push({ way, settings: [first] });
 }
 
-function summary({ tried, refused, unusable, stopped }: Sweep): void {
+function printSummary({ tried, refused, unusable, stopped }: Sweep): void {
   const values = new Set(tried.map((one) => one.slice(one.indexOf(" ") + 1)));
   const options = new Set([...values].map((one) => one.split("=")[0]));
   for (const one of refused) console.log(`rejected by mysqld: ${one}`);
@@ -119,24 +136,24 @@ function summary({ tried, refused, unusable, stopped }: Sweep): void {
 }
 
 function save(sweep: Sweep): void {
-  mkdirSync(dirname(FILE), { recursive: true });
-  writeFileSync(FILE, JSON.stringify(sweep));
+  mkdirSync(dirname(STATE_FILE), { recursive: true });
+  writeFileSync(STATE_FILE, JSON.stringify(sweep));
 }
 
 async function main(): Promise<void> {
   await installMysqlPackage();
-  const sweep = env("RESUME") ? (JSON.parse(readFileSync(FILE, "utf8")) as Sweep) : plan();
+  const sweep = env("RESUME") ? (JSON.parse(readFileSync(STATE_FILE, "utf8")) as Sweep) : planSweep();
   for (const signal of ["SIGTERM", "SIGINT"] as const)
-    process.once(signal, () => void endTrial().finally(() => process.exit(1)));
+    process.once(signal, () => void abortOptionTrial().finally(() => process.exit(1)));
   console.log(`SEED=${sweep.seed}: ${sweep.queue.length} clusters to try`);
   const until = performance.now() + 60_000 * Number(env("MINUTES") ?? Infinity);
   while (performance.now() + 1_000 * sweep.longest < until) {
     save(sweep); // An interruption then loses only the current trial.
     const trial = sweep.queue.shift();
     if (trial === undefined) break;
-    await next(sweep, trial);
+    await runQueuedTrial(sweep, trial);
   }
-  summary(sweep);
+  printSummary(sweep);
   save(sweep);
   if (sweep.queue.length > 0) console.log(`${sweep.queue.length} clusters are left: make sweep RESUME=1`);
   process.exitCode = sweep.stopped.length > 0 ? 1 : 0;

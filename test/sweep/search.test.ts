@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { after, begin, candidate } from "./search";
+import { advanceDeltaDebugSearch, startDeltaDebugSearch, selectNextSubset } from "./search";
 
 const ALL = Array.from({ length: 80 }, (_, at) => at);
 
@@ -8,11 +8,11 @@ function find(
   culprits: readonly number[],
   named: readonly number[] = [],
 ): { found: number[]; trials: number } {
-  const does = (some: readonly number[]) => culprits.every((one) => some.includes(one));
-  let search = begin(ALL, "mysqld exited", (one) => named.includes(one));
+  const fails = (some: readonly number[]) => culprits.every((one) => some.includes(one));
+  let search = startDeltaDebugSearch(ALL, "mysqld exited", (one) => named.includes(one));
   let trials = 0;
-  for (let some = candidate(search); some !== undefined; some = candidate(search)) {
-    search = after(search, does(some) ? "mysqld exited" : undefined);
+  for (let some = selectNextSubset(search); some !== undefined; some = selectNextSubset(search)) {
+    search = advanceDeltaDebugSearch(search, fails(some) ? "mysqld exited" : undefined);
     trials += 1;
   }
   return { found: [...search.harmful], trials };

@@ -3,7 +3,7 @@
  * Simplifying and Isolating Failure-Inducing Input, 2002). The functions are pure and the state is plain
  * data, so a search can be resumed.
  */
-export interface Search<T> {
+export interface DeltaDebugSearch<T> {
   /** The smallest set known to fail. */
   readonly harmful: readonly T[];
   readonly problem: string;
@@ -14,17 +14,22 @@ export interface Search<T> {
   readonly at: number;
 }
 
-export function begin<T>(
+export function startDeltaDebugSearch<T>(
   harmful: readonly T[],
   problem: string,
   isNamed: (one: T) => boolean = () => false,
-): Search<T> {
+): DeltaDebugSearch<T> {
   const named = harmful.filter(isNamed);
   return { harmful, problem, named: named.length < harmful.length ? named : [], parts: 2, at: 0 };
 }
 
 /** Returns undefined when `harmful` is minimal. */
-export function candidate<T>({ harmful, named, parts, at }: Search<T>): readonly T[] | undefined {
+export function selectNextSubset<T>({
+  harmful,
+  named,
+  parts,
+  at,
+}: DeltaDebugSearch<T>): readonly T[] | undefined {
   if (harmful.length < 2 || at >= parts) return undefined;
   if (named.length > 0) return named;
   const size = harmful.length / parts;
@@ -32,10 +37,13 @@ export function candidate<T>({ harmful, named, parts, at }: Search<T>): readonly
 }
 
 /** Records the result of trying the next subset. `problem` is undefined if it passed. */
-export function after<T>(search: Search<T>, problem: string | undefined): Search<T> {
+export function advanceDeltaDebugSearch<T>(
+  search: DeltaDebugSearch<T>,
+  problem: string | undefined,
+): DeltaDebugSearch<T> {
   const { harmful, named, parts, at } = search;
   if (problem !== undefined) {
-    const fewer = candidate(search) ?? harmful;
+    const fewer = selectNextSubset(search) ?? harmful;
     return {
       harmful: fewer,
       problem,

@@ -3,11 +3,11 @@
  * while it runs.
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { effective, onlineOptions } from "../../api/plan/effectiveOptions";
-import { Cluster, connectApp, type Instance } from "../../testkit/process/cluster";
-import { PATIENT } from "../../testkit/process/options";
+import { computeEffectiveOptions, selectDynamicOptions } from "../../api/plan/effectiveOptions";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../testkit/process/options";
 import { sleep, waitUntil } from "../../testkit/waits";
-import type { Setting } from "./values";
+import type { MysqlOptionSetting } from "./values";
 
 /**
  * The modes, cheapest first:
@@ -15,8 +15,8 @@ import type { Setting } from "./values";
  * - creation: one member initialises its data with the options.
  * - online: three running members receive the options, restart, and lose two primaries and a volume.
  */
-export const WAYS = ["start", "creation", "online"] as const;
-export type SweepMode = (typeof WAYS)[number];
+export const OPTION_SWEEP_MODES = ["start", "creation", "online"] as const;
+export type OptionSweepMode = (typeof OPTION_SWEEP_MODES)[number];
 
 /**
  * Allows three members to start on a busy machine. A broken cluster takes this long to detect, unless mysqld
@@ -26,7 +26,7 @@ const SETTLED_MS = 90_000;
 /** Allows time to create the application's account, and to restart mysqld if it has exited. */
 const CLIENT_MS = 45_000;
 
-export interface Outcome {
+export interface OptionTrialResult {
   /** The reason why the cluster stopped working, if it did. */
   readonly stopped?: string;
   /** The reason why clients cannot use the running cluster. */
@@ -38,46 +38,55 @@ export interface Outcome {
 type Config = Readonly<Record<string, string>>;
 
 /** The current cluster, whose processes must be stopped before this process exits. */
-let running: Cluster | undefined;
-export const endTrial = async (): Promise<void> => running?.close();
+let running: LoopbackCluster | undefined;
+export const abortOptionTrial = async (): Promise<void> => running?.close();
 
-export async function tryOut(way: SweepMode, settings: readonly Setting[]): Promise<Outcome> {
-  const config = asTold(settings);
-  const started = start(way, config);
+export async function runOptionTrial(
+  mode: OptionSweepMode,
+  settings: readonly MysqlOptionSetting[],
+): Promise<OptionTrialResult> {
+  const config = buildEffectiveConfig(settings);
+  const started = startCluster(mode, config);
   const cluster = await started.catch((error: unknown) => String(error).split("\n")[0] ?? "");
-  return typeof cluster === "string" ? { refused: [], stopped: cluster } : use(cluster, way, config);
+  return typeof cluster === "string"
+    ? { refused: [], stopped: cluster }
+    : exerciseCluster(cluster, mode, config);
 }
 
 /** Throws if the agents do not respond in time, which a busy machine can also cause. */
-function start(way: SweepMode, config: Config): Promise<Cluster> {
-  const isOnline = way === "online";
-  return Cluster.start({
-    ...PATIENT,
+function startCluster(mode: OptionSweepMode, config: Config): Promise<LoopbackCluster> {
+  const isOnline = mode === "online";
+  return LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
     net: 40,
     members: isOnline ? 3 : 1,
-    template: way !== "creation",
+    template: mode !== "creation",
     // This is the smallest buffer pool that the controller configures.
     config: { innodb_buffer_pool_size: "32M", ...(!isOnline && config) },
   });
 }
 
-async function use(cluster: Cluster, way: SweepMode, config: Config): Promise<Outcome> {
+async function exerciseCluster(
+  cluster: LoopbackCluster,
+  mode: OptionSweepMode,
+  config: Config,
+): Promise<OptionTrialResult> {
   running = cluster;
   let refused: readonly string[] = [];
   try {
-    await settled(cluster);
-    await cluster.putIntent({ initialised: true, onlineConfig: onlineOptions(config) });
-    if (way === "online") {
+    await waitForPrimary(cluster);
+    await cluster.putIntent({ initialised: true, onlineConfig: selectDynamicOptions(config) });
+    if (mode === "online") {
       await failOver(cluster);
       await cluster.writeConfig(config);
       await restart(cluster);
       await loseVolume(cluster);
       await failOver(cluster);
     }
-    refused = await refusals(cluster);
-    return { refused, unusable: await whyUnusable(cluster) };
+    refused = await listRejectedOptions(cluster);
+    return { refused, unusable: await findClientError(cluster) };
   } catch (error) {
-    return { refused, stopped: await lastWords(cluster, error) };
+    return { refused, stopped: await describeFailure(cluster, error) };
   } finally {
     await cluster.close();
     running = undefined;
@@ -85,54 +94,55 @@ async function use(cluster: Cluster, way: SweepMode, config: Config): Promise<Ou
 }
 
 /** Returns the options as the controller would write them to my.cnf, without its defaults. */
-function asTold(settings: readonly Setting[]): Config {
-  const asked = Object.fromEntries(settings.map(({ name, value }) => [name, value]));
-  const [all, defaults] = [effective(asked, 2 ** 30), effective({}, 2 ** 30)];
-  return Object.fromEntries(Object.entries(all).filter(([name]) => name in asked || !(name in defaults)));
+function buildEffectiveConfig(settings: readonly MysqlOptionSetting[]): Config {
+  const requested = Object.fromEntries(settings.map(({ name, value }) => [name, value]));
+  const [all, defaults] = [computeEffectiveOptions(requested, 2 ** 30), computeEffectiveOptions({}, 2 ** 30)];
+  return Object.fromEntries(Object.entries(all).filter(([name]) => name in requested || !(name in defaults)));
 }
 
 /** Matches errors after which restarting mysqld would fail in the same way. */
-export const ENDS = /mysqld (exited during startup|failed to initialise)/;
+export const MYSQLD_STARTUP_FAILURE = /mysqld (exited during startup|failed to initialise)/;
 
 /** Waits for a healthy cluster, but fails as soon as mysqld reports why it cannot start. */
-async function settled(cluster: Cluster, above = 0): Promise<Instance> {
+async function waitForPrimary(cluster: LoopbackCluster, above = 0): Promise<LoopbackInstance> {
   let isDone = false;
   const watch = async (): Promise<never> => {
     for (;;) {
-      for (const { cause = "" } of await statuses(cluster)) if (ENDS.test(cause)) throw new Error(cause);
+      for (const { cause = "" } of await readStatuses(cluster))
+        if (MYSQLD_STARTUP_FAILURE.test(cause)) throw new Error(cause);
       if (isDone) return new Promise<never>(() => undefined);
       await sleep(500);
     }
   };
   try {
-    return await Promise.race([cluster.settled({ above, limitMs: SETTLED_MS }), watch()]);
+    return await Promise.race([cluster.waitForPrimary({ above, limitMs: SETTLED_MS }), watch()]);
   } finally {
     isDone = true;
   }
 }
 
-async function statuses(cluster: Cluster): Promise<MemberStatus[]> {
+async function readStatuses(cluster: LoopbackCluster): Promise<MemberStatus[]> {
   const all = cluster.instances.map((instance) => instance.status().catch(() => undefined));
   return (await Promise.all(all)).flatMap((status) => status ?? []);
 }
 
-async function restart(cluster: Cluster): Promise<void> {
-  const { term } = await (await settled(cluster)).status();
+async function restart(cluster: LoopbackCluster): Promise<void> {
+  const { term } = await (await waitForPrimary(cluster)).status();
   await Promise.all(cluster.instances.map((instance) => instance.terminate()));
   await Promise.all(cluster.instances.map((instance) => instance.start()));
-  await settled(cluster, term);
+  await waitForPrimary(cluster, term);
 }
 
-async function failOver(cluster: Cluster): Promise<void> {
-  const primary = await settled(cluster);
+async function failOver(cluster: LoopbackCluster): Promise<void> {
+  const primary = await waitForPrimary(cluster);
   const { term } = await primary.status();
   process.kill(await primary.mysqldPid(), "SIGKILL");
-  await settled(cluster, term);
+  await waitForPrimary(cluster, term);
 }
 
 /** Wipes a replica's volume and purges the primary's binary logs, which forces a clone. */
-async function loseVolume(cluster: Cluster): Promise<void> {
-  const primary = await settled(cluster);
+async function loseVolume(cluster: LoopbackCluster): Promise<void> {
+  const primary = await waitForPrimary(cluster);
   const lost = cluster.instances.find((instance) => instance !== primary);
   if (lost === undefined) throw new Error("no replica");
   const { memberId } = await lost.status();
@@ -156,17 +166,17 @@ async function loseVolume(cluster: Cluster): Promise<void> {
 }
 
 /** Lists the options that mysqld rejected. Throws if mysqld failed to start and the options were reverted. */
-async function refusals(cluster: Cluster): Promise<string[]> {
-  const each = (await statuses(cluster)).flatMap(({ options }) => Object.entries(options?.refused ?? {}));
-  const ended = each.find(([, why]) => ENDS.test(why));
+async function listRejectedOptions(cluster: LoopbackCluster): Promise<string[]> {
+  const each = (await readStatuses(cluster)).flatMap(({ options }) => Object.entries(options?.refused ?? {}));
+  const ended = each.find(([, why]) => MYSQLD_STARTUP_FAILURE.test(why));
   if (ended !== undefined) throw new Error(ended[1]);
   return [...new Set(each.map(([name, why]) => `${name}: ${why}`))];
 }
 
 /** Writes as the application, and returns the error if that keeps failing. */
-async function whyUnusable(cluster: Cluster): Promise<string | undefined> {
+async function findClientError(cluster: LoopbackCluster): Promise<string | undefined> {
   const use = async (): Promise<void> => {
-    const connection = await connectApp((await cluster.endpoint())?.ip ?? "", 10_000);
+    const connection = await connectAsApplication((await cluster.endpoint())?.ip ?? "", 10_000);
     try {
       await connection.query("CREATE TABLE IF NOT EXISTS app.sweep (id INT PRIMARY KEY)");
       await connection.query("REPLACE INTO app.sweep VALUES (1)");
@@ -182,8 +192,8 @@ async function whyUnusable(cluster: Cluster): Promise<string | undefined> {
 }
 
 /** Adds each member's phase and last logged error to the message. */
-async function lastWords(cluster: Cluster, error: unknown): Promise<string> {
-  const phases = (await statuses(cluster)).map(({ name, phase }) => `${name}: ${phase}`);
+async function describeFailure(cluster: LoopbackCluster, error: unknown): Promise<string> {
+  const phases = (await readStatuses(cluster)).map(({ name, phase }) => `${name}: ${phase}`);
   const complaints = (await cluster.logTails(60)).flatMap((tail) => {
     const all = [...tail.matchAll(/"(?:reason|error|why)":"(.*?[^\\])"/g)].map(([, text = ""]) => text);
     return all.slice(-1);

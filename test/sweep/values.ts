@@ -2,20 +2,20 @@
  * Valid but extreme values for each option that admission accepts in the tested series: the minimum, the
  * maximum, enum values, and values typical of security policies or old my.cnf files.
  */
-import { optionNames, optionInfo, type OptionInfo } from "../../api/mysql/options";
-import { isReserved } from "../../api/mysql/reserved";
-import { isBuiltIn, TESTED_SERIES as version } from "../../testkit/process/mysqlPackage";
-import { shop } from "../../webhooks/mysqlcluster/sample";
-import { validateConfig } from "../../webhooks/mysqlcluster/config";
-import { Random } from "../sim/random";
+import { listMysqlOptionNames, findMysqlOptionInfo, type MysqlOptionInfo } from "../../api/mysql/options";
+import { isReservedOption } from "../../api/mysql/reserved";
+import { isOptionInTestedBuild, TESTED_MYSQL_SERIES as version } from "../../testkit/process/mysqlPackage";
+import { buildShopCluster } from "../../webhooks/mysqlcluster/sample";
+import { validateMysqlConfig } from "../../webhooks/mysqlcluster/config";
+import { SeededRandom } from "../sim/random";
 
-export interface Setting {
+export interface MysqlOptionSetting {
   readonly name: string;
   readonly value: string;
 }
 
 /** Realistic values for text options, which have no range, and for numbers that can be harmful mid-range. */
-const WRITTEN: Readonly<Record<string, readonly string[]>> = {
+const EXPLICIT_VALUES: Readonly<Record<string, readonly string[]>> = {
   authentication_policy: ["caching_sha2_password", "sha256_password", "*", "*,*", "mysql_native_password"],
   binlog_expire_logs_seconds: ["0", "1", "4294967295"],
   caching_sha2_password_storage_format: ["PBKDF2_SHA512"],
@@ -93,22 +93,22 @@ const WRITTEN: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** These options constrain each other, so they never share a group. */
-const SAME: Readonly<Record<string, string>> = {
+const DEPENDENT_OPTIONS: Readonly<Record<string, string>> = {
   collation_server: "character_set_server",
   innodb_buffer_pool_size: "innodb_page_size",
 };
 
 /** Built-in plugins and Performance Schema consumers. */
-const SWITCH = /^(archive|blackhole|federated|ngram|ndbinfo|performance_schema_consumer_\w+)$/;
+const ON_OFF_OPTIONS = /^(archive|blackhole|federated|ngram|ndbinfo|performance_schema_consumer_\w+)$/;
 /** Directories, files and hosts have no value that is valid everywhere, and NDB cannot be enabled. */
-const UNKNOWN =
+const SKIPPED_OPTIONS =
   /^(ndb|clone_ssl_)|(_dir|_dirs|_path|_file|_destination|_source|directories|_subject|_component|_host|_user)$/;
 
 /** For larger enums, only the first and last values are tested. */
-const WORDS_MAX = 4;
+const MAX_ENUM_VALUES = 4;
 
 /** Upper limits that keep a test's resource use acceptable. */
-const MOST: readonly (readonly [name: RegExp, most: bigint])[] = [
+const MAX_VALUES: readonly (readonly [name: RegExp, most: bigint])[] = [
   [/^performance_schema_/, 5_000n],
   [/(size|ram|mmap|memory|limit|packet|capacity|_len|length)$/, 2n ** 26n],
   [/(connections|_cache|open_files|open_files_limit|back_log)$/, 5_000n],
@@ -116,63 +116,77 @@ const MOST: readonly (readonly [name: RegExp, most: bigint])[] = [
 ];
 
 /** Lists all values to test that admission accepts, ordered by option. */
-function sweptSettings(): readonly Setting[] {
-  return optionNames(version)
-    .filter((name) => !isReserved(name) && isBuiltIn(name))
+function listSettings(): readonly MysqlOptionSetting[] {
+  return listMysqlOptionNames(version)
+    .filter((name) => !isReservedOption(name) && isOptionInTestedBuild(name))
     .flatMap((name) => {
-      const info = optionInfo(name, version);
-      const values = info === undefined ? [] : farValues(name, info);
-      return values.map((value) => ({ name, value })).filter((setting) => isTaken(setting));
+      const info = findMysqlOptionInfo(name, version);
+      const values = info === undefined ? [] : listExtremeValues(name, info);
+      return values.map((value) => ({ name, value })).filter((setting) => isAdmitted(setting));
     });
 }
 
-export const isChangeable = (setting: Setting): boolean => isTaken(setting, shop({ version }));
+export const isChangeableAfterCreation = (setting: MysqlOptionSetting): boolean =>
+  isAdmitted(setting, buildShopCluster({ version }));
 
-const isTaken = ({ name, value }: Setting, previous?: ReturnType<typeof shop>): boolean =>
-  validateConfig({ next: shop({ version, config: { [name]: value } }), previous, facts: {} }).every(
-    ({ severity }) => severity !== "error",
-  );
+const isAdmitted = (
+  { name, value }: MysqlOptionSetting,
+  previous?: ReturnType<typeof buildShopCluster>,
+): boolean =>
+  validateMysqlConfig({
+    next: buildShopCluster({ version, config: { [name]: value } }),
+    previous,
+    facts: {},
+  }).every(({ severity }) => severity !== "error");
 
-function farValues(name: string, { type, range, words = [] }: OptionInfo): readonly string[] {
-  const written = WRITTEN[name];
+function listExtremeValues(name: string, { type, range, words = [] }: MysqlOptionInfo): readonly string[] {
+  const written = EXPLICIT_VALUES[name];
   if (written !== undefined) return written;
-  if (type === "bool" || SWITCH.test(name)) return ["ON", "OFF"];
-  if (type === "enum") return words.length <= WORDS_MAX ? words : [words[0] ?? "", words.at(-1) ?? ""];
+  if (type === "bool" || ON_OFF_OPTIONS.test(name)) return ["ON", "OFF"];
+  if (type === "enum") return words.length <= MAX_ENUM_VALUES ? words : [words[0] ?? "", words.at(-1) ?? ""];
   if (type === "set") return ["", words.join(","), ...words.slice(0, 1)];
-  if (range !== undefined) return [...lowest(range.least), greatest(name, range.most)];
-  return UNKNOWN.test(name) ? [] : ["1"];
+  if (range !== undefined) return [...listMinimumValues(range.least), capMaximum(name, range.most)];
+  return SKIPPED_OPTIONS.test(name) ? [] : ["1"];
 }
 
 /** -1 and 0 often mean "automatic" or "none", so the next number is tested as the real minimum. */
-const lowest = (least: string): string[] =>
+const listMinimumValues = (least: string): string[] =>
   least === "-1" || least === "0" ? [least, String(Number(least) + 1)] : [least];
 
-function greatest(name: string, most: string): string {
-  const [, limit = 0n] = MOST.find(([pattern]) => pattern.test(name)) ?? [];
-  const whole = BigInt(most);
-  return String(whole < limit ? whole : limit);
+function capMaximum(name: string, maximum: string): string {
+  const [, limit = 0n] = MAX_VALUES.find(([pattern]) => pattern.test(name)) ?? [];
+  const value = BigInt(maximum);
+  return String(value < limit ? value : limit);
 }
 
 /** With this size, most groups pass and searching a failing group stays quick. */
-const GROUP = 80;
+const DEFAULT_GROUP_SIZE = 80;
 
-interface Wish {
+interface GroupingOptions {
   readonly size?: number;
   /** Selects the settings to include. */
-  readonly isWanted?: (setting: Setting) => boolean;
+  readonly isWanted?: (setting: MysqlOptionSetting) => boolean;
 }
 
 /**
  * Divides the settings into groups of about `size`, with each option at most once per group. Deterministic
  * for a given seed.
  */
-export function groupsOf(seed: number, { size = GROUP, isWanted = () => true }: Wish = {}): Setting[][] {
-  const random = new Random(seed);
-  const all = sweptSettings().filter(isWanted);
-  const names = new Set(all.map(({ name }) => SAME[name] ?? name));
-  const options = [...names].map((wanted) => all.filter(({ name }) => (SAME[name] ?? name) === wanted));
-  const most = Math.max(0, ...options.map(({ length }) => length));
-  const groups = Array.from({ length: Math.max(most, Math.round(all.length / size)) }, (): Setting[] => []);
+export function groupOptionSettings(
+  seed: number,
+  { size = DEFAULT_GROUP_SIZE, isWanted = () => true }: GroupingOptions = {},
+): MysqlOptionSetting[][] {
+  const random = new SeededRandom(seed);
+  const all = listSettings().filter(isWanted);
+  const names = new Set(all.map(({ name }) => DEPENDENT_OPTIONS[name] ?? name));
+  const options = [...names].map((wanted) =>
+    all.filter(({ name }) => (DEPENDENT_OPTIONS[name] ?? name) === wanted),
+  );
+  const maxValuesPerOption = Math.max(0, ...options.map(({ length }) => length));
+  const groups = Array.from(
+    { length: Math.max(maxValuesPerOption, Math.round(all.length / size)) },
+    (): MysqlOptionSetting[] => [],
+  );
   for (const settings of shuffled(options, random)) {
     const emptiest = shuffled(groups, random).sort((a, b) => a.length - b.length);
     for (const [at, setting] of settings.entries()) emptiest[at]?.push(setting);
@@ -180,7 +194,7 @@ export function groupsOf(seed: number, { size = GROUP, isWanted = () => true }: 
   return groups;
 }
 
-function shuffled<T>(all: readonly T[], random: Random): T[] {
+function shuffled<T>(all: readonly T[], random: SeededRandom): T[] {
   return all
     .map((one) => [random.next(), one] as const)
     .sort(([a], [b]) => a - b)

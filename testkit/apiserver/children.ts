@@ -6,18 +6,18 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { sleep } from "../waits";
 
-export interface Child {
+export interface BackgroundProcess {
   readonly name: string;
   readonly pid: number;
   /** The path of the log file. */
   readonly log: string;
   /** Returns the exit code, signal or spawn error, or undefined while the process is running. */
-  readonly ended: () => string | undefined;
+  readonly getExitStatus: () => string | undefined;
   /** Sends the signal, followed by SIGKILL after 5 s, and waits for the process to exit. */
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 }
 
-export interface ChildOptions {
+export interface BackgroundProcessOptions {
   readonly name: string;
   /** The working directory, which also receives the log file. */
   readonly directory: string;
@@ -25,13 +25,18 @@ export interface ChildOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-const STOP_MS = 5_000;
+const STOP_TIMEOUT_MS = 5_000;
 const running = new Set<ChildProcess>();
 
 process.on("exit", () => running.forEach((child) => child.kill("SIGKILL")));
 
 /** Starts a process that the kernel kills when this process dies, even by SIGKILL. */
-export function startChild({ name, directory, command, env }: ChildOptions): Child {
+export function startBackgroundProcess({
+  name,
+  directory,
+  command,
+  env,
+}: BackgroundProcessOptions): BackgroundProcess {
   const log = join(directory, `${name}.log`);
   const file = openSync(log, "a");
   const child = spawn("setpriv", ["--pdeathsig", "KILL", "--", ...command], {
@@ -55,10 +60,10 @@ export function startChild({ name, directory, command, env }: ChildOptions): Chi
     name,
     pid: child.pid ?? 0,
     log,
-    ended: () => ended,
+    getExitStatus: () => ended,
     stop: async (signal = "SIGTERM") => {
       child.kill(signal);
-      const limit = setTimeout(() => child.kill("SIGKILL"), STOP_MS);
+      const limit = setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
       await gone;
       clearTimeout(limit);
     },
@@ -68,13 +73,17 @@ export function startChild({ name, directory, command, env }: ChildOptions): Chi
 /**
  * Polls until `isReady` is true. Throws with the end of the log if the process exits or the wait times out.
  */
-export async function upWhen(child: Child, limitMs: number, holds: () => Promise<boolean>): Promise<void> {
-  const endMs = Date.now() + limitMs;
+export async function waitForProcessReady(
+  child: BackgroundProcess,
+  timeoutMs: number,
+  isReady: () => Promise<boolean>,
+): Promise<void> {
+  const endMs = Date.now() + timeoutMs;
   for (;;) {
-    if (await holds().catch(() => false)) return;
-    const ended = child.ended();
+    if (await isReady().catch(() => false)) return;
+    const ended = child.getExitStatus();
     if (ended !== undefined || Date.now() > endMs) {
-      const what = ended === undefined ? `was not ready after ${limitMs} ms` : `exited with ${ended}`;
+      const what = ended === undefined ? `was not ready after ${timeoutMs} ms` : `exited with ${ended}`;
       throw new Error(`${child.name} ${what}:\n${readFileSync(child.log, "utf8").slice(-3_000)}`);
     }
     await sleep(50);
@@ -82,14 +91,14 @@ export async function upWhen(child: Child, limitMs: number, holds: () => Promise
 }
 
 /** Returns distinct free ports on 127.0.0.1. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(Array.from({ length: count }, listening));
+export async function findFreePorts(count: number): Promise<number[]> {
+  const servers = await Promise.all(Array.from({ length: count }, listenOnFreePort));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
   await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
   return ports;
 }
 
-function listening(): Promise<ReturnType<typeof createServer>> {
+function listenOnFreePort(): Promise<ReturnType<typeof createServer>> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.on("error", reject);
@@ -98,14 +107,22 @@ function listening(): Promise<ReturnType<typeof createServer>> {
 }
 
 /** Returns whether an HTTPS server on 127.0.0.1 responds with 200. `ca` is in PEM format. */
-export function answers({ port, path, ca }: { port: number; path: string; ca: string }): Promise<boolean> {
+export function isHttpsEndpointHealthy({
+  port,
+  path,
+  ca,
+}: {
+  port: number;
+  path: string;
+  ca: string;
+}): Promise<boolean> {
   return new Promise((resolve) => {
-    const asked = request({ host: "127.0.0.1", port, path, ca, agent: false }, (answer) => {
-      answer.resume();
-      resolve(answer.statusCode === 200);
+    const probe = request({ host: "127.0.0.1", port, path, ca, agent: false }, (response) => {
+      response.resume();
+      resolve(response.statusCode === 200);
     });
-    asked.setTimeout(2_000, () => asked.destroy());
-    asked.on("error", () => resolve(false));
-    asked.end();
+    probe.setTimeout(2_000, () => probe.destroy());
+    probe.on("error", () => resolve(false));
+    probe.end();
   });
 }

@@ -4,12 +4,12 @@ import https from "node:https";
 import { load } from "js-yaml";
 import { sleep } from "../waits";
 
-export interface DryRuns {
+export interface AdmissionProbe {
   /** Stops the probe. Returns the number of expected responses and a list of the unexpected ones. */
   stop(): Promise<{ readonly answered: number; readonly refused: readonly string[] }>;
 }
 
-interface Config {
+interface KubeconfigFile {
   readonly clusters: readonly {
     readonly cluster: { readonly server: string } & Readonly<Record<string, string>>;
   }[];
@@ -17,7 +17,7 @@ interface Config {
 }
 
 /** Reads a kubeconfig certificate or key, which is either inline or in a file. */
-function part(from: Readonly<Record<string, string>>, name: string): Buffer | undefined {
+function readPemField(from: Readonly<Record<string, string>>, name: string): Buffer | undefined {
   const data = from[`${name}-data`];
   if (data !== undefined) return Buffer.from(data, "base64");
   const file = from[name];
@@ -25,25 +25,25 @@ function part(from: Readonly<Record<string, string>>, name: string): Buffer | un
 }
 
 /** Sends a request every `everyMs`, alternating between a valid and an invalid cluster. */
-export function dryRuns(kubeconfig: string, everyMs = 50): DryRuns {
-  const config = load(readFileSync(kubeconfig, "utf8")) as Config;
+export function startAdmissionProbe(kubeconfig: string, everyMs = 50): AdmissionProbe {
+  const config = load(readFileSync(kubeconfig, "utf8")) as KubeconfigFile;
   const { cluster } = config.clusters[0] ?? { cluster: { server: "" } };
   const { user = {} } = config.users[0] ?? {};
   const agent = new https.Agent({
     keepAlive: true,
-    ca: part(cluster, "certificate-authority"),
-    cert: part(user, "client-certificate"),
-    key: part(user, "client-key"),
+    ca: readPemField(cluster, "certificate-authority"),
+    cert: readPemField(user, "client-certificate"),
+    key: readPemField(user, "client-key"),
   });
   const url = new URL("/apis/porpoise.dev/v1/namespaces/default/mysqlclusters?dryRun=All", cluster.server);
   const refused: string[] = [];
-  let [answered, over] = [0, false];
+  let [answered, isStopped] = [0, false];
   const loop = async () => {
-    for (let i = 0; !over; i++) {
-      const isGood = i % 2 === 0;
-      const { status, body } = await post(url, agent, isGood ? {} : { config: { log_bin: false } });
-      const isRight = isGood ? status === 201 : status === 422 && body.includes("is managed by Porpoise");
-      if (isRight) answered += 1;
+    for (let i = 0; !isStopped; i++) {
+      const isValid = i % 2 === 0;
+      const { status, body } = await post(url, agent, isValid ? {} : { config: { log_bin: false } });
+      const isExpected = isValid ? status === 201 : status === 422 && body.includes("is managed by Porpoise");
+      if (isExpected) answered += 1;
       else refused.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
       await sleep(everyMs);
     }
@@ -51,7 +51,7 @@ export function dryRuns(kubeconfig: string, everyMs = 50): DryRuns {
   const running = loop();
   return {
     stop: async () => {
-      over = true;
+      isStopped = true;
       await running;
       agent.destroy();
       return { answered, refused };

@@ -1,5 +1,5 @@
 /** An IPC message from the fake kubelet to its parent. */
-export type KubeletMessage =
+export type FakeKubeletMessage =
   | /** Requests to agents since the start. */
     { readonly what: "requests"; readonly count: number }
   | { readonly what: "pod"; readonly at: number; readonly key: string }

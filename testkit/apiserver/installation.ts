@@ -7,40 +7,51 @@ import { openSync, readSync, closeSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { HttpKube } from "../../kube/client";
+import type { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { startModule, type Module } from "./module";
-import { installCrds, kubeOf, startApiServer, type ApiServer, type AuditEvent } from "./start";
-import { readUsage, type Usage } from "../cluster/usage";
+import { startOperatorProcesses, type OperatorProcesses } from "./module";
+import {
+  installCrds,
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+  type AuditEvent,
+} from "./start";
+import { readProcessUsage, type ProcessResourceUsage } from "../cluster/usage";
 import { waitFor } from "../waits";
-import type { KubeletMessage } from "./fakeKubeletMessage";
+import type { FakeKubeletMessage } from "./fakeKubeletMessage";
 
-export const PER_NAMESPACE = 50;
-const namespaceOf = (index: number): string => `bench-${Math.floor(index / PER_NAMESPACE)}`;
-export const nameOf = (index: number): string => `shop-${index}`;
-export const keyOf = (index: number): string => `${namespaceOf(index)}/${nameOf(index)}`;
+export const CLUSTERS_PER_NAMESPACE = 50;
+const getNumberedClusterNamespace = (index: number): string =>
+  `bench-${Math.floor(index / CLUSTERS_PER_NAMESPACE)}`;
+export const getNumberedClusterName = (index: number): string => `shop-${index}`;
+export const getNumberedClusterKey = (index: number): string =>
+  `${getNumberedClusterNamespace(index)}/${getNumberedClusterName(index)}`;
 
 /** Builds a cluster with three instances and otherwise default settings. */
-export const clusterOf = (index: number, spec: object = {}): KubeObject & { readonly spec: object } => ({
+export const buildNumberedCluster = (
+  index: number,
+  spec: object = {},
+): KubeObject & { readonly spec: object } => ({
   apiVersion: API_VERSION,
   kind: "MySQLCluster",
-  metadata: { name: nameOf(index), namespace: namespaceOf(index) },
+  metadata: { name: getNumberedClusterName(index), namespace: getNumberedClusterNamespace(index) },
   spec: { instances: 3, ...spec },
 });
 
 export interface TestInstallationOptions {
   /** Returns the URL at which the module reaches the API server, so that a test can insert a proxy. */
-  readonly through?: (api: ApiServer) => Promise<string>;
+  readonly through?: (api: TestApiServer) => Promise<string>;
 }
 
 /** The address range of the fake pods depends on the PID, so that concurrent tests do not collide. */
-const firstAddress = (): string => `127.${64 + (process.pid % 128)}.${(process.pid >> 7) % 200}.1`;
+const chooseFirstPodAddress = (): string => `127.${64 + (process.pid % 128)}.${(process.pid >> 7) % 200}.1`;
 
 /** The cumulative resource usage of the processes at one point in time. */
-export interface Costs {
-  readonly controller: Usage;
-  readonly admission: Usage;
-  readonly apiserver: Usage;
+export interface InstallationUsageSample {
+  readonly controller: ProcessResourceUsage;
+  readonly admission: ProcessResourceUsage;
+  readonly apiserver: ProcessResourceUsage;
   readonly agentRequests: number;
   readonly at: number;
   /** The size of the audit log in bytes. */
@@ -49,15 +60,15 @@ export interface Costs {
 
 export class TestInstallation {
   requests = 0;
-  private readonly listeners = new Set<(message: KubeletMessage) => void>();
+  private readonly listeners = new Set<(message: FakeKubeletMessage) => void>();
 
   private constructor(
-    readonly api: ApiServer,
-    readonly module: Module,
-    readonly kube: HttpKube,
+    readonly api: TestApiServer,
+    readonly module: OperatorProcesses,
+    readonly kube: HttpKubeClient,
     private readonly kubelet: ChildProcess,
   ) {
-    kubelet.on("message", (message: KubeletMessage) => {
+    kubelet.on("message", (message: FakeKubeletMessage) => {
       if (message.what === "requests") this.requests = message.count;
       this.listeners.forEach((listener) => listener(message));
     });
@@ -68,14 +79,18 @@ export class TestInstallation {
     const api = await startApiServer({ audit: true, controllers: ["statefulset-controller"] });
     try {
       await installCrds(api.kubeconfig);
-      const kube = kubeOf(api.kubeconfig, "bench");
-      for (let index = 0; index < size; index += PER_NAMESPACE)
-        await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespaceOf(index) } });
-      const kubelet = fork(join(__dirname, "fakeKubelet.ts"), [api.kubeconfig, firstAddress()], {
+      const kube = createKubeClientFromFile(api.kubeconfig, "bench");
+      for (let index = 0; index < size; index += CLUSTERS_PER_NAMESPACE)
+        await kube.apply({
+          apiVersion: "v1",
+          kind: "Namespace",
+          metadata: { name: getNumberedClusterNamespace(index) },
+        });
+      const kubelet = fork(join(__dirname, "fakeKubelet.ts"), [api.kubeconfig, chooseFirstPodAddress()], {
         execArgv: ["--import", "tsx"],
         stdio: ["ignore", "inherit", "inherit", "ipc"],
       });
-      const module = await startModule(api.kubeconfig, {
+      const module = await startOperatorProcesses(api.kubeconfig, {
         webhooks: true,
         controller: true,
         server: await through?.(api),
@@ -95,29 +110,29 @@ export class TestInstallation {
   }
 
   /** Calls the listener until the returned function is called. */
-  listen(listener: (message: KubeletMessage) => void): () => void {
+  listen(listener: (message: FakeKubeletMessage) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  clusters(): Promise<MySQLCluster[]> {
+  listClusters(): Promise<MySQLCluster[]> {
     return this.kube.list<MySQLCluster>({ apiVersion: API_VERSION, kind: "MySQLCluster" });
   }
 
   /** Waits until `count` clusters are `Ready` at their current generation. */
-  async untilReady(count: number, limitMs: number): Promise<void> {
+  async waitForReadyClusters(count: number, limitMs: number): Promise<void> {
     const options = { deadlineMs: limitMs, everyMs: Math.max(250, count * 2) };
     await waitFor(`${count} Ready clusters`, options, async () => {
-      const ready = (await this.clusters()).filter(isReady).length;
+      const ready = (await this.listClusters()).filter(isReadyAtCurrentGeneration).length;
       return ready >= count ? { value: ready } : `${ready} Ready`;
     });
   }
 
-  costs(): Costs {
+  sampleUsage(): InstallationUsageSample {
     return {
-      controller: readUsage(this.module.controller?.pid ?? 0),
-      admission: readUsage(this.module.admission?.pid ?? 0),
-      apiserver: readUsage(this.api.pids.apiserver),
+      controller: readProcessUsage(this.module.controller?.pid ?? 0),
+      admission: readProcessUsage(this.module.admission?.pid ?? 0),
+      apiserver: readProcessUsage(this.api.pids.apiserver),
       agentRequests: this.requests,
       at: Date.now(),
       log: statSync(join(this.api.directory, "audit.log")).size,
@@ -125,29 +140,33 @@ export class TestInstallation {
   }
 
   /** Returns the API calls between two samples that match the predicate. */
-  calls(before: Costs, after: Costs, wanted: (event: AuditEvent) => boolean): AuditEvent[] {
+  listApiCalls(
+    before: InstallationUsageSample,
+    after: InstallationUsageSample,
+    predicate: (event: AuditEvent) => boolean,
+  ): AuditEvent[] {
     const file = openSync(join(this.api.directory, "audit.log"), "r");
     const bytes = Buffer.alloc(after.log - before.log);
     readSync(file, bytes, 0, bytes.length, before.log);
     closeSync(file);
     const lines = bytes.toString().split("\n");
-    const whole = lines.filter((line) => line.startsWith("{") && line.endsWith("}"));
-    return whole.map((line) => JSON.parse(line) as AuditEvent).filter(wanted);
+    const completeLines = lines.filter((line) => line.startsWith("{") && line.endsWith("}"));
+    return completeLines.map((line) => JSON.parse(line) as AuditEvent).filter(predicate);
   }
 
   /** Reads the total number of reconciles from the controller's metrics. */
-  async reconciles(): Promise<number> {
+  async countReconciles(): Promise<number> {
     const text = await (await fetch(this.module.metrics)).text();
     const values = [...text.matchAll(/^porpoise_reconciles_total\{.*?\} (\d+)/gm)];
     return values.reduce((sum, [, value]) => sum + Number(value), 0);
   }
 }
 
-export function isReady({ metadata, status }: MySQLCluster): boolean {
+export function isReadyAtCurrentGeneration({ metadata, status }: MySQLCluster): boolean {
   return status?.phase === "Ready" && status.observedGeneration === metadata.generation;
 }
 
 /** Returns whether the request came from the controller's or the admission server's ServiceAccount. */
-export function isOurs({ user }: AuditEvent): boolean {
+export function isOperatorRequest({ user }: AuditEvent): boolean {
   return /:pepr-porpoise(-watcher)?$/.test(user.username);
 }

@@ -5,11 +5,11 @@
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { KubeObject, StatefulSet } from "../../kube/objects";
-import { testAuthority } from "../certificates";
+import { createTestCa } from "../certificates";
 
-export const MESH = "porpoise-test-mesh";
+export const MESH_WEBHOOK_NAME = "porpoise-test-mesh";
 
-export interface MeshOptions {
+export interface MeshWebhookOptions {
   /** An address of this machine that the API server can reach. */
   readonly host: string;
   readonly namespace: string;
@@ -17,7 +17,7 @@ export interface MeshOptions {
   readonly image: string;
 }
 
-export interface Mesh {
+export interface MeshWebhook {
   /** The webhook configuration, named MESH_WEBHOOK_NAME. The caller applies and deletes it. */
   readonly configuration: KubeObject;
   /** Names of the StatefulSets that were written, in order. */
@@ -25,23 +25,25 @@ export interface Mesh {
   close(): void;
 }
 
-interface Asked {
+interface AdmissionRequest {
   readonly uid: string;
   readonly object: StatefulSet;
 }
 
-export async function startMesh({ host, namespace, image }: MeshOptions): Promise<Mesh> {
-  const authority = await testAuthority("mesh");
-  const own = await authority.issue(["mesh"], [host]);
+export async function startMeshWebhook({ host, namespace, image }: MeshWebhookOptions): Promise<MeshWebhook> {
+  const authority = await createTestCa("mesh");
+  const keyPair = await authority.issue(["mesh"], [host]);
   const written: string[] = [];
-  const server = createServer({ cert: own.certificate, key: own.key }, (request, response) => {
+  const server = createServer({ cert: keyPair.certificate, key: keyPair.key }, (request, response) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     request.on("end", () => {
-      const { request: asked } = JSON.parse(Buffer.concat(chunks).toString()) as { request: Asked };
+      const { request: asked } = JSON.parse(Buffer.concat(chunks).toString()) as {
+        request: AdmissionRequest;
+      };
       written.push(asked.object.metadata.name);
       response.setHeader("content-type", "application/json");
-      response.end(JSON.stringify(answer(asked, image)));
+      response.end(JSON.stringify(buildAdmissionResponse(asked, image)));
     });
   });
   await new Promise<void>((done) => server.listen(0, host, done));
@@ -50,7 +52,7 @@ export async function startMesh({ host, namespace, image }: MeshOptions): Promis
   const configuration = {
     apiVersion: "admissionregistration.k8s.io/v1",
     kind: "MutatingWebhookConfiguration",
-    metadata: { name: MESH },
+    metadata: { name: MESH_WEBHOOK_NAME },
     webhooks: [
       {
         name: "mesh.example.com",
@@ -79,7 +81,7 @@ export async function startMesh({ host, namespace, image }: MeshOptions): Promis
 }
 
 /** Adds a container and a label, and changes the image pull policy, a field that Porpoise itself applies. */
-function answer({ uid, object }: Asked, image: string): object {
+function buildAdmissionResponse({ uid, object }: AdmissionRequest, image: string): object {
   const { containers = [] } = object.spec?.template.spec ?? {};
   const at = "/spec/template";
   const mesh = { name: "mesh", image, command: ["sleep", "infinity"], imagePullPolicy: "IfNotPresent" };

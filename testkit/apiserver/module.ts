@@ -12,27 +12,33 @@ import { dirname, join } from "node:path";
 import { dump, loadAll } from "js-yaml";
 import { build as bundleWith } from "esbuild";
 import type { KubeObject } from "../../kube/objects";
-import { buildModule } from "../../images/porpoise";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { IMAGES } from "../../images/names";
-import { pkiIn } from "../../sandbox/pki";
-import { put } from "../../sandbox/run";
-import { INSTALL_FILE } from "../../scripts/build";
-import { NODE } from "../../images/node";
-import { accounts, type Rbac } from "../../scripts/install/accounts";
+import { buildPeprModuleIfStale } from "../../images/porpoise";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { LOCAL_IMAGE_NAMES } from "../../images/names";
+import { getPkiFilePaths } from "../../sandbox/pki";
+import { writeFileWithParents } from "../../sandbox/run";
+import { INSTALL_MANIFEST_FILE } from "../../scripts/build";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { buildOperatorRbac, type OperatorRbacRules } from "../../scripts/install/accounts";
 import { parseQuantity } from "../../api/kinds/quantity";
-import { watchedNamespaces } from "../../kube/scope";
-import type { Manifest } from "../../scripts/manifests";
-import { answers, freePorts, startChild, upWhen, type Child } from "./children";
-import { applyCrds, kubeOf, kubectl } from "./start";
-import { errorText } from "../errors";
+import { parseWatchedNamespaces } from "../../kube/scope";
+import type { KubernetesManifest } from "../../scripts/manifests";
+import {
+  isHttpsEndpointHealthy,
+  findFreePorts,
+  startBackgroundProcess,
+  waitForProcessReady,
+  type BackgroundProcess,
+} from "./children";
+import { applyCrds, createKubeClientFromFile, runKubectlWithConfig } from "./start";
+import { formatThrownValue } from "../errors";
 
-export interface ModuleOptions {
+export interface OperatorProcessOptions {
   /** Start admission, and register its webhooks. */
   readonly webhooks?: boolean;
   readonly controller?: boolean;
   /** The installation manifests. Defaults to dist/porpoise.yaml. */
-  readonly manifests?: readonly Manifest[];
+  readonly manifests?: readonly KubernetesManifest[];
   /** The path of the module's bundle. By default, it is built from the sources. */
   readonly bundle?: string;
   /** Added to the environment of both processes. */
@@ -41,9 +47,9 @@ export interface ModuleOptions {
   readonly server?: string;
 }
 
-export interface Module {
-  readonly controller?: Child;
-  readonly admission?: Child;
+export interface OperatorProcesses {
+  readonly controller?: BackgroundProcess;
+  readonly admission?: BackgroundProcess;
   /** The kubeconfig of the controller's ServiceAccount. */
   readonly kubeconfig: string;
   /** The URL of the controller's metrics. */
@@ -51,28 +57,31 @@ export interface Module {
   /** The URL of the admission server's metrics. */
   readonly admissionMetrics: string;
   /** Stops the controller with the signal and starts a new one. */
-  readonly restartController: (signal?: NodeJS.Signals) => Promise<Child>;
+  readonly restartController: (signal?: NodeJS.Signals) => Promise<BackgroundProcess>;
   readonly stop: () => Promise<void>;
 }
 
-const UP_MS = 60_000;
+const STARTUP_TIMEOUT_MS = 60_000;
 const NAMESPACE = "pepr-system";
-const ACCOUNTS = { admission: "pepr-porpoise", controller: "pepr-porpoise-watcher" } as const;
-const ROOT_MODULES = join(CHECKOUT, "node_modules");
+const SERVICE_ACCOUNTS = { admission: "pepr-porpoise", controller: "pepr-porpoise-watcher" } as const;
+const ROOT_MODULES = join(CHECKOUT_ROOT, "node_modules");
 const API_PATH = "harness";
 
 /** Installs and starts the module. Call installCrds first. Throws if a process fails to start. */
-export async function startModule(kubeconfig: string, options: ModuleOptions = {}): Promise<Module> {
+export async function startOperatorProcesses(
+  kubeconfig: string,
+  options: OperatorProcessOptions = {},
+): Promise<OperatorProcesses> {
   const directory = dirname(kubeconfig);
-  const manifests = options.manifests ?? (await installed());
-  const bundle = options.bundle ?? (await bundleModule(join(directory, "module.js")));
-  await installAccounts(kubeconfig, manifests, watchedNamespaces(options.env ?? {}));
+  const manifests = options.manifests ?? (await loadInstallManifests());
+  const bundle = options.bundle ?? (await bundlePeprModule(join(directory, "module.js")));
+  await installServiceAccounts(kubeconfig, manifests, parseWatchedNamespaces(options.env ?? {}));
   const account = {
-    admission: await accountKubeconfig(kubeconfig, "admission", options.server),
-    controller: await accountKubeconfig(kubeconfig, "controller", options.server),
+    admission: await writeServiceAccountKubeconfig(kubeconfig, "admission", options.server),
+    controller: await writeServiceAccountKubeconfig(kubeconfig, "controller", options.server),
   };
-  const [https = 0, watcher = 0, metrics = 0, admissionMetrics = 0] = await freePorts(4);
-  const children: { controller?: Child; admission?: Child } = {};
+  const [https = 0, watcher = 0, metrics = 0, admissionMetrics = 0] = await findFreePorts(4);
+  const children: { controller?: BackgroundProcess; admission?: BackgroundProcess } = {};
   const base = { directory, bundle, account, manifests, env: options.env ?? {} };
   const startController = () => startProcess({ ...base, name: "controller", https: watcher, metrics });
   const stop = async (): Promise<void> => {
@@ -112,15 +121,15 @@ export async function startModule(kubeconfig: string, options: ModuleOptions = {
 }
 
 /** Loads the installation manifests, building them first if they are missing. */
-async function installed(): Promise<Manifest[]> {
-  if (!existsSync(INSTALL_FILE)) await buildModule();
-  return loadAll(readFileSync(INSTALL_FILE, "utf8")) as Manifest[];
+async function loadInstallManifests(): Promise<KubernetesManifest[]> {
+  if (!existsSync(INSTALL_MANIFEST_FILE)) await buildPeprModuleIfStale();
+  return loadAll(readFileSync(INSTALL_MANIFEST_FILE, "utf8")) as KubernetesManifest[];
 }
 
 /** Bundles the module into `target` and returns that path. Dependencies stay in node_modules. */
-export async function bundleModule(target: string): Promise<string> {
+export async function bundlePeprModule(target: string): Promise<string> {
   await bundleWith({
-    absWorkingDir: CHECKOUT,
+    absWorkingDir: CHECKOUT_ROOT,
     entryPoints: ["pepr.ts"],
     outfile: target,
     bundle: true,
@@ -135,30 +144,33 @@ export async function bundleModule(target: string): Promise<string> {
 }
 
 /** Applies the namespace, Pepr's CRD, and the ServiceAccounts and permissions defined by package.json. */
-async function installAccounts(
+async function installServiceAccounts(
   kubeconfig: string,
-  manifests: readonly Manifest[],
+  manifests: readonly KubernetesManifest[],
   namespaces: readonly string[],
 ): Promise<void> {
-  const kube = kubeOf(kubeconfig);
-  const of = (...kinds: string[]) => manifests.filter(({ kind }) => kinds.includes(kind)) as KubeObject[];
-  for (const namespace of of("Namespace")) await kube.apply(namespace);
-  const stores = of("CustomResourceDefinition").filter(({ metadata }) => metadata.name.endsWith(".pepr.dev"));
+  const kube = createKubeClientFromFile(kubeconfig);
+  const filterByKind = (...kinds: string[]) =>
+    manifests.filter(({ kind }) => kinds.includes(kind)) as KubeObject[];
+  for (const namespace of filterByKind("Namespace")) await kube.apply(namespace);
+  const stores = filterByKind("CustomResourceDefinition").filter(({ metadata }) =>
+    metadata.name.endsWith(".pepr.dev"),
+  );
   await applyCrds(kubeconfig, stores);
-  const { pepr } = JSON.parse(readFileSync(join(CHECKOUT, "package.json"), "utf8")) as {
-    readonly pepr: Rbac;
+  const { pepr } = JSON.parse(readFileSync(join(CHECKOUT_ROOT, "package.json"), "utf8")) as {
+    readonly pepr: OperatorRbacRules;
   };
-  for (const object of accounts(pepr, namespaces)) await kube.apply(object);
+  for (const object of buildOperatorRbac(pepr, namespaces)) await kube.apply(object);
 }
 
 /** The administrator's kubeconfig with the ServiceAccount's token in place of the certificate. */
-async function accountKubeconfig(
+async function writeServiceAccountKubeconfig(
   kubeconfig: string,
-  name: keyof typeof ACCOUNTS,
+  name: keyof typeof SERVICE_ACCOUNTS,
   server?: string,
 ): Promise<string> {
-  const create = ["-n", NAMESPACE, "create", "token", ACCOUNTS[name], "--duration=8h"];
-  const token = (await kubectl(kubeconfig, create)).trim();
+  const create = ["-n", NAMESPACE, "create", "token", SERVICE_ACCOUNTS[name], "--duration=8h"];
+  const token = (await runKubectlWithConfig(kubeconfig, create)).trim();
   const config = JSON.parse(readFileSync(kubeconfig, "utf8")) as {
     clusters: { name: string; cluster: { server: string } }[];
     users: { name: string; user: object }[];
@@ -168,7 +180,7 @@ async function accountKubeconfig(
   if (cluster && server !== undefined) cluster.cluster.server = server;
   if (user) user.user = { token };
   const file = join(dirname(kubeconfig), `${name}.kubeconfig`);
-  put(file, JSON.stringify(config), 0o600);
+  writeFileWithParents(file, JSON.stringify(config), 0o600);
   return file;
 }
 
@@ -176,25 +188,25 @@ interface ProcessInput {
   readonly name: "controller" | "admission";
   readonly directory: string;
   readonly bundle: string;
-  readonly account: Readonly<Record<keyof typeof ACCOUNTS, string>>;
-  readonly manifests: readonly Manifest[];
+  readonly account: Readonly<Record<keyof typeof SERVICE_ACCOUNTS, string>>;
+  readonly manifests: readonly KubernetesManifest[];
   readonly https: number;
   readonly metrics: number;
   readonly env: Readonly<Record<string, string>>;
 }
 
-async function startProcess(input: ProcessInput): Promise<Child> {
+async function startProcess(input: ProcessInput): Promise<BackgroundProcess> {
   const { name, directory, bundle, account, https, metrics } = input;
-  const files = pkiIn(directory);
+  const files = getPkiFilePaths(directory);
   const ca = readFileSync(files.cert("ca"), "utf8");
-  const child = startChild({
+  const child = startBackgroundProcess({
     name,
     directory,
-    command: [NODE, "--require", join(__dirname, "ports.cjs"), bundle],
+    command: [POD_NODEJS_BINARY, "--require", join(__dirname, "ports.cjs"), bundle],
     env: {
-      ...installedEnvironment(input),
+      ...buildProcessEnvironment(input),
       // There is no kubelet to fetch the npm packages, so the generated pods use the Porpoise image.
-      PORPOISE_IMAGE: IMAGES.porpoise("test"),
+      PORPOISE_IMAGE: LOCAL_IMAGE_NAMES.porpoise("test"),
       NODE_PATH: ROOT_MODULES,
       KUBECONFIG: account[name],
       PEPR_WATCH_MODE: String(name === "controller"),
@@ -209,7 +221,9 @@ async function startProcess(input: ProcessInput): Promise<Child> {
     },
   });
   // /healthz returns 404 until Pepr has read its store and is serving the webhooks.
-  await upWhen(child, UP_MS, () => answers({ port: https, path: "/healthz", ca }));
+  await waitForProcessReady(child, STARTUP_TIMEOUT_MS, () =>
+    isHttpsEndpointHealthy({ port: https, path: "/healthz", ca }),
+  );
   return child;
 }
 
@@ -225,10 +239,10 @@ interface Container {
  * Returns the environment from the process's Deployment. The heap limit is half of the container's memory
  * limit, which is what Node.js 24 would choose.
  */
-function installedEnvironment({ manifests, name }: ProcessInput): Record<string, string> {
+function buildProcessEnvironment({ manifests, name }: ProcessInput): Record<string, string> {
   // The Deployment and the ServiceAccount have the same name.
   const found = manifests.find(
-    ({ kind, metadata }) => kind === "Deployment" && metadata.name === ACCOUNTS[name],
+    ({ kind, metadata }) => kind === "Deployment" && metadata.name === SERVICE_ACCOUNTS[name],
   );
   const [container] = (found as unknown as Deployment | undefined)?.spec.template.spec.containers ?? [];
   const given = (container?.env ?? []).filter((one) => one.value !== undefined);
@@ -254,36 +268,40 @@ interface Webhook {
 
 async function installWebhooks(where: {
   readonly kubeconfig: string;
-  readonly manifests: readonly Manifest[];
+  readonly manifests: readonly KubernetesManifest[];
   readonly https: number;
   readonly bundle: string;
 }): Promise<void> {
   const { kubeconfig, manifests, https, bundle } = where;
-  const caBundle = Buffer.from(readFileSync(pkiIn(dirname(kubeconfig)).cert("ca"))).toString("base64");
-  const bindings = await bindingsOf(bundle);
-  const kube = kubeOf(kubeconfig);
+  const caBundle = Buffer.from(readFileSync(getPkiFilePaths(dirname(kubeconfig)).cert("ca"))).toString(
+    "base64",
+  );
+  const bindings = await readBindings(bundle);
+  const kube = createKubeClientFromFile(kubeconfig);
   for (const manifest of manifests.filter(({ kind }) => kind.endsWith("WebhookConfiguration"))) {
     const isMutating = manifest.kind.startsWith("Mutating");
     const url = `https://127.0.0.1:${https}/${isMutating ? "mutate" : "validate"}/${API_PATH}`;
-    const rules = rulesOf(bindings.filter((one) => (isMutating ? one.isMutate : one.isValidate) === true));
+    const rules = buildWebhookRules(
+      bindings.filter((one) => (isMutating ? one.isMutate : one.isValidate) === true),
+    );
     // Pepr's webhook comes first. Any additional webhooks keep their own rules.
-    const ours = (manifest["webhooks"] as readonly Webhook[]).map((webhook, index) => ({
+    const webhooks = (manifest["webhooks"] as readonly Webhook[]).map((webhook, index) => ({
       ...webhook,
       clientConfig: { url, caBundle },
       ...(index === 0 && { rules }),
     }));
-    await kube.apply({ ...manifest, webhooks: ours } as KubeObject);
+    await kube.apply({ ...manifest, webhooks } as KubeObject);
   }
   // The API server picks up webhook configurations asynchronously, through a watch.
-  await untilAsked(kubeconfig, bindings);
+  await waitForActiveWebhooks(kubeconfig, bindings);
 }
 
 /** Reads the bundle's bindings in the same way as `pepr build`. */
-function bindingsOf(bundle: string): Promise<Binding[]> {
+function readBindings(bundle: string): Promise<Binding[]> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, NODE_PATH: ROOT_MODULES, PEPR_MODE: "build", LOG_LEVEL: "silent" };
     const child = fork(bundle, { env, silent: true, execArgv: [] });
-    const limit = setTimeout(() => child.kill("SIGKILL"), UP_MS);
+    const limit = setTimeout(() => child.kill("SIGKILL"), STARTUP_TIMEOUT_MS);
     child.on("message", (capabilities: { bindings: Binding[] }[]) => {
       resolve(capabilities.flatMap((one) => one.bindings));
       child.kill("SIGKILL");
@@ -296,7 +314,7 @@ function bindingsOf(bundle: string): Promise<Binding[]> {
 }
 
 /** Builds one webhook rule per kind, as Pepr's generator does. */
-export function rulesOf(bindings: readonly Binding[]): object[] {
+export function buildWebhookRules(bindings: readonly Binding[]): object[] {
   const rules = bindings.map(({ kind, event }) => ({
     apiGroups: [kind.group],
     apiVersions: [kind.version ?? "*"],
@@ -306,7 +324,7 @@ export function rulesOf(bindings: readonly Binding[]): object[] {
   return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
 }
 
-async function untilAsked(kubeconfig: string, bindings: readonly Binding[]): Promise<void> {
+async function waitForActiveWebhooks(kubeconfig: string, bindings: readonly Binding[]): Promise<void> {
   if (!bindings.some(({ isValidate, kind }) => isValidate === true && kind.kind === "MySQLCluster")) return;
   const probe = dump({
     apiVersion: "porpoise.dev/v1",
@@ -316,10 +334,11 @@ async function untilAsked(kubeconfig: string, bindings: readonly Binding[]): Pro
   });
   const endMs = Date.now() + 15_000;
   for (;;) {
-    const refused = await kubectl(kubeconfig, ["create", "--dry-run=server", "-f", "-"], probe).then(
-      () => undefined,
-      errorText,
-    );
+    const refused = await runKubectlWithConfig(
+      kubeconfig,
+      ["create", "--dry-run=server", "-f", "-"],
+      probe,
+    ).then(() => undefined, formatThrownValue);
     if (refused?.includes("denied the request") === true) return;
     if (Date.now() > endMs)
       throw new Error(

@@ -22,18 +22,24 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeConfig } from "@kubernetes/client-node";
 import { load } from "js-yaml";
-import { HttpKube } from "../../kube/client";
-import { describeRef, refOf, type KubeObject } from "../../kube/objects";
-import { binaryOf } from "../../sandbox/build";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { apiServerFlags } from "../../sandbox/controlplane";
-import { makePki, pkiIn, type Leaf } from "../../sandbox/pki";
-import { isAlive } from "../../sandbox/processes";
-import { put, run } from "../../sandbox/run";
-import { answers, freePorts, startChild, upWhen, type Child } from "./children";
+import { HttpKubeClient } from "../../kube/client";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../kube/objects";
+import { getSandboxBinaryPath } from "../../sandbox/build";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { buildApiServerFlags } from "../../sandbox/controlplane";
+import { createKubernetesPki, getPkiFilePaths, type LeafCertificateSpec } from "../../sandbox/pki";
+import { isProcessAlive } from "../../sandbox/processes";
+import { writeFileWithParents, runHostCommand } from "../../sandbox/run";
+import {
+  isHttpsEndpointHealthy,
+  findFreePorts,
+  startBackgroundProcess,
+  waitForProcessReady,
+  type BackgroundProcess,
+} from "./children";
 import { sleep } from "../waits";
 
-export interface ApiServer {
+export interface TestApiServer {
   /** The administrator's kubeconfig (system:masters). */
   readonly kubeconfig: string;
   readonly url: string;
@@ -71,13 +77,13 @@ export interface AuditEvent {
   readonly stageTimestamp: string;
 }
 
-const PREFIX = "porpoise-api-";
+const DIRECTORY_PREFIX = "porpoise-api-";
 const LOOPBACK = "127.0.0.1";
-const UP_MS = 60_000;
+const STARTUP_TIMEOUT_MS = 60_000;
 /** Another process may take a free port before the server binds it. */
-const TRIES = 3;
+const MAX_START_ATTEMPTS = 3;
 
-const LEAVES: readonly Leaf[] = [
+const LEAF_CERTIFICATES: readonly LeafCertificateSpec[] = [
   { file: "apiserver", cn: "kube-apiserver", dns: ["localhost"], ips: [LOOPBACK] },
   { file: "admin", cn: "test-admin", group: "system:masters" },
   { file: "controller-manager", cn: "system:kube-controller-manager" },
@@ -85,8 +91,8 @@ const LEAVES: readonly Leaf[] = [
 ];
 
 /** Throws if the sandbox's binaries have not been built or the server fails to start. */
-export async function startApiServer(options: ApiServerOptions = {}): Promise<ApiServer> {
-  if (!existsSync(binaryOf("kube-apiserver")))
+export async function startApiServer(options: ApiServerOptions = {}): Promise<TestApiServer> {
+  if (!existsSync(getSandboxBinaryPath("kube-apiserver")))
     throw new Error(
       "kube-apiserver is not in the cache: run `npx tsx sandbox/main.ts build` once to build it",
     );
@@ -95,35 +101,35 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Ap
     try {
       return await startOnce(options);
     } catch (error) {
-      const isPort = error instanceof Error && error.message.includes("address already in use");
-      if (!isPort || tries >= TRIES) throw error;
+      const isPortConflict = error instanceof Error && error.message.includes("address already in use");
+      if (!isPortConflict || tries >= MAX_START_ATTEMPTS) throw error;
     }
   }
 }
 
-async function startOnce(options: ApiServerOptions): Promise<ApiServer> {
-  const directory = mkdtempSync(join(tmpdir(), `${PREFIX}${process.pid}-`));
-  const [port = 0, client = 0, peer = 0, manager = 0] = await freePorts(4);
+async function startOnce(options: ApiServerOptions): Promise<TestApiServer> {
+  const directory = mkdtempSync(join(tmpdir(), `${DIRECTORY_PREFIX}${process.pid}-`));
+  const [port = 0, client = 0, peer = 0, manager = 0] = await findFreePorts(4);
   const url = `https://${LOOPBACK}:${port}`;
-  const files = pkiIn(directory);
-  await makePki(files, LEAVES, url);
+  const files = getPkiFilePaths(directory);
+  await createKubernetesPki(files, LEAF_CERTIFICATES, url);
   const kubeconfig = files.kubeconfig("admin");
-  const children: Child[] = [];
+  const children: BackgroundProcess[] = [];
   const stop = async (): Promise<void> => {
     for (const child of children.reverse()) await child.stop("SIGKILL"); // Their data is not needed.
     rmSync(directory, { recursive: true, force: true });
   };
-  const start = (name: string, command: readonly string[]): Child => {
-    const child = startChild({ name, directory, command });
+  const start = (name: string, command: readonly string[]): BackgroundProcess => {
+    const child = startBackgroundProcess({ name, directory, command });
     children.push(child);
     return child;
   };
   try {
-    const etcd = start("etcd", etcdCommand(directory, client, peer));
-    const audit = options.audit === true ? auditFlags(directory) : [];
+    const etcd = start("etcd", buildEtcdCommand(directory, client, peer));
+    const audit = options.audit === true ? configureAuditLog(directory) : [];
     const apiserver = start("kube-apiserver", [
-      binaryOf("kube-apiserver"),
-      ...apiServerFlags({ ip: LOOPBACK, port, etcd: `http://${LOOPBACK}:${client}`, files }),
+      getSandboxBinaryPath("kube-apiserver"),
+      ...buildApiServerFlags({ ip: LOOPBACK, port, etcd: `http://${LOOPBACK}:${client}`, files }),
       `--bind-address=${LOOPBACK}`,
       // Endpoints with a loopback address are invalid, so the reconciler would fail repeatedly.
       "--endpoint-reconciler-type=none",
@@ -131,9 +137,14 @@ async function startOnce(options: ApiServerOptions): Promise<ApiServer> {
       ...audit,
     ]);
     const ca = readFileSync(files.cert("ca"), "utf8");
-    await upWhen(apiserver, UP_MS, () => answers({ port, path: "/readyz", ca }));
+    await waitForProcessReady(apiserver, STARTUP_TIMEOUT_MS, () =>
+      isHttpsEndpointHealthy({ port, path: "/readyz", ca }),
+    );
     if (options.controllers)
-      start("kube-controller-manager", managerCommand(directory, manager, options.controllers));
+      start(
+        "kube-controller-manager",
+        buildControllerManagerCommand(directory, manager, options.controllers),
+      );
     const pids = { apiserver: apiserver.pid, etcd: etcd.pid };
     return { kubeconfig, url, directory, pids, audit: () => readAudit(directory), stop };
   } catch (error) {
@@ -142,10 +153,10 @@ async function startOnce(options: ApiServerOptions): Promise<ApiServer> {
   }
 }
 
-function etcdCommand(directory: string, client: number, peer: number): string[] {
+function buildEtcdCommand(directory: string, client: number, peer: number): string[] {
   const [clients, peers] = [client, peer].map((port) => `http://${LOOPBACK}:${port}`);
   return [
-    binaryOf("etcd"),
+    getSandboxBinaryPath("etcd"),
     "--data-dir",
     join(directory, "etcd"),
     "--unsafe-no-fsync",
@@ -159,14 +170,14 @@ function etcdCommand(directory: string, client: number, peer: number): string[] 
 }
 
 /** Writes a policy that logs one line per completed request, without bodies, and returns the flags for it. */
-function auditFlags(directory: string): string[] {
+function configureAuditLog(directory: string): string[] {
   const policy = {
     apiVersion: "audit.k8s.io/v1",
     kind: "Policy",
     omitStages: ["RequestReceived", "ResponseStarted"],
     rules: [{ level: "Metadata" }],
   };
-  put(join(directory, "audit-policy.json"), JSON.stringify(policy));
+  writeFileWithParents(join(directory, "audit-policy.json"), JSON.stringify(policy));
   const policyFile = `--audit-policy-file=${join(directory, "audit-policy.json")}`;
   // Calls are counted from a file offset, so the log must not rotate at the default size of 100 MB.
   return [policyFile, `--audit-log-path=${join(directory, "audit.log")}`, "--audit-log-maxsize=16384"];
@@ -179,10 +190,14 @@ function readAudit(directory: string): AuditEvent[] {
   return lines.filter((line) => line.endsWith("}")).map((line) => JSON.parse(line) as AuditEvent);
 }
 
-function managerCommand(directory: string, port: number, controllers: readonly string[]): string[] {
-  const files = pkiIn(directory);
+function buildControllerManagerCommand(
+  directory: string,
+  port: number,
+  controllers: readonly string[],
+): string[] {
+  const files = getPkiFilePaths(directory);
   return [
-    binaryOf("kube-controller-manager"),
+    getSandboxBinaryPath("kube-controller-manager"),
     `--kubeconfig=${files.kubeconfig("controller-manager")}`,
     `--secure-port=${port}`,
     `--bind-address=${LOOPBACK}`,
@@ -199,14 +214,14 @@ function managerCommand(directory: string, port: number, controllers: readonly s
 /** Removes the temporary directories of test processes that have exited. */
 function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir())) {
-    const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
-    if (pid === undefined || isAlive(Number(pid), undefined)) continue;
+    const pid = new RegExp(`^${DIRECTORY_PREFIX}(\\d+)-`).exec(name)?.[1];
+    if (pid === undefined || isProcessAlive(Number(pid), undefined)) continue;
     rmSync(join(tmpdir(), name), { recursive: true, force: true });
   }
 }
 
 /** Runs kubectl with a kubeconfig and returns its output. @throws with kubectl's message. */
-export function kubectl(
+export function runKubectlWithConfig(
   kubeconfig: string,
   args: readonly string[],
   input?: string,
@@ -215,7 +230,7 @@ export function kubectl(
   // kubectl caches API discovery by address, and ports are reused, so each server needs a separate HOME.
   const home = join(kubeconfig, "..", "home");
   mkdirSync(home, { recursive: true });
-  return run(binaryOf("kubectl"), ["--kubeconfig", kubeconfig, ...args], {
+  return runHostCommand(getSandboxBinaryPath("kubectl"), ["--kubeconfig", kubeconfig, ...args], {
     input,
     timeoutMs,
     env: { HOME: home },
@@ -223,14 +238,17 @@ export function kubectl(
 }
 
 /** Creates the client that the controller uses, authenticated as the kubeconfig's user. */
-export function kubeOf(kubeconfig: string, fieldManager = "test"): HttpKube {
+export function createKubeClientFromFile(kubeconfig: string, fieldManager = "test"): HttpKubeClient {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
-  return new HttpKube(config, fieldManager);
+  return new HttpKubeClient(config, fieldManager);
 }
 
 /** Applies every CRD of crds/ (or of `directory`) and waits until they are served. */
-export async function installCrds(kubeconfig: string, directory = join(CHECKOUT, "crds")): Promise<void> {
+export async function installCrds(
+  kubeconfig: string,
+  directory = join(CHECKOUT_ROOT, "crds"),
+): Promise<void> {
   const files = readdirSync(directory).filter((file) => file.endsWith(".yaml"));
   const crds = files.map((file) => load(readFileSync(join(directory, file), "utf8")) as KubeObject);
   await applyCrds(kubeconfig, crds);
@@ -238,13 +256,13 @@ export async function installCrds(kubeconfig: string, directory = join(CHECKOUT,
 
 /** Applies CRDs and waits until they are served. Throws if one is rejected or is not served within 15 s. */
 export async function applyCrds(kubeconfig: string, crds: readonly KubeObject[]): Promise<void> {
-  const kube = kubeOf(kubeconfig);
+  const kube = createKubeClientFromFile(kubeconfig);
   await Promise.all(crds.map((crd) => kube.apply(crd)));
-  await Promise.all(crds.map((crd) => served(kube, crd)));
+  await Promise.all(crds.map((crd) => waitUntilServed(kube, crd)));
 }
 
 /** Polls by listing objects, because a CRD becomes Established slightly before it is served. */
-async function served(kube: HttpKube, crd: KubeObject): Promise<void> {
+async function waitUntilServed(kube: HttpKubeClient, crd: KubeObject): Promise<void> {
   const { group, names, versions } = (crd as unknown as { spec: CrdSpec }).spec;
   const query = { apiVersion: `${group}/${versions[0]?.name}`, kind: names.kind };
   const endMs = Date.now() + 15_000;
@@ -253,7 +271,8 @@ async function served(kube: HttpKube, crd: KubeObject): Promise<void> {
       await kube.list(query);
       return;
     } catch (cause) {
-      if (Date.now() > endMs) throw new Error(`${describeRef(refOf(crd))} is not served`, { cause });
+      if (Date.now() > endMs)
+        throw new Error(`${describeObjectRef(toObjectRef(crd))} is not served`, { cause });
     }
     await sleep(50);
   }

@@ -4,43 +4,46 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { packageFile, RELEASE, unpackPackage, type Package } from "../../images/archive";
-import { extractDebian, type Debian } from "../../images/debian";
-import { run } from "../../sandbox/run";
-import { CACHE } from "../process/mysqlPackage";
+import { findDebFile, DEBIAN_RELEASE, unpackDebianPackage, type DebianPackage } from "../../images/archive";
+import { extractDebianRoot, type DebianRootSpec } from "../../images/debian";
+import { runHostCommand } from "../../sandbox/run";
+import { TEST_CACHE_DIRECTORY } from "../process/mysqlPackage";
 
-const HOME = join(CACHE, "applications");
+const HOME = join(TEST_CACHE_DIRECTORY, "applications");
 
 /** Unpacks the packages and their dependencies into a root file system for `chroot`, and returns its path. */
-export async function rootOf(
+export async function prepareDebianChroot(
   name: string,
   packages: readonly string[],
-  suite: Debian["suite"] = RELEASE,
+  suite: DebianRootSpec["suite"] = DEBIAN_RELEASE,
 ): Promise<string> {
   const dir = join(HOME, `root-${name}`);
   const wanted = `${suite} ${packages.join(" ")}\n`;
-  const made = `${dir}.made`;
-  if (existsSync(made) && readFileSync(made, "utf8") === wanted) return dir;
-  await extractDebian(dir, { suite, packages, prune: ["usr/share/doc", "usr/share/man"], users: [] });
+  const markerFile = `${dir}.made`;
+  if (existsSync(markerFile) && readFileSync(markerFile, "utf8") === wanted) return dir;
+  await extractDebianRoot(dir, { suite, packages, prune: ["usr/share/doc", "usr/share/man"], users: [] });
   for (const folder of ["tmp", "dev", "run", "var/log"]) mkdirSync(join(dir, folder), { recursive: true });
-  writeFileSync(made, wanted);
+  writeFileSync(markerFile, wanted);
   return dir;
 }
 
 /** Fetches a Java library (`group:name:version`) with the host's Maven and returns the path of the JAR. */
-export async function jarOf(artifact: string): Promise<string> {
+export async function fetchMavenJar(artifact: string): Promise<string> {
   const folder = join(HOME, "java");
   const file = join(folder, `${artifact.split(":").slice(1).join("-")}.jar`);
   const copy = ["dependency:copy", `-Dartifact=${artifact}`, `-DoutputDirectory=${folder}`];
-  if (!existsSync(file)) await run("mvn", ["--batch-mode", "--quiet", ...copy], { timeoutMs: 600_000 });
+  if (!existsSync(file))
+    await runHostCommand("mvn", ["--batch-mode", "--quiet", ...copy], { timeoutMs: 600_000 });
   return file;
 }
 
 /** Unpacks one package without its dependencies, and returns its directory and version. */
-export async function unpacked(wanted: Package): Promise<{ dir: string; version: string }> {
+export async function fetchSingleDebianPackage(
+  wanted: DebianPackage,
+): Promise<{ dir: string; version: string }> {
   const home = join(HOME, "packages", wanted.name);
   const dir = join(home, "files");
-  if (!existsSync(dir)) await unpackPackage(home, wanted, join(HOME, "apt"));
-  const version = (packageFile(home) ?? "").split("_")[1] ?? "";
+  if (!existsSync(dir)) await unpackDebianPackage(home, wanted, join(HOME, "apt"));
+  const version = (findDebFile(home) ?? "").split("_")[1] ?? "";
   return { dir, version: version.replaceAll("%3a", ":") };
 }

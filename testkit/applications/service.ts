@@ -2,22 +2,25 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-export interface Endpoint {
+export interface ServiceEndpoint {
   readonly host: string;
   readonly port: number;
 }
 
-export class Service {
+export class LoopbackService {
   private readonly ends = new Set<Socket>();
   private readonly server: Server;
 
-  private constructor(private readonly endpoint: () => Promise<Endpoint | undefined>) {
-    this.server = createServer((near) => void this.carry(near));
+  private constructor(private readonly endpoint: () => Promise<ServiceEndpoint | undefined>) {
+    this.server = createServer((client) => void this.forward(client));
   }
 
   /** Listens on a free port of `host`. */
-  static async open(endpoint: () => Promise<Endpoint | undefined>, host = "127.0.0.1"): Promise<Service> {
-    const service = new Service(endpoint);
+  static async open(
+    endpoint: () => Promise<ServiceEndpoint | undefined>,
+    host = "127.0.0.1",
+  ): Promise<LoopbackService> {
+    const service = new LoopbackService(endpoint);
     service.server.listen({ host, port: 0 });
     await once(service.server, "listening");
     return service;
@@ -29,26 +32,26 @@ export class Service {
 
   close(): void {
     this.server.close();
-    for (const end of this.ends) end.destroy();
+    for (const socket of this.ends) socket.destroy();
   }
 
-  private async carry(near: Socket): Promise<void> {
-    this.keep(near);
+  private async forward(client: Socket): Promise<void> {
+    this.trackSocket(client);
     const to = await this.endpoint();
-    if (to === undefined) return void near.resetAndDestroy();
-    const far = connect(to);
-    this.keep(far);
-    near.on("close", () => far.destroy());
+    if (to === undefined) return void client.resetAndDestroy();
+    const upstream = connect(to);
+    this.trackSocket(upstream);
+    client.on("close", () => upstream.destroy());
     // As with a real Service, the client is reset immediately if the endpoint refuses the connection.
-    far.on("close", (failed) => (failed ? near.resetAndDestroy() : near.destroy()));
-    near.pipe(far);
-    far.pipe(near);
+    upstream.on("close", (failed) => (failed ? client.resetAndDestroy() : client.destroy()));
+    client.pipe(upstream);
+    upstream.pipe(client);
   }
 
-  private keep(end: Socket): void {
-    this.ends.add(end);
-    end.setNoDelay(true);
-    end.on("error", () => undefined);
-    end.on("close", () => this.ends.delete(end));
+  private trackSocket(socket: Socket): void {
+    this.ends.add(socket);
+    socket.setNoDelay(true);
+    socket.on("error", () => undefined);
+    socket.on("close", () => this.ends.delete(socket));
   }
 }

@@ -2,15 +2,15 @@
 import { randomInt, randomUUID } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
-import { HEADER_BYTES } from "../../api/mysql/binlog";
+import { EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { dumpCommand } from "../../backup/binlogs/encode";
-import { socketOf } from "../../backup/binlogs/source";
+import { encodeBinlogDumpGtidCommand } from "../../backup/binlogs/encode";
+import { getConnectionSocket } from "../../backup/binlogs/source";
 import { sleep } from "../waits";
 
 export const BINLOG_PASSWORD = "binlog-pw";
 
-export const createBinlogAccount = (user: string): string[] => [
+export const buildBinlogAccountStatements = (user: string): string[] => [
   `CREATE USER ${user} IDENTIFIED BY '${BINLOG_PASSWORD}'`,
   `GRANT REPLICATION SLAVE ON *.* TO ${user}`,
 ];
@@ -67,7 +67,7 @@ export class BinlogClient {
     const ssl = { rejectUnauthorized: false };
     const connection = await createConnection({ host, port, user, password: BINLOG_PASSWORD, ssl });
     connection.on("error", () => undefined);
-    const socket = socketOf(connection);
+    const socket = getConnectionSocket(connection);
     this.socket = socket;
     if (this.hasStopped) return;
     await connection.query("SET @source_binlog_checksum = 'CRC32', @replica_uuid = ?", [this.uuid]);
@@ -77,7 +77,10 @@ export class BinlogClient {
     socket.removeAllListeners("data");
     const stream: BinlogStream = { requestedAtMs: performance.now(), events: 0 };
     this.streams.push(stream);
-    writePacket(socket, dumpCommand(parseGtidSet(String(row?.["executed"])), randomInt(1_000, 2 ** 31)));
+    writePacket(
+      socket,
+      encodeBinlogDumpGtidCommand(parseGtidSet(String(row?.["executed"])), randomInt(1_000, 2 ** 31)),
+    );
     await this.receive(socket, stream).finally(() => (stream.endedAtMs = performance.now()));
   }
 
@@ -92,7 +95,7 @@ export class BinlogClient {
       if (!semiSync) continue;
       // After the status byte come the magic number and a flag that requests an acknowledgement.
       const event = packet.subarray(3);
-      if (event[4] === ROTATE_EVENT) file = event.subarray(HEADER_BYTES + 8, -4);
+      if (event[4] === ROTATE_EVENT) file = event.subarray(EVENT_HEADER_BYTES + 8, -4);
       if (packet[2] !== 1) continue;
       const endPosition = Buffer.concat([event.subarray(13, 17)], 8);
       writePacket(socket, Buffer.concat([Buffer.of(SEMI_SYNC_MAGIC), endPosition, file]));

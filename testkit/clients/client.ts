@@ -12,12 +12,17 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import tls from "node:tls";
 import { createConnection, type Connection, type QueryError } from "mysql2";
-import { TABLE } from "./member";
-import { connectionLine, logLine, type ConnectionEvent, type Entry } from "./outage";
+import { WRITE_LOAD_TABLE } from "./member";
+import {
+  formatConnectionLogLine,
+  formatWriteLogLine,
+  type WriterConnectionEvent,
+  type WriteLogEntry,
+} from "./outage";
 import { sleep } from "../waits";
 
 /** Replaces the current workload. Zero writers pauses the load. */
-export interface Assignment {
+export interface WriterAssignment {
   /** Distinguishes the rows of this run from those of any other. */
   readonly run: string;
   readonly writers: number;
@@ -28,7 +33,7 @@ export interface Assignment {
 }
 
 /** The first input line. It includes the first assignment, which starts immediately. */
-export interface ClientSettings extends Assignment {
+export interface WriterProcessSettings extends WriterAssignment {
   /** Tried in turn: a Service's address, or those of the pods. */
   readonly hosts: readonly string[];
   readonly port: number;
@@ -51,15 +56,15 @@ export interface ClientSettings extends Assignment {
 }
 
 /** Printed at the end of each assignment. */
-export interface ClientTotals {
+export interface WriterTotals {
   readonly acknowledged: number;
   readonly unknown: number;
   /** The number of connection and write errors, by error code. */
   readonly errors: Readonly<Record<string, number>>;
 }
 
-export { TABLE };
-const CREATE = `CREATE TABLE IF NOT EXISTS ${TABLE}
+export { WRITE_LOAD_TABLE };
+const CREATE_TABLE_SQL = `CREATE TABLE IF NOT EXISTS ${WRITE_LOAD_TABLE}
   (run VARCHAR(40), writer INT, seq INT, at TIMESTAMP(3) DEFAULT CURRENT_TIMESTAMP(3), PRIMARY KEY (run, writer, seq))`;
 /** Short enough to reconnect promptly, and long enough to avoid a busy loop. */
 const RETRY_MS = 5;
@@ -70,18 +75,18 @@ type Work = (connection: Connection) => Promise<Progress>;
 /** A random factor around 1: clients of different applications do not retry in step. */
 const jitter = (): number => 0.5 + Math.random();
 
-class Timeout extends Error {
+class TimeoutError extends Error {
   readonly code = "DEADLINE";
 }
 
 /** Returns the result of a callback-style call, or throws TimeoutError. The call is not cancelled. */
-function within<T>(
+function callWithTimeout<T>(
   ms: number,
-  ask: (answer: (error: QueryError | null, value?: T) => void) => void,
+  call: (callback: (error: QueryError | null, value?: T) => void) => void,
 ): Promise<T> {
   return new Promise((done, fail) => {
-    const timer = setTimeout(() => fail(new Timeout(`no response within ${ms} ms`)), ms);
-    ask((error, value) => {
+    const timer = setTimeout(() => fail(new TimeoutError(`no response within ${ms} ms`)), ms);
+    call((error, value) => {
       clearTimeout(timer);
       if (error) fail(error);
       else done(value as T);
@@ -90,7 +95,7 @@ function within<T>(
 }
 
 /** These errors guarantee that the row was not written. */
-const REFUSALS = new Set([
+const DEFINITE_FAILURE_CODES = new Set([
   "ER_OPTION_PREVENTS_STATEMENT",
   "ER_SERVER_OFFLINE_MODE",
   "ER_READ_ONLY_MODE",
@@ -98,7 +103,7 @@ const REFUSALS = new Set([
   "ER_LOCK_WAIT_TIMEOUT",
 ]);
 
-class Writers {
+class WriterGroup {
   private ended = false;
   private readonly errors: Record<string, number> = {};
   private acknowledged = 0;
@@ -107,8 +112,8 @@ class Writers {
   private readonly ssl: { readonly ca: string };
 
   constructor(
-    private readonly settings: ClientSettings,
-    private readonly assignment: Assignment,
+    private readonly settings: WriterProcessSettings,
+    private readonly assignment: WriterAssignment,
   ) {
     this.ssl = { ca: settings.ca };
   }
@@ -118,22 +123,22 @@ class Writers {
   }
 
   /** Writes until stop() is called. */
-  async run(): Promise<ClientTotals> {
+  async run(): Promise<WriterTotals> {
     if (this.assignment.writers > 0) await this.createTable();
     await Promise.all(Array.from({ length: this.assignment.writers }, (_, writer) => this.write(writer)));
     return { acknowledged: this.acknowledged, unknown: this.unknown, errors: this.errors };
   }
 
   private async createTable(): Promise<void> {
-    await this.onConnections(0, async (connection) => {
-      await within(10_000, (answer) => connection.query(CREATE, answer));
+    await this.runWithReconnects(0, async (connection) => {
+      await callWithTimeout(10_000, (callback) => connection.query(CREATE_TABLE_SQL, callback));
       return "done";
     });
   }
 
   private async write(writer: number): Promise<void> {
     let seq = 0;
-    await this.onConnections(writer, async (connection) => {
+    await this.runWithReconnects(writer, async (connection) => {
       await this.commit(connection, { writer, seq: ++seq });
       await sleep(this.settings.pauseMs);
       return "more";
@@ -142,17 +147,17 @@ class Writers {
 
   /** Commits one row. If an error leaves the outcome unknown, that is logged before the error is rethrown. */
   private async commit(connection: Connection, row: { writer: number; seq: number }): Promise<void> {
-    const insert = `INSERT INTO ${TABLE} (run, writer, seq) VALUES (?, ?, ?)`;
+    const insert = `INSERT INTO ${WRITE_LOAD_TABLE} (run, writer, seq) VALUES (?, ?, ?)`;
     try {
-      await within(this.statementTimeoutMs(row.writer), (answer) =>
-        connection.query(insert, [this.assignment.run, row.writer, row.seq], answer),
+      await callWithTimeout(this.statementTimeoutMs(row.writer), (callback) =>
+        connection.query(insert, [this.assignment.run, row.writer, row.seq], callback),
       );
       this.acknowledged++;
-      this.note({ ...row, at: Date.now(), outcome: "ok" });
+      this.logWrite({ ...row, at: Date.now(), outcome: "ok" });
     } catch (cause) {
-      if (!REFUSALS.has(codeOf(cause))) {
+      if (!DEFINITE_FAILURE_CODES.has(getErrorCode(cause))) {
         this.unknown++;
-        this.note({ ...row, at: Date.now(), outcome: "unknown" });
+        this.logWrite({ ...row, at: Date.now(), outcome: "unknown" });
       }
       throw cause;
     }
@@ -168,27 +173,28 @@ class Writers {
   }
 
   // The write is synchronous, so acknowledged commits are in the log even if this process is killed.
-  private note(entry: Entry): void {
-    appendFileSync(this.assignment.log, logLine(entry));
+  private logWrite(entry: WriteLogEntry): void {
+    appendFileSync(this.assignment.log, formatWriteLogLine(entry));
   }
 
-  private logConnection(event: ConnectionEvent): void {
-    if (this.settings.logsConnections === true) appendFileSync(this.assignment.log, connectionLine(event));
+  private logConnection(event: WriterConnectionEvent): void {
+    if (this.settings.logsConnections === true)
+      appendFileSync(this.assignment.log, formatConnectionLogLine(event));
   }
 
   /** Repeats `work` until it is done, reconnecting to the next host after every error. */
-  private async onConnections(first: number, work: Work): Promise<void> {
+  private async runWithReconnects(first: number, work: Work): Promise<void> {
     const { hosts } = this.settings;
     let state: Progress = "more";
     for (let attempt = first; state === "more" && !this.ended; attempt++) {
-      const connection = this.connection(hosts[attempt % hosts.length] ?? "", first);
+      const connection = this.openConnection(hosts[attempt % hosts.length] ?? "", first);
       const since = Date.now();
       try {
-        await within(this.settings.connectTimeoutMs, (answer) => connection.connect(answer));
+        await callWithTimeout(this.settings.connectTimeoutMs, (callback) => connection.connect(callback));
         this.logConnection({ writer: first, at: Date.now(), what: "greeted" });
         while (state === "more" && !this.ended) state = await work(connection);
       } catch (cause) {
-        const code = codeOf(cause);
+        const code = getErrorCode(cause);
         this.errors[code] = (this.errors[code] ?? 0) + 1;
         const now = Date.now();
         this.logConnection({
@@ -204,13 +210,13 @@ class Writers {
     }
   }
 
-  private connection(host: string, writer: number): Connection {
+  private openConnection(host: string, writer: number): Connection {
     const { port, user, password, database } = this.settings;
     const stream = (): Socket => {
       const socket = connectTcp(port, host).setNoDelay(true);
       const { reachTimeoutMs, connectTimeoutMs } = this.settings;
       const limit = reachTimeoutMs === undefined ? connectTimeoutMs : reachTimeoutMs * jitter();
-      const timer = setTimeout(() => socket.destroy(new Timeout(`no connection in ${limit} ms`)), limit);
+      const timer = setTimeout(() => socket.destroy(new TimeoutError(`no connection in ${limit} ms`)), limit);
       socket.once("close", () => clearTimeout(timer));
       return socket.once("connect", () => {
         clearTimeout(timer);
@@ -223,21 +229,21 @@ class Writers {
   }
 }
 
-function codeOf(cause: unknown): string {
+function getErrorCode(cause: unknown): string {
   const code = (cause as { code?: unknown }).code;
   return typeof code === "string" ? code : String(cause);
 }
 
 /** Runs assignments in sequence. Each starts when all writers of the previous one have stopped. */
 class AssignmentQueue {
-  private current: Writers | undefined;
+  private current: WriterGroup | undefined;
   private running: Promise<void> = Promise.resolve();
 
-  constructor(private readonly settings: ClientSettings) {}
+  constructor(private readonly settings: WriterProcessSettings) {}
 
-  begin(assignment: Assignment): void {
+  begin(assignment: WriterAssignment): void {
     this.current?.stop();
-    const writers = new Writers(this.settings, assignment);
+    const writers = new WriterGroup(this.settings, assignment);
     this.current = writers;
     this.running = this.running
       .then(() => writers.run())
@@ -261,8 +267,8 @@ function main(): void {
     process.stdin.destroy();
   };
   lines.on("line", (line) => {
-    if (queue) return queue.begin(JSON.parse(line) as Assignment);
-    const settings = JSON.parse(line) as ClientSettings;
+    if (queue) return queue.begin(JSON.parse(line) as WriterAssignment);
+    const settings = JSON.parse(line) as WriterProcessSettings;
     if (settings.curves !== undefined) tls.DEFAULT_ECDH_CURVE = settings.curves; // mysql2 has no option.
     queue = new AssignmentQueue(settings);
     queue.begin(settings);

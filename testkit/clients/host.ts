@@ -2,10 +2,16 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { CONTROL_PLANE } from "../../sandbox/config";
-import { inNamespace } from "../../sandbox/kube";
-import { askAgent, readCopy, type Access, type CopyRequest, type DataCopy } from "./member";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { SANDBOX_CONTROL_PLANE } from "../../sandbox/config";
+import { spawnInNetns } from "../../sandbox/kube";
+import {
+  fetchAgentStatus,
+  readInstanceData,
+  type ApplicationCredentials,
+  type InstanceDataRequest,
+  type InstanceDataSnapshot,
+} from "./member";
 
 export interface ClientHost {
   /** Returns epoch milliseconds on the clock that the clients use in their log. */
@@ -13,9 +19,12 @@ export interface ClientHost {
   /** Starts the load generator (client.ts), which then waits for its settings. */
   readonly startClient: () => ChildProcess;
   /** See member.ts. */
-  readonly askAgent: (ip: string, timeoutMs: number) => Promise<MemberStatus | undefined>;
+  readonly fetchAgentStatus: (ip: string, timeoutMs: number) => Promise<MemberStatus | undefined>;
   /** See member.ts. */
-  readonly readCopy: (access: Access, asked: CopyRequest) => Promise<DataCopy>;
+  readonly readInstanceData: (
+    access: ApplicationCredentials,
+    request: InstanceDataRequest,
+  ) => Promise<InstanceDataSnapshot>;
 }
 
 /**
@@ -26,10 +35,10 @@ const sandbox: ClientHost = {
   now: Date.now,
   startClient: () => {
     const command = [process.execPath, "--import", "tsx", join(__dirname, "client.ts")];
-    return inNamespace(CONTROL_PLANE.netns, command, { cwd: CHECKOUT });
+    return spawnInNetns(SANDBOX_CONTROL_PLANE.netns, command, { cwd: CHECKOUT_ROOT });
   },
-  askAgent,
-  readCopy,
+  fetchAgentStatus,
+  readInstanceData,
 };
 
-export const clientHost = (): ClientHost => sandbox;
+export const getClientHost = (): ClientHost => sandbox;

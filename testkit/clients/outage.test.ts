@@ -1,81 +1,82 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  connectionLine,
-  logLine,
-  longestSilence,
-  parseConnections,
-  parseLog,
-  silencePerWriter,
-  type Entry,
+  formatConnectionLogLine,
+  formatWriteLogLine,
+  findLongestWriteGap,
+  parseConnectionEvents,
+  parseWriteLog,
+  measureWriteGapPerWriter,
+  type WriteLogEntry,
 } from "./outage";
-import { percentiles } from "../command/percentiles";
+import { computePercentiles } from "../command/percentiles";
 
-const ok = (at: number, writer = 0): Entry => ({ writer, seq: at, at, outcome: "ok" });
-const unknown = (at: number, writer = 0): Entry => ({ writer, seq: at, at, outcome: "unknown" });
+const ok = (at: number, writer = 0): WriteLogEntry => ({ writer, seq: at, at, outcome: "ok" });
+const unknown = (at: number, writer = 0): WriteLogEntry => ({ writer, seq: at, at, outcome: "unknown" });
 
-const cases: { name: string; log: Entry[]; from: number; to: number; silence?: [number, number] }[] = [
-  {
-    name: "starts before the fault after a crash",
-    log: [ok(90), ok(98), ok(900), ok(910)],
-    from: 100,
-    to: 2000,
-    silence: [98, 900],
-  },
-  {
-    name: "starts after the old primary's last commit in a switchover",
-    log: [ok(98), ok(150), ok(600), ok(610)],
-    from: 100,
-    to: 2000,
-    silence: [150, 600],
-  },
-  {
-    name: "ends at the first acknowledged commit of any writer",
-    log: [ok(98, 0), ok(99, 1), ok(700, 1), ok(800, 0)],
-    from: 100,
-    to: 2000,
-    silence: [99, 700],
-  },
-  {
-    name: "does not end at a commit of unknown outcome",
-    log: [ok(98), unknown(300), ok(700)],
-    from: 100,
-    to: 2000,
-    silence: [98, 700],
-  },
-  {
-    name: "excludes gaps after the window",
-    log: [ok(98), ok(300), ok(3000)],
-    from: 100,
-    to: 2000,
-    silence: [98, 300],
-  },
-  {
-    name: "excludes gaps before the window",
-    log: [ok(0), ok(90), ok(110)],
-    from: 100,
-    to: 2000,
-    silence: [90, 110],
-  },
-  {
-    name: "is found in an unsorted log",
-    log: [ok(700, 1), ok(98, 0)],
-    from: 100,
-    to: 2000,
-    silence: [98, 700],
-  },
-  { name: "is undefined if writes never resumed", log: [ok(98)], from: 100, to: 2000 },
-  {
-    name: "is undefined if nothing was written before the fault",
-    log: [ok(300), ok(400)],
-    from: 100,
-    to: 2000,
-  },
-  { name: "is undefined for an empty log", log: [], from: 100, to: 2000 },
-];
+const cases: { name: string; log: WriteLogEntry[]; from: number; to: number; silence?: [number, number] }[] =
+  [
+    {
+      name: "starts before the fault after a crash",
+      log: [ok(90), ok(98), ok(900), ok(910)],
+      from: 100,
+      to: 2000,
+      silence: [98, 900],
+    },
+    {
+      name: "starts after the old primary's last commit in a switchover",
+      log: [ok(98), ok(150), ok(600), ok(610)],
+      from: 100,
+      to: 2000,
+      silence: [150, 600],
+    },
+    {
+      name: "ends at the first acknowledged commit of any writer",
+      log: [ok(98, 0), ok(99, 1), ok(700, 1), ok(800, 0)],
+      from: 100,
+      to: 2000,
+      silence: [99, 700],
+    },
+    {
+      name: "does not end at a commit of unknown outcome",
+      log: [ok(98), unknown(300), ok(700)],
+      from: 100,
+      to: 2000,
+      silence: [98, 700],
+    },
+    {
+      name: "excludes gaps after the window",
+      log: [ok(98), ok(300), ok(3000)],
+      from: 100,
+      to: 2000,
+      silence: [98, 300],
+    },
+    {
+      name: "excludes gaps before the window",
+      log: [ok(0), ok(90), ok(110)],
+      from: 100,
+      to: 2000,
+      silence: [90, 110],
+    },
+    {
+      name: "is found in an unsorted log",
+      log: [ok(700, 1), ok(98, 0)],
+      from: 100,
+      to: 2000,
+      silence: [98, 700],
+    },
+    { name: "is undefined if writes never resumed", log: [ok(98)], from: 100, to: 2000 },
+    {
+      name: "is undefined if nothing was written before the fault",
+      log: [ok(300), ok(400)],
+      from: 100,
+      to: 2000,
+    },
+    { name: "is undefined for an empty log", log: [], from: 100, to: 2000 },
+  ];
 
 test.each(cases)("the longest write gap $name", ({ log, from, to, silence }) => {
-  const found = longestSilence(log, { from, to });
+  const found = findLongestWriteGap(log, { from, to });
   const [lastOkAt, firstOkAt] = silence ?? [];
   expect(found).toEqual(
     lastOkAt === undefined || firstOkAt === undefined
@@ -86,7 +87,7 @@ test.each(cases)("the longest write gap $name", ({ log, from, to, silence }) => 
 
 test("measures each writer's gap separately and omits writers that never recovered", () => {
   const log = [ok(98, 0), ok(99, 1), ok(90, 2), ok(700, 1), ok(800, 0)];
-  expect(silencePerWriter(log, { from: 100, to: 2000 })).toEqual([702, 601]);
+  expect(measureWriteGapPerWriter(log, { from: 100, to: 2000 })).toEqual([702, 601]);
 });
 
 test("the overall gap never exceeds the longest per-writer gap if all writers wrote before the fault", () => {
@@ -94,14 +95,14 @@ test("the overall gap never exceeds the longest per-writer gap if all writers wr
     writer: fc.nat(3),
     seq: fc.nat(),
     at: fc.nat(1000),
-    outcome: fc.constantFrom<Entry["outcome"]>("ok", "unknown"),
+    outcome: fc.constantFrom<WriteLogEntry["outcome"]>("ok", "unknown"),
   });
   fc.assert(
     fc.property(fc.array(entry), (drawn) => {
       const log = [0, 1, 2, 3].map((writer) => ok(400, writer)).concat(drawn);
       const window = { from: 500, to: 1000 };
-      const own = silencePerWriter(log, window);
-      const all = longestSilence(log, window);
+      const own = measureWriteGapPerWriter(log, window);
+      const all = findLongestWriteGap(log, window);
       if (own.length > 0) expect(all?.ms).toBeLessThanOrEqual(Math.max(...own));
     }),
   );
@@ -109,25 +110,29 @@ test("the overall gap never exceeds the longest per-writer gap if all writers wr
 
 describe("parseWriteLog", () => {
   const log = [ok(1, 2), unknown(3)];
-  test("round-trips formatted entries", () => expect(parseLog(log.map(logLine).join(""))).toEqual(log));
+  test("round-trips formatted entries", () =>
+    expect(parseWriteLog(log.map(formatWriteLogLine).join(""))).toEqual(log));
   test("ignores an incomplete last line", () =>
-    expect(parseLog(log.map(logLine).join("") + '{"w":1')).toEqual(log));
-  test("accepts an empty log", () => expect(parseLog("")).toEqual([]));
+    expect(parseWriteLog(log.map(formatWriteLogLine).join("") + '{"w":1')).toEqual(log));
+  test("accepts an empty log", () => expect(parseWriteLog("")).toEqual([]));
 });
 
 describe("percentiles", () => {
-  test("are undefined for an empty sample", () => expect(percentiles([])).toBeUndefined());
+  test("are undefined for an empty sample", () => expect(computePercentiles([])).toBeUndefined());
   test("use the nearest-rank method", () => {
     const hundred = Array.from({ length: 100 }, (_, i) => 100 - i);
-    expect(percentiles(hundred)).toEqual({ n: 100, p50: 50, p95: 95, p99: 99, max: 100 });
-    expect(percentiles([7])).toEqual({ n: 1, p50: 7, p95: 7, p99: 7, max: 7 });
-    expect(percentiles([3, 1, 2])).toEqual({ n: 3, p50: 2, p95: 3, p99: 3, max: 3 });
+    expect(computePercentiles(hundred)).toEqual({ n: 100, p50: 50, p95: 95, p99: 99, max: 100 });
+    expect(computePercentiles([7])).toEqual({ n: 1, p50: 7, p95: 7, p99: 7, max: 7 });
+    expect(computePercentiles([3, 1, 2])).toEqual({ n: 3, p50: 2, p95: 3, p99: 3, max: 3 });
   });
 });
 
 test("connection events share the write log but are not parsed as commits", () => {
   const contact = { writer: 3, at: 17, what: "reached" } as const;
-  const log = connectionLine(contact) + logLine(ok(20)) + connectionLine({ ...contact, what: "greeted" });
-  expect(parseLog(log)).toEqual([ok(20)]);
-  expect(parseConnections(log).map(({ what }) => what)).toEqual(["reached", "greeted"]);
+  const log =
+    formatConnectionLogLine(contact) +
+    formatWriteLogLine(ok(20)) +
+    formatConnectionLogLine({ ...contact, what: "greeted" });
+  expect(parseWriteLog(log)).toEqual([ok(20)]);
+  expect(parseConnectionEvents(log).map(({ what }) => what)).toEqual(["reached", "greeted"]);
 });

@@ -4,7 +4,7 @@
  */
 
 /** One commit attempt. `at` is in epoch milliseconds. */
-export interface Entry {
+export interface WriteLogEntry {
   readonly writer: number;
   readonly seq: number;
   readonly at: number;
@@ -13,7 +13,7 @@ export interface Entry {
 }
 
 /** A writer completed the TCP connect ("reached"), logged in ("greeted") or got an error ("failed"). */
-export interface ConnectionEvent {
+export interface WriterConnectionEvent {
   readonly writer: number;
   readonly at: number;
   readonly what: "reached" | "greeted" | "failed";
@@ -22,12 +22,12 @@ export interface ConnectionEvent {
 }
 
 /** The period from a fault until the cluster was healthy again, in epoch milliseconds. */
-export interface Window {
+export interface FaultTimeWindow {
   readonly from: number;
   readonly to: number;
 }
 
-export interface Silence {
+export interface WriteGap {
   readonly lastOkAt: number;
   readonly firstOkAt: number;
   readonly ms: number;
@@ -39,13 +39,16 @@ export interface Silence {
  * Returns undefined if nothing was acknowledged before the fault or after it, which is a failure rather than
  * a measurable outage.
  */
-export function longestSilence(entries: readonly Entry[], window: Window): Silence | undefined {
+export function findLongestWriteGap(
+  entries: readonly WriteLogEntry[],
+  window: FaultTimeWindow,
+): WriteGap | undefined {
   const times = entries
     .filter(({ outcome, at }) => outcome === "ok" && at <= window.to)
     .map(({ at }) => at)
     .sort((a, b) => a - b);
   const before = times.filter((at) => at <= window.from).length - 1;
-  let longest: Silence | undefined;
+  let longest: WriteGap | undefined;
   for (let i = Math.max(before, 0); i + 1 < times.length; i++) {
     const [lastOkAt = 0, firstOkAt = 0] = [times[i], times[i + 1]];
     const ms = firstOkAt - lastOkAt;
@@ -55,14 +58,17 @@ export function longestSilence(entries: readonly Entry[], window: Window): Silen
 }
 
 /** Returns each writer's longest gap in milliseconds. Writers that never recovered are omitted. */
-export function silencePerWriter(entries: readonly Entry[], window: Window): number[] {
-  return [...byWriter(entries).values()]
-    .map((own) => longestSilence(own, window)?.ms)
+export function measureWriteGapPerWriter(
+  entries: readonly WriteLogEntry[],
+  window: FaultTimeWindow,
+): number[] {
+  return [...groupByWriter(entries).values()]
+    .map((own) => findLongestWriteGap(own, window)?.ms)
     .filter((ms) => ms !== undefined);
 }
 
-function byWriter(entries: readonly Entry[]): Map<number, Entry[]> {
-  const groups = new Map<number, Entry[]>();
+function groupByWriter(entries: readonly WriteLogEntry[]): Map<number, WriteLogEntry[]> {
+  const groups = new Map<number, WriteLogEntry[]>();
   for (const entry of entries) {
     const group = groups.get(entry.writer);
     if (group) group.push(entry);
@@ -75,8 +81,8 @@ interface Line {
   readonly w: number;
   readonly t: number;
   readonly s?: number;
-  readonly r?: Entry["outcome"];
-  readonly c?: ConnectionEvent["what"];
+  readonly r?: WriteLogEntry["outcome"];
+  readonly c?: WriterConnectionEvent["what"];
   readonly e?: string;
 }
 
@@ -84,14 +90,14 @@ interface Line {
  * Parses the commits in a write log. An incomplete last line is ignored, because the writers may still be
  * running.
  */
-export function parseLog(text: string): Entry[] {
+export function parseWriteLog(text: string): WriteLogEntry[] {
   return parseLines(text).flatMap(({ w, s, t, r }) =>
     s === undefined || r === undefined ? [] : [{ writer: w, seq: s, at: t, outcome: r }],
   );
 }
 
 /** Parses the connection events in a write log. */
-export function parseConnections(text: string): ConnectionEvent[] {
+export function parseConnectionEvents(text: string): WriterConnectionEvent[] {
   return parseLines(text).flatMap(({ w, t, c, e }) =>
     c === undefined ? [] : [{ writer: w, at: t, what: c, why: e }],
   );
@@ -103,10 +109,10 @@ function parseLines(text: string): Line[] {
   return lines.map((line) => JSON.parse(line) as Line);
 }
 
-export function logLine({ writer, seq, at, outcome }: Entry): string {
+export function formatWriteLogLine({ writer, seq, at, outcome }: WriteLogEntry): string {
   return `${JSON.stringify({ w: writer, s: seq, t: at, r: outcome })}\n`;
 }
 
-export function connectionLine({ writer, at, what, why }: ConnectionEvent): string {
+export function formatConnectionLogLine({ writer, at, what, why }: WriterConnectionEvent): string {
   return `${JSON.stringify({ w: writer, t: at, c: what, e: why })}\n`;
 }

@@ -1,12 +1,12 @@
 /** Finds out over which transports a port accepts a MySQL login. */
 import { createConnection, type ConnectionOptions } from "mysql2/promise";
 
-export type Login = Pick<ConnectionOptions, "host" | "port" | "user" | "password" | "stream">;
+export type TransportProbeLogin = Pick<ConnectionOptions, "host" | "port" | "user" | "password" | "stream">;
 
 /** Each outcome is "accepted", a MySQL error number, or the code of a network or TLS error. */
-export type Transports = Readonly<Record<"plainText" | "tls12" | "tls13", string | number>>;
+export type TransportProbeResults = Readonly<Record<"plainText" | "tls12" | "tls13", string | number>>;
 
-export async function probeTransports(login: Login): Promise<Transports> {
+export async function probeLoginTransports(login: TransportProbeLogin): Promise<TransportProbeResults> {
   const over = (version: string) =>
     tryLogin({ ...login, ssl: { rejectUnauthorized: false, minVersion: version, maxVersion: version } });
   return { tls13: await over("TLSv1.3"), tls12: await over("TLSv1.2"), plainText: await tryLogin(login) };
@@ -28,4 +28,4 @@ async function tryLogin(options: ConnectionOptions): Promise<string | number> {
 }
 
 /** The code that mysql2 gives a failed TLS handshake. */
-export const HANDSHAKE_FAILED = "HANDSHAKE_SSL_ERROR";
+export const TLS_HANDSHAKE_ERROR_CODE = "HANDSHAKE_SSL_ERROR";

@@ -1,27 +1,27 @@
 import { describe, expect, test } from "vitest";
-import type { DataCopy } from "./member";
-import type { Entry } from "./outage";
-import { isGood, judge, verdictText } from "./verdict";
+import type { InstanceDataSnapshot } from "./member";
+import type { WriteLogEntry } from "./outage";
+import { isDataConsistent, evaluateDataConsistency, formatConsistencyReport } from "./verdict";
 
 const A = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
-const copy = (instance: string, over: Partial<DataCopy> = {}): DataCopy => ({
+const copy = (instance: string, over: Partial<InstanceDataSnapshot> = {}): InstanceDataSnapshot => ({
   instance,
   executed: `${A}:1-9`,
   checksums: { "app.porpoise_writes": "42" },
   rows: new Set(["r/0/1", "r/0/2"]),
   ...over,
 });
-const entry = (seq: number, outcome: Entry["outcome"] = "ok"): Entry => ({
+const entry = (seq: number, outcome: WriteLogEntry["outcome"] = "ok"): WriteLogEntry => ({
   writer: 0,
   seq,
   at: seq,
   outcome,
 });
-const written = (...entries: Entry[]) => [{ run: "r", entries }];
+const written = (...entries: WriteLogEntry[]) => [{ run: "r", entries }];
 
 describe("evaluateDataConsistency", () => {
   test("passes when identical instances contain all acknowledged rows", () => {
-    const verdict = judge([copy("shop-0"), copy("shop-1")], written(entry(1), entry(2)));
+    const verdict = evaluateDataConsistency([copy("shop-0"), copy("shop-1")], written(entry(1), entry(2)));
     expect(verdict).toEqual({
       instances: 2,
       tables: 1,
@@ -30,13 +30,13 @@ describe("evaluateDataConsistency", () => {
       lost: [],
       divergent: [],
     });
-    expect(isGood(verdict)).toBe(true);
-    expect(verdictText(verdict)).toBe(
+    expect(isDataConsistent(verdict)).toBe(true);
+    expect(formatConsistencyReport(verdict)).toBe(
       "2 acknowledged rows are on all 2 instances; the GTID sets and the checksums of 1 table match",
     );
   });
 
-  const bad: { name: string; copies: DataCopy[]; entries: Entry[]; text: RegExp }[] = [
+  const bad: { name: string; copies: InstanceDataSnapshot[]; entries: WriteLogEntry[]; text: RegExp }[] = [
     {
       name: "an acknowledged row is missing on one instance",
       copies: [copy("shop-0"), copy("shop-1", { rows: new Set(["r/0/1"]) })],
@@ -70,14 +70,14 @@ describe("evaluateDataConsistency", () => {
     { name: "there is no instance", copies: [], entries: [entry(1)], text: /missing, 0 instances diverged/ },
   ];
   test.each(bad)("fails when $name", ({ copies, entries, text }) => {
-    const verdict = judge(copies, written(...entries));
-    expect(isGood(verdict)).toBe(false);
-    if (copies.length > 0) expect(verdictText(verdict)).toMatch(text);
+    const verdict = evaluateDataConsistency(copies, written(...entries));
+    expect(isDataConsistent(verdict)).toBe(false);
+    if (copies.length > 0) expect(formatConsistencyReport(verdict)).toMatch(text);
   });
 
   test("a row of unknown outcome may be missing", () => {
-    const verdict = judge([copy("shop-0")], written(entry(1), entry(7, "unknown")));
-    expect([verdict.unknown, isGood(verdict)]).toEqual([1, true]);
+    const verdict = evaluateDataConsistency([copy("shop-0")], written(entry(1), entry(7, "unknown")));
+    expect([verdict.unknown, isDataConsistent(verdict)]).toEqual([1, true]);
   });
 
   test("treats differently formatted GTID sets as equal", () => {
@@ -86,6 +86,6 @@ describe("evaluateDataConsistency", () => {
       copy("shop-0", { executed: `${A}:1-9,${B}:1` }),
       copy("shop-1", { executed: `${B}:1,${A}:1-5:6-9` }),
     ];
-    expect(judge(copies, written(entry(1))).divergent).toEqual([]);
+    expect(evaluateDataConsistency(copies, written(entry(1))).divergent).toEqual([]);
   });
 });

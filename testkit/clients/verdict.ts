@@ -3,22 +3,22 @@
  * Each instance is read directly, over TLS at its pod's address.
  */
 import { formatCount } from "../../lib/formatCount";
-import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
-import { names } from "../../api/kinds/names";
-import { appAccess } from "./access";
-import { readPods, type ClusterRef } from "../cluster/read";
-import { rowKey, type DataCopy } from "./member";
-import type { Entry } from "./outage";
-import { clientHost } from "./host";
+import { containsGtidSet, parseGtidSet } from "../../api/mysql/gtid";
+import { resourceNames } from "../../api/kinds/names";
+import { readApplicationCredentials } from "./access";
+import { readInstancePods, type ClusterRef } from "../cluster/read";
+import { formatWriterRowKey, type InstanceDataSnapshot } from "./member";
+import type { WriteLogEntry } from "./outage";
+import { getClientHost } from "./host";
 import { waitFor } from "../waits";
 
 /** The rows that the clients wrote in one run. */
-export interface Written {
+export interface WriterRunLog {
   readonly run: string;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly WriteLogEntry[];
 }
 
-export interface Verdict {
+export interface DataConsistencyReport {
   readonly instances: number;
   readonly tables: number;
   readonly acknowledged: number;
@@ -31,27 +31,32 @@ export interface Verdict {
 }
 
 /** Compares the instances with each other and with the acknowledged commits. */
-export function judge(copies: readonly DataCopy[], written: readonly Written[]): Verdict {
+export function evaluateDataConsistency(
+  snapshots: readonly InstanceDataSnapshot[],
+  written: readonly WriterRunLog[],
+): DataConsistencyReport {
   const entries = written.flatMap(({ run, entries: own }) => own.map((entry) => ({ ...entry, run })));
   const acknowledged = entries.filter(({ outcome }) => outcome === "ok");
   const lost = acknowledged
-    .map(({ run, writer, seq }) => rowKey(run, writer, seq))
+    .map(({ run, writer, seq }) => formatWriterRowKey(run, writer, seq))
     .flatMap((row) =>
-      copies.filter(({ rows }) => !rows.has(row)).map(({ instance }) => `${row} on ${instance}`),
+      snapshots.filter(({ rows }) => !rows.has(row)).map(({ instance }) => `${row} on ${instance}`),
     );
   return {
-    instances: copies.length,
-    tables: Object.keys(copies[0]?.checksums ?? {}).length,
+    instances: snapshots.length,
+    tables: Object.keys(snapshots[0]?.checksums ?? {}).length,
     acknowledged: acknowledged.length,
     unknown: entries.length - acknowledged.length,
     lost,
-    divergent: copies.slice(1).flatMap((copy) => difference(copies[0] ?? copy, copy)),
+    divergent: snapshots
+      .slice(1)
+      .flatMap((snapshot) => describeDifferences(snapshots[0] ?? snapshot, snapshot)),
   };
 }
 
-function difference(first: DataCopy, other: DataCopy): string[] {
+function describeDifferences(first: InstanceDataSnapshot, other: InstanceDataSnapshot): string[] {
   const found: string[] = [];
-  if (!sameSet(first.executed, other.executed)) {
+  if (!areGtidSetsEqual(first.executed, other.executed)) {
     found.push(`gtid_executed ${other.executed} instead of ${first.executed}`);
   }
   for (const table of new Set([...Object.keys(first.checksums), ...Object.keys(other.checksums)])) {
@@ -61,20 +66,25 @@ function difference(first: DataCopy, other: DataCopy): string[] {
   return found.length === 0 ? [] : [`${other.instance} differs from ${first.instance}: ${found.join("; ")}`];
 }
 
-function sameSet(a: string, b: string): boolean {
+function areGtidSetsEqual(a: string, b: string): boolean {
   const [left, right] = [parseGtidSet(a), parseGtidSet(b)];
-  return containsGtid(left, right) && containsGtid(right, left);
+  return containsGtidSet(left, right) && containsGtidSet(right, left);
 }
 
 /** Also requires at least one instance and one acknowledged row, so that an empty check cannot pass. */
-export const isGood = ({ lost, divergent, acknowledged, instances }: Verdict): boolean =>
+export const isDataConsistent = ({
+  lost,
+  divergent,
+  acknowledged,
+  instances,
+}: DataConsistencyReport): boolean =>
   lost.length === 0 && divergent.length === 0 && acknowledged > 0 && instances > 0;
 
 /** Summarises the report in one sentence, with the first examples of any problems. */
-export function verdictText(verdict: Verdict): string {
-  const { lost, divergent, acknowledged, instances, tables } = verdict;
+export function formatConsistencyReport(report: DataConsistencyReport): string {
+  const { lost, divergent, acknowledged, instances, tables } = report;
   if (acknowledged === 0) return "no write was acknowledged, so there is nothing to check";
-  if (isGood(verdict)) {
+  if (isDataConsistent(report)) {
     return `${acknowledged} acknowledged rows are on all ${instances} instances; the GTID sets and the checksums of ${formatCount(tables, "table")} match`;
   }
   const examples = [...lost.slice(0, 3), ...divergent.slice(0, 3)].join("; ");
@@ -85,23 +95,25 @@ export function verdictText(verdict: Verdict): string {
  * Checks a cluster after the last write, giving replicas `deadlineMs` to catch up. If the data is still
  * inconsistent then, the report is returned rather than thrown.
  */
-export async function verdict(
+export async function checkDataConsistency(
   ref: ClusterRef,
-  written: readonly Written[],
+  written: readonly WriterRunLog[],
   { deadlineMs = 30_000, instances = 3 } = {},
-): Promise<Verdict> {
-  let last: Verdict | undefined;
+): Promise<DataConsistencyReport> {
+  let last: DataConsistencyReport | undefined;
   await waitFor("identical data on all instances", { deadlineMs, everyMs: 500 }, async () => {
     // A witness holds no data.
-    const pods = (await readPods(ref)).filter(({ instance }) => instance !== names.witness(ref.name));
+    const pods = (await readInstancePods(ref)).filter(
+      ({ instance }) => instance !== resourceNames.witness(ref.name),
+    );
     if (pods.length !== instances) return `${pods.length} of ${instances} pods exist`;
     const runs = written.map(({ run }) => run);
-    const access = await appAccess(ref);
-    const copies = await Promise.all(
-      pods.map(({ instance, ip = "" }) => clientHost().readCopy(access, { instance, ip, runs })),
+    const access = await readApplicationCredentials(ref);
+    const snapshots = await Promise.all(
+      pods.map(({ instance, ip = "" }) => getClientHost().readInstanceData(access, { instance, ip, runs })),
     );
-    last = judge(copies, written);
-    return isGood(last) ? { value: last } : verdictText(last);
+    last = evaluateDataConsistency(snapshots, written);
+    return isDataConsistent(last) ? { value: last } : formatConsistencyReport(last);
   }).catch((cause: unknown) => {
     if (!last) throw cause;
   });

@@ -3,16 +3,16 @@ import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { MYSQL_PORT } from "../../api/wire/agent";
-import { names } from "../../api/kinds/names";
-import { appAccess } from "./access";
-import { serviceIp, type ClusterRef } from "../cluster/read";
-import type { ClientTotals, ClientSettings } from "./client";
-import { parseLog, type Entry } from "./outage";
-import { clientHost } from "./host";
-import { limit, waitFor } from "../waits";
-import { OUT } from "../command/result";
+import { resourceNames } from "../../api/kinds/names";
+import { readApplicationCredentials } from "./access";
+import { readServiceIp, type ClusterRef } from "../cluster/read";
+import type { WriterTotals, WriterProcessSettings } from "./client";
+import { parseWriteLog, type WriteLogEntry } from "./outage";
+import { getClientHost } from "./host";
+import { awaitWithTimeout, waitFor } from "../waits";
+import { TEST_OUTPUT_DIRECTORY } from "../command/result";
 
-export interface WritersOptions {
+export interface WriteLoadOptions {
   /** Defaults to 8. */
   readonly writers?: number;
   /** The addresses to try in turn. Defaults to the primary Service. */
@@ -29,19 +29,21 @@ export interface WritersOptions {
  * Logs go to tmpfs because the sandbox nodes share the host's disk. A mysqld that is shutting down can delay
  * a log write by a second, which would be measured as an outage.
  */
-const LOGS = existsSync("/dev/shm") ? "/dev/shm/porpoise-writers" : join(OUT, "writers");
+const LOG_DIRECTORY = existsSync("/dev/shm")
+  ? "/dev/shm/porpoise-writers"
+  : join(TEST_OUTPUT_DIRECTORY, "writers");
 
 /** Creates the log directory and returns the path of the run's log. */
-export function logOf(run: string): string {
-  mkdirSync(LOGS, { recursive: true });
-  return join(LOGS, `${run}.jsonl`);
+export function prepareWriteLogPath(run: string): string {
+  mkdirSync(LOG_DIRECTORY, { recursive: true });
+  return join(LOG_DIRECTORY, `${run}.jsonl`);
 }
 
 /** Models an application with short timeouts. */
-const CLIENT = { pauseMs: 10, connectTimeoutMs: 500, statementTimeoutMs: 1000 } as const;
+const CLIENT_DEFAULTS = { pauseMs: 10, connectTimeoutMs: 500, statementTimeoutMs: 1000 } as const;
 
 /** Writers that run until they are stopped. */
-export class Writers {
+export class WriteLoadGenerator {
   private errorText = "";
   private output = "";
   private readonly ended: Promise<number | null>;
@@ -59,14 +61,16 @@ export class Writers {
   }
 
   /** Starts the writers and waits until each has written. Throws WaitTimeoutError after 30 s. */
-  static async start(ref: ClusterRef, options: WritersOptions = {}): Promise<Writers> {
-    const { writers = 8, maxMs = 30 * 60_000, pauseMs = CLIENT.pauseMs } = options;
-    const hosts = options.hosts ?? [await serviceIp(ref.namespace, names.primaryService(ref.name))];
+  static async start(ref: ClusterRef, options: WriteLoadOptions = {}): Promise<WriteLoadGenerator> {
+    const { writers = 8, maxMs = 30 * 60_000, pauseMs = CLIENT_DEFAULTS.pauseMs } = options;
+    const hosts = options.hosts ?? [
+      await readServiceIp(ref.namespace, resourceNames.primaryService(ref.name)),
+    ];
     const run = `${Date.now().toString(36)}-${process.pid.toString(36)}`;
-    const log = logOf(run);
-    const settings: ClientSettings = {
-      ...CLIENT,
-      ...(await appAccess(ref)),
+    const log = prepareWriteLogPath(run);
+    const settings: WriterProcessSettings = {
+      ...CLIENT_DEFAULTS,
+      ...(await readApplicationCredentials(ref)),
       ...(options.ca !== undefined && { ca: options.ca }),
       pauseMs,
       run,
@@ -76,11 +80,11 @@ export class Writers {
       log,
       maxMs,
     };
-    const child = clientHost().startClient();
-    const started = new Writers(run, log, child);
+    const child = getClientHost().startClient();
+    const started = new WriteLoadGenerator(run, log, child);
     child.stdin?.write(`${JSON.stringify(settings)}\n`);
     try {
-      await started.awaitOkOfEach(writers);
+      await started.waitForAllWriters(writers);
     } catch (cause) {
       await started.stop();
       throw cause;
@@ -89,17 +93,17 @@ export class Writers {
   }
 
   /** The log so far. */
-  entries(): Entry[] {
-    return existsSync(this.log) ? parseLog(readFileSync(this.log, "utf8")) : [];
+  entries(): WriteLogEntry[] {
+    return existsSync(this.log) ? parseWriteLog(readFileSync(this.log, "utf8")) : [];
   }
 
   /** Returns all commits logged so far. */
-  async latest(): Promise<Entry[]> {
+  async latest(): Promise<WriteLogEntry[]> {
     return this.entries();
   }
 
   /** Waits for a commit acknowledged after `since` (epoch, ms). */
-  awaitOk(since: number, deadlineMs: number): Promise<Entry> {
+  waitForCommit(since: number, deadlineMs: number): Promise<WriteLogEntry> {
     return waitFor("an acknowledged write", { deadlineMs }, async () => {
       this.assertRunning();
       const found = (await this.latest()).find(({ outcome, at }) => outcome === "ok" && at > since);
@@ -107,7 +111,7 @@ export class Writers {
     });
   }
 
-  private async awaitOkOfEach(writers: number): Promise<void> {
+  private async waitForAllWriters(writers: number): Promise<void> {
     await waitFor("a write from every writer", { deadlineMs: 30_000 }, async () => {
       this.assertRunning();
       const wrote = new Set((await this.latest()).map(({ writer }) => writer));
@@ -121,20 +125,20 @@ export class Writers {
   }
 
   /** Stops the writers, and kills the process if it has not exited within 15 s. */
-  async stop(): Promise<ClientTotals> {
+  async stop(): Promise<WriterTotals> {
     this.child.stdin?.end();
-    await limit(15_000, this.ended).catch(() => {
+    await awaitWithTimeout(15_000, this.ended).catch(() => {
       this.child.kill("SIGKILL");
       return this.ended;
     });
     const line = this.output.trim().split("\n").at(-1) ?? "";
     return line.startsWith("{")
-      ? (JSON.parse(line) as ClientTotals)
+      ? (JSON.parse(line) as WriterTotals)
       : { acknowledged: 0, unknown: 0, errors: {} };
   }
 
   /** Deletes the log, which is not needed once the consistency check has passed. */
-  forget(): void {
+  deleteLog(): void {
     rmSync(this.log, { force: true });
   }
 }

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { formatCount } from "../../lib/formatCount";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import { CHECKOUT } from "../../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { applyManifests, kubectl } from "../../sandbox/kube";
-import { readCluster, readPods, type ClusterRef } from "./read";
+import { readCluster, readInstancePods, type ClusterRef } from "./read";
 import { waitFor } from "../waits";
 
 /** The manifest that the quickstart applies. */
-export const EXAMPLE = join("examples", "cluster.yaml");
+export const EXAMPLE_CLUSTER_PATH = join("examples", "cluster.yaml");
 const EXAMPLE_NAME = "shop";
 
 /** With `TOPOLOGY=group`, test clusters use Group Replication unless their spec sets a topology. */
@@ -20,17 +20,19 @@ const topology = process.env["TOPOLOGY"] || undefined;
  * Applies the example cluster and merges `extraSpec` into it. An existing cluster is updated to the agents of
  * this checkout, because they are the code under test.
  */
-export async function applyExample(namespace: string, more: object = {}): Promise<void> {
+export async function applyExampleCluster(namespace: string, extraSpec: object = {}): Promise<void> {
   await ensureNamespace(namespace);
-  if (topology === undefined) await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT, EXAMPLE)]);
+  if (topology === undefined)
+    await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT_ROOT, EXAMPLE_CLUSTER_PATH)]);
   else await applyCluster({ namespace, name: EXAMPLE_NAME }, {});
-  const update = { spec: { update: { agent: "now" }, ...more } };
+  const update = { spec: { update: { agent: "now" }, ...extraSpec } };
   const name = ["mysqlclusters.porpoise.dev", EXAMPLE_NAME];
   await kubectl(["-n", namespace, "patch", ...name, "--type=merge", "-p", JSON.stringify(update)]);
 }
 
 /** The example's text, for tests that change it. */
-export const exampleText = (): string => readFileSync(join(CHECKOUT, EXAMPLE), "utf8");
+export const readExampleClusterYaml = (): string =>
+  readFileSync(join(CHECKOUT_ROOT, EXAMPLE_CLUSTER_PATH), "utf8");
 
 export async function applyCluster({ namespace, name }: ClusterRef, spec: object): Promise<void> {
   await ensureNamespace(namespace);
@@ -54,7 +56,7 @@ export async function deleteCluster(ref: ClusterRef, deadlineMs = 120_000): Prom
   await kubectl(["-n", namespace, "delete", "mysqlcluster", name, "--ignore-not-found", "--wait=false"]);
   await waitFor(`deletion of cluster ${namespace}/${name}`, { deadlineMs, everyMs: 250 }, async () => {
     if (await readCluster(ref)) return "the MySQLCluster still exists";
-    const pods = await readPods(ref);
+    const pods = await readInstancePods(ref);
     return pods.length === 0 ? { value: undefined } : `${formatCount(pods.length, "pod")} remaining`;
   });
 }

@@ -2,52 +2,57 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import { listPodProgramSourceFiles, moduleSources } from "../../scripts/lib/sourceFiles";
-import { paths } from "../../sandbox/config";
-import { admin, kubectl } from "../../sandbox/kube";
-import { run } from "../../sandbox/run";
-import { isUp, up } from "../../sandbox/up";
-import { filesBelow } from "../../images/files";
-import { buildModule } from "../../images/porpoise";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import { listPodProgramSourceFiles, listModuleSourceFiles } from "../../scripts/lib/sourceFiles";
+import { getSandboxPaths } from "../../sandbox/config";
+import { getKubectlTarget, kubectl } from "../../sandbox/kube";
+import { runHostCommand } from "../../sandbox/run";
+import { isSandboxRunning, startSandbox } from "../../sandbox/up";
+import { listFilesRecursively } from "../../images/files";
+import { buildPeprModuleIfStale } from "../../images/porpoise";
 
 /** Lists the inputs of the image and the manifests. */
 const listInputFiles = (): readonly string[] => [
-  ...moduleSources(),
+  ...listModuleSourceFiles(),
   ...listPodProgramSourceFiles(),
-  ...filesBelow(join(CHECKOUT, "scripts")),
-  join(CHECKOUT, "package-lock.json"),
+  ...listFilesRecursively(join(CHECKOUT_ROOT, "scripts")),
+  join(CHECKOUT_ROOT, "package-lock.json"),
 ];
 
 /** The marker holds the hash of the installed sources. It is deleted together with the sandbox's state. */
-const marker = (): string => join(paths().state, "installed");
+const getMarkerPath = (): string => join(getSandboxPaths().state, "installed");
 
-export type Step = <T>(name: string, work: () => Promise<T>) => Promise<T>;
+export type ProgressStepRunner = <T>(name: string, work: () => Promise<T>) => Promise<T>;
 
 /** Starts the sandbox, then builds and deploys Porpoise. `step` reports each step that has to run. */
-export async function install(step: Step): Promise<void> {
-  if (!(await isUp())) await step("sandbox: Kubernetes on three nodes", up);
-  const wanted = fingerprint();
-  if (existsSync(marker()) && readFileSync(marker(), "utf8") === wanted && (await available())) return;
-  await step("Porpoise built", buildModule);
-  await step("Porpoise deployed", () => deploy());
-  writeFileSync(marker(), wanted);
+export async function ensureInstalledInSandbox(step: ProgressStepRunner): Promise<void> {
+  if (!(await isSandboxRunning())) await step("sandbox: Kubernetes on three nodes", startSandbox);
+  const sourceHash = hashProductSources();
+  if (
+    existsSync(getMarkerPath()) &&
+    readFileSync(getMarkerPath(), "utf8") === sourceHash &&
+    (await areOperatorDeploymentsAvailable())
+  )
+    return;
+  await step("Porpoise built", buildPeprModuleIfStale);
+  await step("Porpoise deployed", () => deployCheckoutToSandbox());
+  writeFileSync(getMarkerPath(), sourceHash);
 }
 
 /**
  * Deploys a checkout with its own `npm run deploy`. See docs/install.md for `settings`. The next call of
  * `ensureInstalledInSandbox` will reinstall.
  */
-export async function deploy(
-  checkout = CHECKOUT,
+export async function deployCheckoutToSandbox(
+  checkout = CHECKOUT_ROOT,
   settings: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  rmSync(marker(), { force: true });
-  const env = { ...settings, KUBECONFIG: admin().kubeconfig };
-  await run("npm", ["run", "--silent", "deploy"], { cwd: checkout, env, timeoutMs: 300_000 });
+  rmSync(getMarkerPath(), { force: true });
+  const env = { ...settings, KUBECONFIG: getKubectlTarget().kubeconfig };
+  await runHostCommand("npm", ["run", "--silent", "deploy"], { cwd: checkout, env, timeoutMs: 300_000 });
 }
 
-export async function available(): Promise<boolean> {
+export async function areOperatorDeploymentsAvailable(): Promise<boolean> {
   const path = '{range .items[*]}{.status.availableReplicas}/{.spec.replicas}{"\\n"}{end}';
   const lines = await kubectl(["-n", "pepr-system", "get", "deployments", "-o", `jsonpath=${path}`]);
   const counts = lines.trim().split("\n");
@@ -55,7 +60,7 @@ export async function available(): Promise<boolean> {
 }
 
 /** The hash identifies the image, because the same sources always produce the same image. */
-export function fingerprint(): string {
+export function hashProductSources(): string {
   const hash = createHash("sha256");
   for (const file of listInputFiles()) {
     if (!file.endsWith(".test.ts")) hash.update(file).update(readFileSync(file));

@@ -3,36 +3,42 @@ import { KubeConfig } from "@kubernetes/client-node";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { API_VERSION, names } from "../../api/kinds/names";
-import { HttpKube } from "../../kube/client";
+import { API_VERSION, resourceNames } from "../../api/kinds/names";
+import { HttpKubeClient } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { admin } from "../../sandbox/kube";
-import { clientHost } from "../clients/host";
-import { limit, waitFor } from "../waits";
-import { unhealthy, type Endpoint, type EventView, type PodView, type View } from "./view";
+import { getKubectlTarget } from "../../sandbox/kube";
+import { getClientHost } from "../clients/host";
+import { awaitWithTimeout, waitFor } from "../waits";
+import {
+  findClusterHealthProblem,
+  type PublishedEndpoints,
+  type ClusterEventSummary,
+  type InstancePodSnapshot,
+  type ClusterStateSnapshot,
+} from "./view";
 
 export interface ClusterRef {
   readonly namespace: string;
   readonly name: string;
 }
 
-export const refText = ({ namespace, name }: ClusterRef): string => `${namespace}/${name}`;
+export const formatClusterRef = ({ namespace, name }: ClusterRef): string => `${namespace}/${name}`;
 
-let connected: HttpKube | undefined;
+let cachedClient: HttpKubeClient | undefined;
 
 /** Returns an administrator's client for the sandbox's API server. */
-export function kube(): HttpKube {
-  if (!connected) {
+export function getSandboxKubeClient(): HttpKubeClient {
+  if (!cachedClient) {
     const config = new KubeConfig();
-    config.loadFromFile(admin().kubeconfig);
-    connected = new HttpKube(config, "porpoise-bench");
+    config.loadFromFile(getKubectlTarget().kubeconfig);
+    cachedClient = new HttpKubeClient(config, "porpoise-bench");
   }
-  return connected;
+  return cachedClient;
 }
 
 /** Returns undefined if the cluster does not exist. */
 export function readCluster({ namespace, name }: ClusterRef): Promise<MySQLCluster | undefined> {
-  return kube().get<MySQLCluster & KubeObject>({
+  return getSandboxKubeClient().get<MySQLCluster & KubeObject>({
     apiVersion: API_VERSION,
     kind: MYSQLCLUSTER_KIND,
     namespace,
@@ -49,13 +55,13 @@ interface Pod extends KubeObject {
 }
 
 /** Returns the instance pods, sorted by name. */
-export async function readPods({ namespace, name }: ClusterRef): Promise<PodView[]> {
+export async function readInstancePods({ namespace, name }: ClusterRef): Promise<InstancePodSnapshot[]> {
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const pods = await kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
-  return pods.map(podView).sort((a, b) => a.name.localeCompare(b.name));
+  const pods = await getSandboxKubeClient().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  return pods.map(toPodSnapshot).sort((a, b) => a.name.localeCompare(b.name));
 }
 
-function podView({ metadata, spec, status }: Pod): PodView {
+function toPodSnapshot({ metadata, spec, status }: Pod): InstancePodSnapshot {
   return {
     name: metadata.name,
     instance: metadata.labels?.[LABEL.member] ?? metadata.name,
@@ -68,16 +74,20 @@ function podView({ metadata, spec, status }: Pod): PodView {
 }
 
 /** Returns undefined if the agent does not respond in time. */
-export const readMember = (ip: string, timeoutMs = 2000): Promise<MemberStatus | undefined> =>
-  clientHost().askAgent(ip, timeoutMs);
+export const readMemberStatus = (ip: string, timeoutMs = 2000): Promise<MemberStatus | undefined> =>
+  getClientHost().fetchAgentStatus(ip, timeoutMs);
 
 interface Slice extends KubeObject {
   readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
 }
 
-export async function readEndpoint(ref: ClusterRef, service: "primary" | "replicas"): Promise<Endpoint> {
-  const name = service === "primary" ? names.primarySlice(ref.name) : names.replicasSlice(ref.name);
-  const slice = await kube().get<Slice>({
+export async function readServiceEndpoints(
+  ref: ClusterRef,
+  service: "primary" | "replicas",
+): Promise<PublishedEndpoints> {
+  const name =
+    service === "primary" ? resourceNames.primarySlice(ref.name) : resourceNames.replicasSlice(ref.name);
+  const slice = await getSandboxKubeClient().get<Slice>({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
     namespace: ref.namespace,
@@ -91,14 +101,14 @@ export async function readEndpoint(ref: ClusterRef, service: "primary" | "replic
 }
 
 /** Queries all agents concurrently and returns their statuses by instance name. */
-export async function readMembers(
-  pods: readonly PodView[],
+export async function readMemberStatuses(
+  pods: readonly InstancePodSnapshot[],
   timeoutMs?: number,
 ): Promise<Map<string, MemberStatus>> {
   const answers = await Promise.all(
     pods.map(
       async ({ instance, ip }) =>
-        [instance, ip === undefined ? undefined : await readMember(ip, timeoutMs)] as const,
+        [instance, ip === undefined ? undefined : await readMemberStatus(ip, timeoutMs)] as const,
     ),
   );
   return new Map(
@@ -106,33 +116,33 @@ export async function readMembers(
   );
 }
 
-export async function readView(ref: ClusterRef): Promise<View> {
+export async function readClusterSnapshot(ref: ClusterRef): Promise<ClusterStateSnapshot> {
   const [cluster, pods, primary, replicas] = await Promise.all([
     readCluster(ref),
-    readPods(ref),
-    readEndpoint(ref, "primary"),
-    readEndpoint(ref, "replicas"),
+    readInstancePods(ref),
+    readServiceEndpoints(ref, "primary"),
+    readServiceEndpoints(ref, "replicas"),
   ]);
-  return { cluster, pods, members: await readMembers(pods), primary, replicas };
+  return { cluster, pods, members: await readMemberStatuses(pods), primary, replicas };
 }
 
-export interface HealthWait {
+export interface ClusterHealthWaitOptions {
   readonly deadlineMs: number;
   /** Defaults to 3. */
   readonly instances?: number;
   /** Receives each snapshot, for progress reporting. */
-  readonly onView?: (view: View) => void;
+  readonly onView?: (view: ClusterStateSnapshot) => void;
 }
 
 /** Waits until `findClusterHealthProblem` finds nothing. @throws WaitTimeoutError */
-export function awaitHealthy(
+export function waitForHealthyCluster(
   ref: ClusterRef,
-  { deadlineMs, instances = 3, onView }: HealthWait,
-): Promise<View> {
-  return waitFor(`cluster ${refText(ref)} to be healthy`, { deadlineMs, everyMs: 250 }, async () => {
-    const view = await readView(ref);
+  { deadlineMs, instances = 3, onView }: ClusterHealthWaitOptions,
+): Promise<ClusterStateSnapshot> {
+  return waitFor(`cluster ${formatClusterRef(ref)} to be healthy`, { deadlineMs, everyMs: 250 }, async () => {
+    const view = await readClusterSnapshot(ref);
     onView?.(view);
-    return unhealthy(view, instances) ?? { value: view };
+    return findClusterHealthProblem(view, instances) ?? { value: view };
   });
 }
 
@@ -142,7 +152,12 @@ interface Secret extends KubeObject {
 
 /** Returns a Secret's decoded values. Throws if the Secret does not exist. */
 export async function readSecret(namespace: string, name: string): Promise<Record<string, string>> {
-  const secret = await kube().get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+  const secret = await getSandboxKubeClient().get<Secret>({
+    apiVersion: "v1",
+    kind: "Secret",
+    namespace,
+    name,
+  });
   if (!secret) throw new Error(`Secret ${namespace}/${name} does not exist`);
   const decode = (text: string): string => Buffer.from(text, "base64").toString("utf8");
   return Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, decode(value)]));
@@ -153,8 +168,13 @@ interface Service extends KubeObject {
 }
 
 /** Throws if the Service has no cluster IP. */
-export async function serviceIp(namespace: string, name: string): Promise<string> {
-  const service = await kube().get<Service>({ apiVersion: "v1", kind: "Service", namespace, name });
+export async function readServiceIp(namespace: string, name: string): Promise<string> {
+  const service = await getSandboxKubeClient().get<Service>({
+    apiVersion: "v1",
+    kind: "Service",
+    namespace,
+    name,
+  });
   const ip = service?.spec?.clusterIP;
   if (ip === undefined || ip === "" || ip === "None")
     throw new Error(`Service ${namespace}/${name} has no cluster IP`);
@@ -171,8 +191,14 @@ interface KubeEvent extends KubeObject {
 }
 
 /** Returns the events of the cluster and its pods from `since` (epoch milliseconds) onwards, oldest first. */
-export async function readEvents({ namespace, name }: ClusterRef, since: number): Promise<EventView[]> {
-  const events = await limit(5000, kube().list<KubeEvent>({ apiVersion: "v1", kind: "Event", namespace }));
+export async function readClusterEvents(
+  { namespace, name }: ClusterRef,
+  since: number,
+): Promise<ClusterEventSummary[]> {
+  const events = await awaitWithTimeout(
+    5000,
+    getSandboxKubeClient().list<KubeEvent>({ apiVersion: "v1", kind: "Event", namespace }),
+  );
   return events
     .filter(
       ({ involvedObject }) => involvedObject?.name === name || involvedObject?.name?.startsWith(`${name}-`),

@@ -1,8 +1,13 @@
 /** CPU time and memory of a pod's processes, from /proc: the sandbox's nodes share this machine's kernel. */
 import { readFileSync } from "node:fs";
-import { isProcess, podProcesses, PROCESSES, type ProcessKind } from "../../sandbox/faults";
+import {
+  matchesProcessName,
+  listPodProcesses,
+  MYSQL_POD_PROCESSES,
+  type MysqlPodProcess,
+} from "../../sandbox/faults";
 
-export interface Usage {
+export interface ProcessResourceUsage {
   /** The CPU time since the process started. */
   readonly cpuMs: number;
   readonly rssBytes: number;
@@ -16,7 +21,7 @@ export interface Usage {
 const TICK_MS = 10;
 
 /** Parses the contents of /proc/PID/stat and /proc/PID/status. */
-export function parseUsage(pid: number, stat: string, status: string): Usage {
+export function parseProcessUsage(pid: number, stat: string, status: string): ProcessResourceUsage {
   // The command's name is in parentheses and may contain anything; utime is field 14, stime 15.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const bytes = (name: string): number =>
@@ -26,23 +31,29 @@ export function parseUsage(pid: number, stat: string, status: string): Usage {
 }
 
 /** Processes that are not running are omitted. */
-export async function podUsage(pod: string): Promise<Partial<Record<ProcessKind, Usage>>> {
-  const found: Partial<Record<ProcessKind, Usage>> = {};
-  for (const process of await podProcesses(pod)) {
-    const kind = PROCESSES.find((name) => isProcess(process, name));
-    if (kind !== undefined) found[kind] = readUsage(process.pid);
+export async function readPodProcessUsage(
+  pod: string,
+): Promise<Partial<Record<MysqlPodProcess, ProcessResourceUsage>>> {
+  const found: Partial<Record<MysqlPodProcess, ProcessResourceUsage>> = {};
+  for (const process of await listPodProcesses(pod)) {
+    const kind = MYSQL_POD_PROCESSES.find((name) => matchesProcessName(process, name));
+    if (kind !== undefined) found[kind] = readProcessUsage(process.pid);
   }
   return found;
 }
 
 /** Throws if the process has exited. */
-export const readUsage = (pid: number): Usage =>
-  parseUsage(pid, readFileSync(`/proc/${pid}/stat`, "utf8"), readFileSync(`/proc/${pid}/status`, "utf8"));
+export const readProcessUsage = (pid: number): ProcessResourceUsage =>
+  parseProcessUsage(
+    pid,
+    readFileSync(`/proc/${pid}/stat`, "utf8"),
+    readFileSync(`/proc/${pid}/status`, "utf8"),
+  );
 
 /** Returns the percentage of one core used between two samples, or undefined if the process restarted. */
-export function cpuPercent(
-  before: Usage | undefined,
-  after: Usage | undefined,
+export function computeCpuPercent(
+  before: ProcessResourceUsage | undefined,
+  after: ProcessResourceUsage | undefined,
   ms: number,
 ): number | undefined {
   if (!before || !after || before.pid !== after.pid) return undefined;

@@ -1,7 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { comeback, primaryOf, unhealthy, type PodView, type View } from "./view";
+import {
+  determineRejoinOutcome,
+  findWritablePrimary,
+  findClusterHealthProblem,
+  type InstancePodSnapshot,
+  type ClusterStateSnapshot,
+} from "./view";
 
 const member = (ordinal: number, over: Partial<MemberStatus> = {}): MemberStatus => ({
   name: `shop-${ordinal}`,
@@ -18,7 +24,7 @@ const member = (ordinal: number, over: Partial<MemberStatus> = {}): MemberStatus
   ...over,
 });
 
-const pod = (ordinal: number, over: Partial<PodView> = {}): PodView => ({
+const pod = (ordinal: number, over: Partial<InstancePodSnapshot> = {}): InstancePodSnapshot => ({
   name: `shop-${ordinal}-0`,
   instance: `shop-${ordinal}`,
   uid: `u${ordinal}`,
@@ -39,7 +45,7 @@ const cluster = (status: object): MySQLCluster =>
 
 const members = (...all: MemberStatus[]) => new Map(all.map((one) => [one.name, one]));
 
-const whole: View = {
+const healthy: ClusterStateSnapshot = {
   cluster: cluster({}),
   pods: [pod(0), pod(1), pod(2)],
   members: members(member(0), member(1), member(2)),
@@ -47,10 +53,11 @@ const whole: View = {
   replicas: { term: 3, addresses: ["10.244.2.2", "10.244.1.2"] },
 };
 
-test("finds no problem in a healthy cluster", () => expect(unhealthy(whole, 3)).toBeUndefined());
+test("finds no problem in a healthy cluster", () =>
+  expect(findClusterHealthProblem(healthy, 3)).toBeUndefined());
 
 describe("findClusterHealthProblem reports", () => {
-  const cases: { says: string; view: Partial<View> }[] = [
+  const cases: { says: string; view: Partial<ClusterStateSnapshot> }[] = [
     { says: "2 of 3 pods exist", view: { pods: [pod(0), pod(1)] } },
     { says: "pod shop-1-0 is not Ready", view: { pods: [pod(0), pod(1, { ready: false }), pod(2)] } },
     { says: "pod shop-1-0 is being deleted", view: { pods: [pod(0), pod(1, { deleting: true }), pod(2)] } },
@@ -101,15 +108,17 @@ describe("findClusterHealthProblem reports", () => {
     },
     { says: "the status names term 2, not 3", view: { cluster: cluster({ term: 2 }) } },
   ];
-  test.each(cases)("$says", ({ says, view }) => expect(unhealthy({ ...whole, ...view }, 3)).toBe(says));
+  test.each(cases)("$says", ({ says, view }) =>
+    expect(findClusterHealthProblem({ ...healthy, ...view }, 3)).toBe(says),
+  );
 });
 
 test("the replicas Service of a single-instance cluster may be empty or route to the primary", () => {
   const configuration = { term: 3, version: 1, voters: ["a"], witnesses: [], k: 1 };
   const alone = (addresses: readonly string[]) =>
-    unhealthy(
+    findClusterHealthProblem(
       {
-        ...whole,
+        ...healthy,
         pods: [pod(0)],
         members: members(member(0, { configuration })),
         replicas: { term: 3, addresses },
@@ -122,8 +131,8 @@ test("the replicas Service of a single-instance cluster may be empty or route to
 
 test("findWritablePrimary picks the ready primary with the highest term", () => {
   const view = { members: members(member(0), member(1, { role: "primary", term: 4 })) };
-  expect(primaryOf(view)?.name).toBe("shop-1");
-  expect(primaryOf({ members: members(member(0, { ready: false })) })).toBeUndefined();
+  expect(findWritablePrimary(view)?.name).toBe("shop-1");
+  expect(findWritablePrimary({ members: members(member(0, { ready: false })) })).toBeUndefined();
 });
 
 describe("determineRejoinOutcome", () => {
@@ -133,9 +142,12 @@ describe("determineRejoinOutcome", () => {
   const discarded = { at: "2026-01-01T00:00:10Z", gtids: `${uuid}:7`, how: "rewind" } as const;
 
   test("reads the transactions discarded since the fault from the member's status", () => {
-    expect(comeback(member(0, { discarded }), [], since)).toEqual({ how: "rewind", gtids: `${uuid}:7` });
-    expect(comeback(member(0, { discarded }), [], since + 10_000)).toEqual({ how: "kept" });
-    expect(comeback(member(0), [], since)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(0, { discarded }), [], since)).toEqual({
+      how: "rewind",
+      gtids: `${uuid}:7`,
+    });
+    expect(determineRejoinOutcome(member(0, { discarded }), [], since + 10_000)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(0), [], since)).toEqual({ how: "kept" });
   });
 
   test("falls back to events when a restarted agent no longer reports discarded transactions", () => {
@@ -143,13 +155,16 @@ describe("determineRejoinOutcome", () => {
       event("TransactionsDiscarded", `shop-0 discarded ${uuid}:6031-6032`),
       event("Cloned", "shop-0 took a clone of shop-1's data"),
     ];
-    expect(comeback(member(0), events, since)).toEqual({ how: "clone", gtids: `${uuid}:6031-6032` });
-    expect(comeback(member(1), events, since)).toEqual({ how: "kept" });
-    expect(comeback(member(0), events, since + 60_000)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(0), events, since)).toEqual({
+      how: "clone",
+      gtids: `${uuid}:6031-6032`,
+    });
+    expect(determineRejoinOutcome(member(1), events, since)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(0), events, since + 60_000)).toEqual({ how: "kept" });
   });
 
   test("reports a clone that discarded nothing", () => {
     const events = [event("Cloned", "shop-0 took a clone of shop-1's data")];
-    expect(comeback(member(0), events, since)).toEqual({ how: "clone", gtids: undefined });
+    expect(determineRejoinOutcome(member(0), events, since)).toEqual({ how: "clone", gtids: undefined });
   });
 });

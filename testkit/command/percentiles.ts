@@ -9,7 +9,7 @@ export interface Percentiles {
 }
 
 /** Uses the nearest-rank method, so every result is a measured value. Returns undefined for no values. */
-export function percentiles(values: readonly number[]): Percentiles | undefined {
+export function computePercentiles(values: readonly number[]): Percentiles | undefined {
   const sorted = [...values].sort((a, b) => a - b);
   const rank = (percent: number): number => sorted[Math.ceil((percent / 100) * sorted.length) - 1] ?? NaN;
   if (sorted.length === 0) return undefined;

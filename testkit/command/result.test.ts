@@ -1,20 +1,20 @@
 import { expect, test } from "vitest";
-import { machine, row } from "./result";
-import { random } from "../random";
+import { describeHostMachine, summariseMeasurements } from "./result";
+import { createSeededRandom } from "../random";
 
 test("summarises measurements in one rounded row, or in no row if there are none", () => {
-  expect(row("mysqld-sigkill", "ms", [900, 800.00049])).toEqual([
+  expect(summariseMeasurements("mysqld-sigkill", "ms", [900, 800.00049])).toEqual([
     { row: "mysqld-sigkill", unit: "ms", n: 2, p50: 800, p95: 900, p99: 900, max: 900 },
   ]);
-  expect(row("node-lost", "ms", [])).toEqual([]);
+  expect(summariseMeasurements("node-lost", "ms", [])).toEqual([]);
 });
 
 test("the machine's description is one line", () => {
-  expect(machine()).toMatch(/^\d+ x .+, \d+ GiB, Linux \S+, Node v\d+\.\d+\.\d+$/);
+  expect(describeHostMachine()).toMatch(/^\d+ x .+, \d+ GiB, Linux \S+, Node v\d+\.\d+\.\d+$/);
 });
 
 test("createSeededRandom repeats its sequence only for the same seed", () => {
-  const draw = (seed: number) => Array.from({ length: 5 }, random(seed));
+  const draw = (seed: number) => Array.from({ length: 5 }, createSeededRandom(seed));
   expect(draw(7)).toEqual(draw(7));
   expect(draw(7)).not.toEqual(draw(8));
   for (const value of draw(7)) expect(value >= 0 && value < 1).toBe(true);

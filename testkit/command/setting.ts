@@ -1,7 +1,7 @@
 /** Reads a command's settings from environment variables. */
 
 /** Throws if the variable is set to anything but a positive number. */
-export function setting(name: string, fallback: number): number {
+export function readPositiveNumberFromEnv(name: string, fallback: number): number {
   const text = process.env[name] ?? "";
   const value = text === "" ? fallback : Number(text);
   if (!Number.isFinite(value) || value <= 0) throw new Error(`${name} must be a number above 0; got ${text}`);
@@ -9,7 +9,7 @@ export function setting(name: string, fallback: number): number {
 }
 
 /** Throws if the variable is set to anything but a key of `choices`. */
-export function choice<Key extends string>(
+export function readChoiceFromEnv<Key extends string>(
   name: string,
   fallback: Key,
   choices: Readonly<Record<Key, unknown>>,

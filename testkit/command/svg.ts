@@ -1,6 +1,6 @@
 /** A minimal SVG renderer for charts. */
 
-export type Attributes = Readonly<Record<string, string | number>>;
+export type SvgAttributes = Readonly<Record<string, string | number>>;
 
 /** Text and attributes are escaped here, and nowhere else. */
 const escape = (text: string): string =>
@@ -9,35 +9,36 @@ const escape = (text: string): string =>
     (char) => ({ "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" })[char] ?? char,
   );
 
-const number = (value: number): string => String(Math.round(value * 100) / 100);
+const formatNumber = (value: number): string => String(Math.round(value * 100) / 100);
 
-function open(name: string, attributes: Attributes): string {
-  const words = Object.entries(attributes).map(
-    ([key, value]) => ` ${key}="${typeof value === "number" ? number(value) : escape(value)}"`,
+function renderOpeningTag(name: string, attributes: SvgAttributes): string {
+  const pairs = Object.entries(attributes).map(
+    ([key, value]) => ` ${key}="${typeof value === "number" ? formatNumber(value) : escape(value)}"`,
   );
-  return `<${name}${words.join("")}`;
+  return `<${name}${pairs.join("")}`;
 }
 
 /** Renders an empty element. */
-export const shape = (name: string, attributes: Attributes): string => `${open(name, attributes)}/>`;
+export const renderSvgShape = (name: string, attributes: SvgAttributes): string =>
+  `${renderOpeningTag(name, attributes)}/>`;
 
-export const text = (content: string, attributes: Attributes): string =>
-  `${open("text", attributes)}>${escape(content)}</text>`;
+export const renderSvgText = (content: string, attributes: SvgAttributes): string =>
+  `${renderOpeningTag("text", attributes)}>${escape(content)}</text>`;
 
 /** Renders a rectangle with a tooltip. */
-export const bar = (title: string, attributes: Attributes): string =>
-  `${open("rect", attributes)}><title>${escape(title)}</title></rect>`;
+export const renderSvgBar = (title: string, attributes: SvgAttributes): string =>
+  `${renderOpeningTag("rect", attributes)}><title>${escape(title)}</title></rect>`;
 
 /** The document has a white background, so that it is legible on a page of any colour. */
-export function picture(width: number, height: number, content: readonly string[]): string {
-  const head = open("svg", {
+export function renderSvgDocument(width: number, height: number, content: readonly string[]): string {
+  const head = renderOpeningTag("svg", {
     xmlns: "http://www.w3.org/2000/svg",
-    viewBox: `0 0 ${number(width)} ${number(height)}`,
+    viewBox: `0 0 ${formatNumber(width)} ${formatNumber(height)}`,
     width,
     height,
     "font-family": "system-ui, sans-serif",
     "font-size": 12,
   });
-  const ground = shape("rect", { width: "100%", height: "100%", fill: "#ffffff" });
-  return [`${head}>`, ground, ...content, "</svg>", ""].join("\n");
+  const background = renderSvgShape("rect", { width: "100%", height: "100%", fill: "#ffffff" });
+  return [`${head}>`, background, ...content, "</svg>", ""].join("\n");
 }

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { seconds, shorten, table } from "./terminal";
+import { formatMsAsSeconds, truncateToolOutput, formatTextTable } from "./terminal";
 
 test("formatTextTable aligns columns left or right and trims trailing spaces", () => {
   expect(
-    table(
+    formatTextTable(
       ["fault", "outage", "term"],
       [
         ["mysqld-sigkill", "812 ms", "2"],
@@ -18,11 +18,11 @@ test("formatTextTable aligns columns left or right and trims trailing spaces", (
   ]);
 });
 
-test("formatMsAsSeconds rounds to one decimal", () => expect(seconds(1260)).toBe("1.3 s"));
+test("formatMsAsSeconds rounds to one decimal", () => expect(formatMsAsSeconds(1260)).toBe("1.3 s"));
 
 test("truncateToolOutput drops npm warnings and keeps the first 20 lines", () => {
-  expect(shorten("npm warn x\n\nTypeScript failed:\na.ts(1,1): error\n")).toBe(
+  expect(truncateToolOutput("npm warn x\n\nTypeScript failed:\na.ts(1,1): error\n")).toBe(
     "TypeScript failed:\na.ts(1,1): error",
   );
-  expect(shorten("x\n".repeat(25)).split("\n").at(-1)).toBe("… 5 more lines");
+  expect(truncateToolOutput("x\n".repeat(25)).split("\n").at(-1)).toBe("… 5 more lines");
 });

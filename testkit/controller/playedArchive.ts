@@ -3,16 +3,16 @@ import { ARCHIVE_ANNOTATION, type ArchiveState } from "../../api/wire/archiveSta
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { Deployment } from "../../capabilities/backup/archive/deployment";
 import type { KubeObject } from "../../kube/objects";
-import { PlayedBackups } from "./playedBackups";
+import { BackupTestHarness } from "./playedBackups";
 
-export class PlayedArchive extends PlayedBackups {
+export class ArchiveTestHarness extends BackupTestHarness {
   private pods = 0;
 
   deployment(): Deployment | undefined {
     return this.kube.find<Deployment>("Deployment retail/shop-archive");
   }
 
-  told(): Readonly<Record<string, unknown>> {
+  getArchiverConfig(): Readonly<Record<string, unknown>> {
     const { annotations } = this.deployment()?.spec?.template.metadata ?? {};
     return JSON.parse(annotations?.[ANNOTATION.job] ?? "{}") as Readonly<Record<string, unknown>>;
   }
@@ -25,17 +25,18 @@ export class PlayedArchive extends PlayedBackups {
   startPod(status: object = { phase: "Running" }): void {
     const before = this.pod();
     if (before) this.kube.objects.delete(`Pod retail/${before.metadata.name}`);
-    const made = this.deployment();
-    if (!made) return;
-    const { uid = "uid-archive", creationTimestamp = new Date(this.nowMs).toISOString() } = made.metadata;
-    this.kube.put({ ...made, metadata: { ...made.metadata, uid, creationTimestamp } });
-    const { labels = {}, annotations = {} } = made.spec?.template.metadata ?? {};
+    const deployment = this.deployment();
+    if (!deployment) return;
+    const { uid = "uid-archive", creationTimestamp = new Date(this.nowMs).toISOString() } =
+      deployment.metadata;
+    this.kube.put({ ...deployment, metadata: { ...deployment.metadata, uid, creationTimestamp } });
+    const { labels = {}, annotations = {} } = deployment.spec?.template.metadata ?? {};
     const metadata = { name: `shop-archive-${++this.pods}`, namespace: "retail", labels, annotations };
     this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
   }
 
   /** Simulates the archiver publishing its state in a pod annotation. */
-  says(state: Partial<ArchiveState>): void {
+  reportArchiveState(state: Partial<ArchiveState>): void {
     const pod = this.pod()!;
     const at = new Date(this.nowMs).toISOString();
     const annotations = {

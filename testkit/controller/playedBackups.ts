@@ -1,22 +1,22 @@
 /** Runs the backup reconciler against a simulated cluster and simulated Jobs. */
-import { FINALIZER, LABEL } from "../../api/kinds/labels";
+import { CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLBackup, MySQLBackupSpec } from "../../api/kinds/mysqlbackup";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import { ArchiveBook } from "../../capabilities/backup/archive/book";
-import { neededBy } from "../../capabilities/backup/archive/needed";
-import { BackupBook } from "../../capabilities/backup/copies/book";
-import { openBackupsBy } from "../../capabilities/backup/copies/reconciler";
-import type { BackupRules } from "../../capabilities/backup/copies/kind";
-import { BackupSweeps } from "../../capabilities/backup/copies/sweep";
+import { ArchiveProgressCache } from "../../capabilities/backup/archive/book";
+import { createRequiredBackupCheck } from "../../capabilities/backup/archive/needed";
+import { BackupHistoryCache } from "../../capabilities/backup/copies/book";
+import { createOpenBackupIndex } from "../../capabilities/backup/copies/reconciler";
+import type { BackupValidator } from "../../capabilities/backup/copies/kind";
+import { BackupSweeper } from "../../capabilities/backup/copies/sweep";
 import { createTestReconcilers } from "./reconcilers";
-import type { Log } from "../../kube/log";
+import type { ControllerLogger } from "../../kube/log";
 import type { KubeObject } from "../../kube/objects";
-import { settings } from "./fakes";
-import { portsOf } from "./playedCluster";
-import { PlayedJobs } from "./playedJobs";
+import { SAMPLE_CONTROLLER_SETTINGS } from "./fakes";
+import { createFakeControllerDependencies } from "./playedCluster";
+import { JobTestHarness } from "./playedJobs";
 
-export const STORES: NonNullable<MySQLClusterSpec["backup"]> = {
+export const SAMPLE_BACKUP_STORES: NonNullable<MySQLClusterSpec["backup"]> = {
   stores: [
     {
       name: "main",
@@ -26,7 +26,7 @@ export const STORES: NonNullable<MySQLClusterSpec["backup"]> = {
     { name: "disk", pvc: { claimName: "backups" } },
   ],
 };
-export const GOOD_RESULT = {
+export const SUCCESSFUL_BACKUP_RESULT = {
   path: "x",
   gtids: "5e0c:1-2000",
   version: "9.7.4",
@@ -36,42 +36,46 @@ export const GOOD_RESULT = {
   endedAt: "2026-11-21T12:05:00Z",
 };
 
-export class PlayedBackups extends PlayedJobs {
-  open = openBackupsBy();
-  book = new BackupBook();
-  archives = new ArchiveBook();
-  rules: BackupRules = () => [];
-  sweeps!: BackupSweeps;
-  log?: Log;
+export class BackupTestHarness extends JobTestHarness {
+  open = createOpenBackupIndex();
+  book = new BackupHistoryCache();
+  archives = new ArchiveProgressCache();
+  rules: BackupValidator = () => [];
+  sweeps!: BackupSweeper;
+  log?: ControllerLogger;
   private uids = 0;
 
   constructor() {
     super();
-    this.startAnew();
+    this.restartController();
   }
 
   /** Replaces the controller, which discards its in-memory state. */
-  startAnew(): void {
-    this.open = openBackupsBy();
-    this.book = new BackupBook();
-    const rules: BackupRules = (backup, cluster) => this.rules(backup, cluster);
-    this.archives = new ArchiveBook();
+  restartController(): void {
+    this.open = createOpenBackupIndex();
+    this.book = new BackupHistoryCache();
+    const rules: BackupValidator = (backup, cluster) => this.rules(backup, cluster);
+    this.archives = new ArchiveProgressCache();
     const { archives } = this;
-    const isNeeded = neededBy(
+    const isNeeded = createRequiredBackupCheck(
       archives,
       () => this.kube.find<MySQLCluster>("MySQLCluster retail/shop") ?? null,
     );
     const known = { open: this.open, book: this.book, rules, isNeeded };
     this.ports = {
-      ...portsOf(this.kube, this.agents, () => this.nowMs),
+      ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
       reconcilers: createTestReconcilers({ backups: known, archives }),
     };
     const ports = { kube: this.kube, now: () => new Date(this.nowMs), ...(this.log && { log: this.log }) };
-    this.sweeps = new BackupSweeps(ports, settings, known);
+    this.sweeps = new BackupSweeper(ports, SAMPLE_CONTROLLER_SETTINGS, known);
   }
 
   /** Simulates `kubectl create` and the resulting watch event. */
-  ask(name: string, spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, namespace = "retail"): void {
+  createBackup(
+    name: string,
+    spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {},
+    namespace = "retail",
+  ): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
     const backup: MySQLBackup = {
       apiVersion: API_VERSION,
@@ -82,13 +86,13 @@ export class PlayedBackups extends PlayedJobs {
         uid: `${(++this.uids).toString(16).padStart(8, "0")}-0000`,
         generation: 1,
         creationTimestamp,
-        finalizers: [FINALIZER],
+        finalizers: [CLEANUP_FINALIZER],
         labels: { [LABEL.cluster]: "shop" },
       },
       spec: { cluster: "shop", ...(namespace !== "retail" && { clusterNamespace: "retail" }), ...spec },
     };
     this.kube.put(backup);
-    this.open.note(backup);
+    this.open.update(backup);
   }
 
   backup(name: string, namespace = "retail"): MySQLBackup | undefined {
@@ -96,13 +100,13 @@ export class PlayedBackups extends PlayedJobs {
   }
 
   /** Returns "<phase>: <message of the Complete condition>". */
-  state(name: string): string {
+  describeBackup(name: string): string {
     const { phase = "", conditions = [] } = this.backup(name)?.status ?? {};
     return `${phase}: ${conditions.find(({ type }) => type === "Complete")?.message ?? ""}`;
   }
 
   /** Returns the Jobs without the values that differ between test runs. */
-  plainJobs(): object[] {
+  getNormalisedJobs(): object[] {
     const { clusterId = "none" } = this.cluster().status ?? {};
     const text = JSON.stringify(this.jobs()).replaceAll(clusterId, "5e0c0000-0000-4000-8000-000000000001");
     return JSON.parse(text.replace(/"resourceVersion":"\d+",?|,"resourceVersion":"\d+"/g, "")) as object[];

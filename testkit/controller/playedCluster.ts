@@ -1,18 +1,25 @@
 /** Runs the controller for one cluster, one reconcile at a time, and simulates Kubernetes and the agents. */
 import { expect } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { membersOf } from "../../api/kinds/members";
+import { listDeclaredMembers } from "../../api/kinds/members";
 import { createTestReconcilers } from "./reconcilers";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { Applier } from "../../kube/apply";
+import { KubeObjectApplier } from "../../kube/apply";
 import type { KubeObject } from "../../kube/objects";
-import { reconcile } from "../../capabilities/run/reconcile";
-import { FakeAgents, FakeKube, member, primarySlice, sample, settings } from "./fakes";
-import type { Ports } from "../../capabilities/run/ports";
+import { reconcileCluster } from "../../capabilities/run/reconcile";
+import {
+  FakeAgents,
+  FakeKube,
+  buildSampleMemberStatus,
+  buildSamplePrimarySlice,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "./fakes";
+import type { ReconcileDependencies } from "../../capabilities/run/ports";
 
-export const VOTERS = ["shop-0", "shop-1", "shop-2"];
+export const SAMPLE_VOTER_NAMES = ["shop-0", "shop-1", "shop-2"];
 
-interface Set extends KubeObject {
+interface StoredStatefulSet extends KubeObject {
   readonly spec: {
     readonly template: { readonly metadata: KubeObject["metadata"]; readonly spec: object };
     readonly volumeClaimTemplates?: readonly (Pick<KubeObject, "metadata"> & Pick<Claim, "spec">)[];
@@ -20,14 +27,18 @@ interface Set extends KubeObject {
 }
 
 /** Creates the dependencies of a freshly started controller. `nowMs` returns epoch milliseconds. */
-export function portsOf(kube: FakeKube, agents: FakeAgents, nowMs: () => number): Ports {
+export function createFakeControllerDependencies(
+  kube: FakeKube,
+  agents: FakeAgents,
+  nowMs: () => number,
+): ReconcileDependencies {
   const memory = { lastIntentByPod: new Map<string, string>(), bundleSentAtByPod: new Map<string, number>() };
-  const applier = new Applier(kube, nowMs);
+  const applier = new KubeObjectApplier(kube, nowMs);
   return {
     kube,
     agents,
     applier,
-    settings,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     rules: () => [],
     reconcilers: createTestReconcilers(),
     ...memory,
@@ -39,27 +50,27 @@ interface Claim extends KubeObject {
   readonly spec?: { readonly resources?: { readonly requests?: Readonly<Record<string, string>> } };
 }
 
-export class PlayedCluster {
+export class ClusterTestHarness {
   readonly kube = new FakeKube();
   readonly agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports: Ports;
+  ports: ReconcileDependencies;
 
   constructor() {
-    this.ports = portsOf(this.kube, this.agents, () => this.nowMs);
+    this.ports = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
   }
 
   /** Advances the clock by one second and reconciles once. */
   run() {
     this.nowMs += 1_000;
-    return reconcile(this.ports, "retail/shop");
+    return reconcileCluster(this.ports, "retail/shop");
   }
 
   cluster(): MySQLCluster {
     return this.kube.find<MySQLCluster>("MySQLCluster retail/shop")!;
   }
 
-  sets(): string[] {
+  listStatefulSetNames(): string[] {
     return this.kube.all("StatefulSet").map(({ metadata }) => metadata.name);
   }
 
@@ -78,17 +89,17 @@ export class PlayedCluster {
       .map(({ message }) => message);
   }
 
-  deleted(kind: string): string[] {
+  listDeleteCalls(kind: string): string[] {
     return this.kube.calls.filter((call) => call.startsWith(`delete ${kind} `));
   }
 
   /** Marks every StatefulSet as observed and creates its missing volumes and pods. */
-  kubernetes(): void {
+  syncStatefulSets(): void {
     const { kube, nowMs } = this;
-    for (const set of kube.all("StatefulSet") as Set[]) {
+    for (const set of kube.all("StatefulSet") as StoredStatefulSet[]) {
       kube.put({ ...set, status: { observedGeneration: 1 } } as never);
       const name = `${set.metadata.name}-0`;
-      for (const template of set.spec.volumeClaimTemplates ?? []) this.volume(name, template);
+      for (const template of set.spec.volumeClaimTemplates ?? []) this.ensureVolume(name, template);
       if (kube.find(`Pod retail/${name}`)) continue;
       const { labels, annotations } = set.spec.template.metadata;
       const creationTimestamp = new Date(nowMs).toISOString();
@@ -100,7 +111,7 @@ export class PlayedCluster {
     }
   }
 
-  private volume(pod: string, template: Partial<Claim>): void {
+  private ensureVolume(pod: string, template: Partial<Claim>): void {
     const name = `data-${pod}`;
     if (this.kube.find(`PersistentVolumeClaim retail/${name}`)) return;
     const metadata = { ...template.metadata, name, namespace: "retail", uid: `${name}-${this.nowMs}` };
@@ -110,7 +121,7 @@ export class PlayedCluster {
   }
 
   /** Simulates the storage driver by giving every volume its requested size. */
-  expand(): void {
+  expandVolumes(): void {
     for (const claim of this.kube.all("PersistentVolumeClaim") as Claim[])
       this.kube.put({ ...claim, status: { capacity: claim.spec?.resources?.requests } } as Claim);
   }
@@ -119,7 +130,7 @@ export class PlayedCluster {
    * Makes every member in the spec respond. `names` are the voters. The first is the primary and publishes
    * its EndpointSlice.
    */
-  serve(names: readonly string[], more: Partial<MemberStatus> = {}): void {
+  simulateHealthyMembers(names: readonly string[], more: Partial<MemberStatus> = {}): void {
     const { agents } = this;
     const [primary = ""] = names;
     const voters = names.map((name) => `${name}.1`);
@@ -129,24 +140,30 @@ export class PlayedCluster {
     const common = { configuration, generation, clusterId };
     const needed = Math.floor(names.length / 2) + 1;
     const quorum = { voters: names.length, needed, alive: names.length };
-    for (const name of [...names, ...membersOf(this.cluster()).map((one) => one.name)])
-      agents.members.set(name, member(name, { ...common, role: "replica" }));
-    agents.members.set(primary, member(primary, { ...common, quorum, role: "primary", ...more }));
-    this.kube.put(primarySlice(undefined, `${primary}-0`));
+    for (const name of [...names, ...listDeclaredMembers(this.cluster()).map((one) => one.name)])
+      agents.members.set(name, buildSampleMemberStatus(name, { ...common, role: "replica" }));
+    agents.members.set(
+      primary,
+      buildSampleMemberStatus(primary, { ...common, quorum, role: "primary", ...more }),
+    );
+    this.kube.put(buildSamplePrimarySlice(undefined, `${primary}-0`));
   }
 
-  async ready(spec: MySQLClusterSpec = {}, voters: readonly string[] = VOTERS): Promise<void> {
-    this.kube.put(sample(spec));
+  async createReadyCluster(
+    spec: MySQLClusterSpec = {},
+    voters: readonly string[] = SAMPLE_VOTER_NAMES,
+  ): Promise<void> {
+    this.kube.put(buildSampleCluster(spec));
     await this.run();
-    this.kubernetes();
-    this.serve(voters);
+    this.syncStatefulSets();
+    this.simulateHealthyMembers(voters);
     await this.run();
     await this.run();
     expect(this.cluster().status?.phase).toBe("Ready");
   }
 
   /** Simulates `kubectl apply`, which increments the generation. */
-  change(spec: MySQLClusterSpec): void {
+  applySpec(spec: MySQLClusterSpec): void {
     const stored = this.cluster();
     const generation = (stored.metadata.generation ?? 1) + 1;
     this.kube.put({ ...stored, metadata: { ...stored.metadata, generation }, spec } as never);

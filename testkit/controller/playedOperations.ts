@@ -1,34 +1,34 @@
 /** Runs MySQLOperations against a simulated cluster, with a controller that can be restarted. */
 import type { MySQLOperation, MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
-import { Applier } from "../../kube/apply";
-import { VOTERS, portsOf } from "./playedCluster";
-import { PlayedJobs } from "./playedJobs";
+import { KubeObjectApplier } from "../../kube/apply";
+import { SAMPLE_VOTER_NAMES, createFakeControllerDependencies } from "./playedCluster";
+import { JobTestHarness } from "./playedJobs";
 import { createTestReconcilers } from "./reconcilers";
-import { openOperationsBy, sweepOperations } from "../../capabilities/operations/reconciler";
-import type { Procedures } from "../../capabilities/operations/decision";
-import { PROCEDURES } from "../../capabilities/operations/procedures";
-import type { OperationRules } from "../../capabilities/operations/store";
+import { createUnfinishedOperationIndex, sweepOperations } from "../../capabilities/operations/reconciler";
+import type { ProceduresByOperationType } from "../../capabilities/operations/decision";
+import { OPERATION_PROCEDURES } from "../../capabilities/operations/procedures";
+import type { OperationValidator } from "../../capabilities/operations/store";
 
-export class PlayedOperations extends PlayedJobs {
-  open = openOperationsBy();
-  rules: OperationRules = () => [];
+export class OperationTestHarness extends JobTestHarness {
+  open = createUnfinishedOperationIndex();
+  rules: OperationValidator = () => [];
 
-  constructor(private readonly procedures: Procedures = PROCEDURES) {
+  constructor(private readonly procedures: ProceduresByOperationType = OPERATION_PROCEDURES) {
     super();
-    this.startAnew();
+    this.restartController();
   }
 
   /** Replaces the controller. The new one discovers unfinished operations in its first sweep. */
-  startAnew(): void {
-    this.open = openOperationsBy();
-    const rules: OperationRules = (operation, cluster) => this.rules(operation, cluster);
+  restartController(): void {
+    this.open = createUnfinishedOperationIndex();
+    const rules: OperationValidator = (operation, cluster) => this.rules(operation, cluster);
     this.ports = {
-      ...portsOf(this.kube, this.agents, () => this.nowMs),
+      ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
       reconcilers: createTestReconcilers({
         operations: { open: this.open, rules, procedures: this.procedures },
       }),
-      applier: new Applier(this.kube, () => this.nowMs),
+      applier: new KubeObjectApplier(this.kube, () => this.nowMs),
     };
   }
 
@@ -36,33 +36,37 @@ export class PlayedOperations extends PlayedJobs {
    * Simulates `kubectl create` and the resulting watch event. The operation targets retail/shop, whichever
    * namespace it is in.
    */
-  ask(name: string, spec: Omit<MySQLOperationSpec, "cluster">, namespace = "retail"): void {
+  createOperation(name: string, spec: Omit<MySQLOperationSpec, "cluster">, namespace = "retail"): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
     const metadata = { name, namespace, uid: `uid-${name}`, generation: 1, creationTimestamp };
-    const whole = { cluster: "shop", ...(namespace !== "retail" && { clusterNamespace: "retail" }), ...spec };
+    const fullSpec = {
+      cluster: "shop",
+      ...(namespace !== "retail" && { clusterNamespace: "retail" }),
+      ...spec,
+    };
     const operation: MySQLOperation = {
       apiVersion: API_VERSION,
       kind: "MySQLOperation",
       metadata,
-      spec: whole,
+      spec: fullSpec,
     };
     this.kube.put(operation);
-    this.open.note(operation);
+    this.open.update(operation);
   }
 
-  act(name: string, namespace = "retail"): MySQLOperation | undefined {
+  getOperation(name: string, namespace = "retail"): MySQLOperation | undefined {
     return this.kube.find<MySQLOperation>(`MySQLOperation ${namespace}/${name}`);
   }
 
   status(name: string, namespace?: string) {
-    return this.act(name, namespace)?.status ?? {};
+    return this.getOperation(name, namespace)?.status ?? {};
   }
 
   /** Simulates a user who has permission to write the status subresource. */
-  forge(name: string, status: MySQLOperation["status"], namespace?: string): void {
-    const act = { ...this.act(name, namespace)!, status };
-    this.kube.put(act);
-    this.open.note(act);
+  forgeStatus(name: string, status: MySQLOperation["status"], namespace?: string): void {
+    const operation = { ...this.getOperation(name, namespace)!, status };
+    this.kube.put(operation);
+    this.open.update(operation);
   }
 
   /** Returns "<name> <phase>" for each step. */
@@ -70,12 +74,12 @@ export class PlayedOperations extends PlayedJobs {
     return (this.status(name).steps ?? []).map((step) => `${step.name} ${step.phase}`);
   }
 
-  waits(name: string): string | undefined {
+  getProgressMessage(name: string): string | undefined {
     return this.status(name).conditions?.find(({ type }) => type === "Complete")?.message;
   }
 
   cancel(name: string): void {
-    const operation = this.act(name)!;
+    const operation = this.getOperation(name)!;
     this.kube.put({ ...operation, spec: { ...operation.spec, cancel: true } } as MySQLOperation);
   }
 
@@ -85,8 +89,8 @@ export class PlayedOperations extends PlayedJobs {
   }
 
   /** Simulates the agents electing `primary` in the given term. */
-  lead(primary: string, term: number): void {
-    this.serve([primary, ...VOTERS.filter((name) => name !== primary)]);
+  electPrimary(primary: string, term: number): void {
+    this.simulateHealthyMembers([primary, ...SAMPLE_VOTER_NAMES.filter((name) => name !== primary)]);
     for (const [name, member] of this.agents.members) {
       const failover = {
         at: "",

@@ -1,48 +1,48 @@
 /** Runs in-place restores against a simulated cluster, whose agents swap their data on request. */
-import { FINALIZER, LABEL } from "../../api/kinds/labels";
+import { CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLOperation, MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import type { MySQLRestore, MySQLRestoreSpec } from "../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../api/kinds/names";
 import { createTestReconcilers } from "./reconcilers";
 import type { KubeObject } from "../../kube/objects";
-import { openOperationsBy } from "../../capabilities/operations/reconciler";
-import { openRestoresBy } from "../../capabilities/backup/restores/reconciler";
-import { PROCEDURES } from "../../capabilities/operations/procedures";
-import type { RestoreRules } from "../../capabilities/backup/restores/kind";
-import { PlayedBackups } from "./playedBackups";
+import { createUnfinishedOperationIndex } from "../../capabilities/operations/reconciler";
+import { createOpenRestoreIndex } from "../../capabilities/backup/restores/reconciler";
+import { OPERATION_PROCEDURES } from "../../capabilities/operations/procedures";
+import type { RestoreValidator } from "../../capabilities/backup/restores/kind";
+import { BackupTestHarness } from "./playedBackups";
 
-export class PlayedRestores extends PlayedBackups {
-  readonly restores = openRestoresBy();
-  readonly operations = openOperationsBy();
-  restoreRules: RestoreRules = () => [];
+export class RestoreTestHarness extends BackupTestHarness {
+  readonly restores = createOpenRestoreIndex();
+  readonly operations = createUnfinishedOperationIndex();
+  restoreRules: RestoreValidator = () => [];
   private made = 0;
 
   constructor() {
     super();
-    const rules: RestoreRules = (restore, cluster) => this.restoreRules(restore, cluster);
+    const rules: RestoreValidator = (restore, cluster) => this.restoreRules(restore, cluster);
     const known = { open: this.restores, rules };
-    const operations = { open: this.operations, rules: () => [], procedures: PROCEDURES };
+    const operations = { open: this.operations, rules: () => [], procedures: OPERATION_PROCEDURES };
     this.ports = { ...this.ports, reconcilers: createTestReconcilers({ restores: known, operations }) };
   }
 
   /** Creates a MySQLOperation on the same cluster. */
-  operate(name: string, spec: Omit<MySQLOperationSpec, "cluster">): void {
+  createOperation(name: string, spec: Omit<MySQLOperationSpec, "cluster">): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
     const metadata = { name, namespace: "retail", uid: name, generation: 1, creationTimestamp };
     const operation = { apiVersion: API_VERSION, kind: "MySQLOperation", metadata } as const;
-    const whole: MySQLOperation = { ...operation, spec: { cluster: "shop", ...spec } };
-    this.kube.put(whole);
-    this.operations.note(whole);
+    const resource: MySQLOperation = { ...operation, spec: { cluster: "shop", ...spec } };
+    this.kube.put(resource);
+    this.operations.update(resource);
   }
 
   /** Returns the message of the operation's Complete condition. */
-  toldOperation(name: string): string | undefined {
+  getOperationMessage(name: string): string | undefined {
     const { status } = this.kube.find<MySQLOperation>(`MySQLOperation retail/${name}`) ?? {};
     return status?.conditions?.find(({ type }) => type === "Complete")?.message;
   }
 
   /** Simulates `kubectl create` and the resulting watch event. */
-  restore(name: string, spec: Omit<Partial<MySQLRestoreSpec>, "cluster"> = {}): void {
+  createRestore(name: string, spec: Omit<Partial<MySQLRestoreSpec>, "cluster"> = {}): void {
     this.made += 1;
     const restore: MySQLRestore = {
       apiVersion: API_VERSION,
@@ -53,7 +53,7 @@ export class PlayedRestores extends PlayedBackups {
         uid: `${String(this.made).padStart(8, "0")}-0000`,
         generation: 1,
         creationTimestamp: new Date(this.nowMs + this.made).toISOString(),
-        finalizers: [FINALIZER],
+        finalizers: [CLEANUP_FINALIZER],
         labels: { [LABEL.cluster]: "shop" },
       },
       spec: { cluster: "shop", store: "main", path: "5e0c/base/x", confirm: "shop", ...spec },
@@ -63,7 +63,7 @@ export class PlayedRestores extends PlayedBackups {
 
   /** Simulates `kubectl patch`, or `kubectl delete` if `deletionTimestamp` is given. */
   changeRestore(name: string, change: Partial<MySQLRestoreSpec>, deletionTimestamp?: string): void {
-    const stored = this.stored(name);
+    const stored = this.getRestore(name);
     const deleted = deletionTimestamp !== undefined && { deletionTimestamp };
     this.put({
       ...stored,
@@ -74,17 +74,17 @@ export class PlayedRestores extends PlayedBackups {
 
   private put(restore: MySQLRestore): void {
     this.kube.put(restore);
-    this.restores.note(restore);
+    this.restores.update(restore);
   }
 
   /** Despite its type, the result is undefined once a deleted restore has lost its finalizer. */
-  stored(name: string): MySQLRestore {
+  getRestore(name: string): MySQLRestore {
     return this.kube.find<MySQLRestore & KubeObject>(`MySQLRestore retail/${name}`)!;
   }
 
   /** Returns "<phase>: <message of the Complete condition>". */
-  told(name: string): string {
-    const { phase = "", conditions = [] } = this.stored(name).status ?? {};
+  describeRestore(name: string): string {
+    const { phase = "", conditions = [] } = this.getRestore(name).status ?? {};
     return `${phase}: ${conditions.find(({ type }) => type === "Complete")?.message ?? ""}`;
   }
 
@@ -112,8 +112,8 @@ export class PlayedRestores extends PlayedBackups {
   }
 
   /** Makes the member report that it has swapped its data and is the only voter of the new cluster. */
-  exchanged(name: string, { opens = true } = {}): void {
-    const { clusterId = "" } = this.stored("back").status?.swap ?? {};
+  completeDataSwap(name: string, { opens = true } = {}): void {
+    const { clusterId = "" } = this.getRestore("back").status?.swap ?? {};
     const before = this.agents.members.get(name)!;
     const former = [...(before.formerClusterIds ?? []), before.clusterId ?? ""];
     const status = { ...before, closed: false };
@@ -128,7 +128,7 @@ export class PlayedRestores extends PlayedBackups {
     return this.agents.asked.filter((one) => /^(swap|discard|transfer)/.test(one));
   }
 
-  jobOf(name: string): string {
-    return `${name}-${this.stored(name).metadata.uid?.slice(0, 8) ?? ""}`;
+  getRestoreJobName(name: string): string {
+    return `${name}-${this.getRestore(name).metadata.uid?.slice(0, 8) ?? ""}`;
   }
 }

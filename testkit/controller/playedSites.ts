@@ -1,22 +1,26 @@
 /** Adds clusters named shop in other namespaces, for disaster recovery tests of retail/shop. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
+import { resourceNames } from "../../api/kinds/names";
 import type { KubeObject } from "../../kube/objects";
-import { sample } from "./fakes";
-import type { PlayedCluster } from "./playedCluster";
+import { buildSampleCluster } from "./fakes";
+import type { ClusterTestHarness } from "./playedCluster";
 
-export const EAST = "eeeeeeee-0000-4000-8000-000000000001";
+export const EAST_CLUSTER_ID = "eeeeeeee-0000-4000-8000-000000000001";
 
 /** Adds a cluster that trusts retail, with its Secrets and the pod of its primary, shop-1. */
-export function addSite({ kube }: PlayedCluster, namespace = "east", id = EAST): void {
-  const cluster = sample({ trustedNamespaces: ["retail"] }, { namespace, uid: namespace });
+export function addRemoteCluster(
+  { kube }: ClusterTestHarness,
+  namespace = "east",
+  id = EAST_CLUSTER_ID,
+): void {
+  const cluster = buildSampleCluster({ trustedNamespaces: ["retail"] }, { namespace, uid: namespace });
   kube.put({
     ...cluster,
     metadata: { ...cluster.metadata, annotations: { [ANNOTATION.clusterId]: id } },
     status: { primary: "shop-1" },
   } as MySQLCluster);
-  const secrets = [names.systemSecret, names.agentSecret, names.tlsSecret].map(
+  const secrets = [resourceNames.systemSecret, resourceNames.agentSecret, resourceNames.tlsSecret].map(
     (of) => `Secret retail/${of("shop")}`,
   );
   for (const key of [...secrets, "Pod retail/shop-1-0"]) {
@@ -25,7 +29,7 @@ export function addSite({ kube }: PlayedCluster, namespace = "east", id = EAST):
   }
 }
 
-export const siteRef = (namespace: string) => ({
+export const buildRemoteClusterRef = (namespace: string) => ({
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLCluster",
   namespace,

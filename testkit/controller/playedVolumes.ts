@@ -1,14 +1,14 @@
 /** Simulates volume deletion, and members that restart on empty volumes. */
 import { expect } from "vitest";
 import type { KubeObject } from "../../kube/objects";
-import { VOTERS } from "./playedCluster";
-import { PlayedOperations } from "./playedOperations";
+import { SAMPLE_VOTER_NAMES } from "./playedCluster";
+import { OperationTestHarness } from "./playedOperations";
 
 /**
  * As in Kubernetes, a deleted volume remains until its pod is gone, and then both are recreated. An instance
  * with an empty volume gets a new member ID.
  */
-export class PlayedVolumes extends PlayedOperations {
+export class VolumeTestHarness extends OperationTestHarness {
   private lives = 1;
   private readonly ids = new Map<string, string>();
   leader = "shop-0";
@@ -28,41 +28,46 @@ export class PlayedVolumes extends PlayedOperations {
     }
   }
 
-  lost(): readonly string[] {
-    return this.names().filter((name) => this.claim(name)?.metadata.deletionTimestamp !== undefined);
+  listInstancesWithDeletedVolume(): readonly string[] {
+    return this.listInstanceNames().filter(
+      (name) => this.claim(name)?.metadata.deletionTimestamp !== undefined,
+    );
   }
 
-  names(): readonly string[] {
-    return VOTERS.slice(0, this.cluster().spec.instances ?? 3);
+  listInstanceNames(): readonly string[] {
+    return SAMPLE_VOTER_NAMES.slice(0, this.cluster().spec.instances ?? 3);
   }
 
-  away(): readonly string[] {
-    return this.names().filter((name) => !this.kube.find(`Pod retail/${name}-0`));
+  listInstancesWithoutPod(): readonly string[] {
+    return this.listInstanceNames().filter((name) => !this.kube.find(`Pod retail/${name}-0`));
   }
 
   /**
    * Recreates missing pods. A deleted volume is replaced by an empty one, whose clone completes immediately.
    */
-  comeBack(): void {
-    for (const name of this.away()) {
-      if (!this.lost().includes(name)) continue;
+  recreatePods(): void {
+    for (const name of this.listInstancesWithoutPod()) {
+      if (!this.listInstancesWithDeletedVolume().includes(name)) continue;
       this.kube.objects.delete(`PersistentVolumeClaim retail/data-${name}-0`);
       this.ids.set(name, `${name}.${++this.lives}`);
     }
-    this.kubernetes();
-    this.answer();
+    this.syncStatefulSets();
+    this.refreshMemberStatuses();
   }
 
-  handOver(): void {
-    this.leader = this.names().find((name) => name !== this.leader) ?? this.leader;
+  completeSwitchover(): void {
+    this.leader = this.listInstanceNames().find((name) => name !== this.leader) ?? this.leader;
     this.term += 1;
-    this.answer();
+    this.refreshMemberStatuses();
   }
 
-  answer(): void {
-    this.serve([this.leader, ...this.names().filter((name) => name !== this.leader)]);
-    const voters = this.names().map((name) => this.ids.get(name) ?? `${name}.1`);
-    for (const name of this.names()) {
+  refreshMemberStatuses(): void {
+    this.simulateHealthyMembers([
+      this.leader,
+      ...this.listInstanceNames().filter((name) => name !== this.leader),
+    ]);
+    const voters = this.listInstanceNames().map((name) => this.ids.get(name) ?? `${name}.1`);
+    for (const name of this.listInstanceNames()) {
       const found = this.agents.members.get(name)!;
       const configuration = { ...found.configuration!, voters };
       const memberId = this.ids.get(name) ?? `${name}.1`;
@@ -72,17 +77,17 @@ export class PlayedVolumes extends PlayedOperations {
 
   /** Reconciles until the cluster is stable. Returns the pod deletions and switchovers in order. */
   async settle(): Promise<string[]> {
-    const taken: string[] = [];
+    const disruptions: string[] = [];
     for (let round = 0; round < 30; round++) {
       const [calls, asked] = [this.kube.calls.length, this.agents.asked.length];
       await this.run();
-      taken.push(...this.kube.calls.slice(calls).filter((call) => call.startsWith("delete Pod ")));
+      disruptions.push(...this.kube.calls.slice(calls).filter((call) => call.startsWith("delete Pod ")));
       const transfers = this.agents.asked.slice(asked);
-      taken.push(...transfers);
-      expect(this.away().length).toBeLessThanOrEqual(1);
-      if (transfers.length > 0) this.handOver();
-      this.comeBack();
+      disruptions.push(...transfers);
+      expect(this.listInstancesWithoutPod().length).toBeLessThanOrEqual(1);
+      if (transfers.length > 0) this.completeSwitchover();
+      this.recreatePods();
     }
-    return taken;
+    return disruptions;
   }
 }

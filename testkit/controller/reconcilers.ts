@@ -1,29 +1,32 @@
 /** The controller's reconcilers, with state that a test controls and a check of their declared data flow. */
-import type { ArchiveBook } from "../../capabilities/backup/archive/book";
+import type { ArchiveProgressCache } from "../../capabilities/backup/archive/book";
 import { createArchiveReconciler } from "../../capabilities/backup/archive/reconciler";
-import type { Backups } from "../../capabilities/backup/copies/kind";
+import type { BackupReconcilerDependencies } from "../../capabilities/backup/copies/kind";
 import { createBackupReconciler } from "../../capabilities/backup/copies/reconciler";
-import type { Restores } from "../../capabilities/backup/restores/kind";
+import type { RestoreReconcilerDependencies } from "../../capabilities/backup/restores/kind";
 import {
   createDataSwapReconciler,
   createRestoreReconciler,
 } from "../../capabilities/backup/restores/reconciler";
 import { createOperationReconciler } from "../../capabilities/operations/reconciler";
-import type { Operations } from "../../capabilities/operations/store";
-import type { PoolBook } from "../../capabilities/pools/book";
+import type { OperationDependencies } from "../../capabilities/operations/store";
+import type { ReadPoolCache } from "../../capabilities/pools/book";
 import { createReadPoolReconciler } from "../../capabilities/pools/reconciler";
 import { describeReconcilers } from "../../capabilities/rights";
 import type { Reconciler } from "../../capabilities/run/reconciler";
 import { RECONCILER_DEPENDENCIES, type ReconcilerName } from "../../capabilities/run/reconcilerOrder";
-import { createAccountAccessReconciler, type Places } from "../../capabilities/users/reconciler";
+import {
+  createAccountAccessReconciler,
+  type ClusterAccountRegistry,
+} from "../../capabilities/users/reconciler";
 
 interface ReconcilerState {
-  readonly operations?: Operations;
-  readonly backups?: Backups;
-  readonly archives?: ArchiveBook;
-  readonly restores?: Restores;
-  readonly pools?: PoolBook;
-  readonly places?: Places;
+  readonly operations?: OperationDependencies;
+  readonly backups?: BackupReconcilerDependencies;
+  readonly archives?: ArchiveProgressCache;
+  readonly restores?: RestoreReconcilerDependencies;
+  readonly pools?: ReadPoolCache;
+  readonly places?: ClusterAccountRegistry;
 }
 
 /** Returns the reconcilers in execution order, without those that need state which the test has not given. */

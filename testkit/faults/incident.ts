@@ -1,23 +1,45 @@
 /** Injects one fault into a cluster under write load, and measures until the cluster is healthy again. */
-import { names } from "../../api/kinds/names";
-import { deletePod, drainNode, killInPod, nodeDown, nodeUp, uncordonNode } from "../../sandbox/faults";
-import { awaitHealthy, readEvents, readMembers, readView, type ClusterRef } from "../cluster/read";
+import { resourceNames } from "../../api/kinds/names";
+import {
+  deletePod,
+  drainNode,
+  killPodProcess,
+  disconnectNode,
+  reconnectNode,
+  uncordonNode,
+} from "../../sandbox/faults";
+import {
+  waitForHealthyCluster,
+  readClusterEvents,
+  readMemberStatuses,
+  readClusterSnapshot,
+  type ClusterRef,
+} from "../cluster/read";
 import type { FaultName, InjectedFault } from "./names";
-import { longestSilence, silencePerWriter, type Silence } from "../clients/outage";
-import { clientHost } from "../clients/host";
-import { comeback, primaryOf, type Comeback, type PodView, type View } from "../cluster/view";
+import { findLongestWriteGap, measureWriteGapPerWriter, type WriteGap } from "../clients/outage";
+import { getClientHost } from "../clients/host";
+import {
+  determineRejoinOutcome,
+  findWritablePrimary,
+  type MemberRejoinOutcome,
+  type InstancePodSnapshot,
+  type ClusterStateSnapshot,
+} from "../cluster/view";
 import { sleep, waitFor } from "../waits";
-import type { Writers } from "../clients/writers";
+import type { WriteLoadGenerator } from "../clients/writers";
 
-export type Fault = (primary: PodView, ref: ClusterRef) => Promise<InjectedFault>;
+export type PrimaryFaultInjector = (primary: InstancePodSnapshot, ref: ClusterRef) => Promise<InjectedFault>;
 
 /** Long enough for Kubernetes to notice that the node is down. */
-const NODE_AWAY_MS = 5_000;
+const NODE_DOWNTIME_MS = 5_000;
 
-const fullName = (pod: PodView, ref: ClusterRef): string => `${ref.namespace}/${pod.name}`;
+const fullName = (pod: InstancePodSnapshot, ref: ClusterRef): string => `${ref.namespace}/${pod.name}`;
 
 /** Drains the node that the pod runs on. If `selector` is given, only matching pods are evicted. */
-export async function drain({ node = "" }: PodView, selector?: string): Promise<InjectedFault> {
+export async function injectNodeDrain(
+  { node = "" }: InstancePodSnapshot,
+  selector?: string,
+): Promise<InjectedFault> {
   const at = Date.now();
   await drainNode(node, selector).catch(async (cause: unknown) => {
     await uncordonNode(node);
@@ -27,85 +49,89 @@ export async function drain({ node = "" }: PodView, selector?: string): Promise<
 }
 
 /** The faults that `make bench-failover-quick` injects. */
-export const FAULTS = {
-  "mysqld-sigkill": async (pod, ref) => ({ at: (await killInPod(fullName(pod, ref), "mysqld")).at }),
+export const PRIMARY_FAULT_INJECTORS = {
+  "mysqld-sigkill": async (pod, ref) => ({ at: (await killPodProcess(fullName(pod, ref), "mysqld")).at }),
   "pod-deleted": async (pod, ref) => {
-    const at = clientHost().now();
+    const at = getClientHost().now();
     await deletePod(fullName(pod, ref));
     return { at };
   },
   "node-lost": async (pod) => {
     const node = pod.node ?? "";
     const at = Date.now();
-    await nodeDown(node);
+    await disconnectNode(node);
     const undo = async (): Promise<void> => {
-      await sleep(NODE_AWAY_MS);
-      await nodeUp(node);
+      await sleep(NODE_DOWNTIME_MS);
+      await reconnectNode(node);
     };
     return { at, undo };
   },
-  "node-drained": (pod) => drain(pod),
-} as const satisfies Partial<Record<FaultName, Fault>>;
+  "node-drained": (pod) => injectNodeDrain(pod),
+} as const satisfies Partial<Record<FaultName, PrimaryFaultInjector>>;
 
-export interface Leadership {
+export interface PrimaryAndTerm {
   readonly primary: string;
   readonly term: number;
 }
 
-export interface Incident {
-  readonly before: Leadership;
-  readonly after: Leadership;
+export interface FaultImpact {
+  readonly before: PrimaryAndTerm;
+  readonly after: PrimaryAndTerm;
   /** The outage that the clients saw. Undefined if nothing was written before the fault or after it. */
-  readonly outage?: Silence;
+  readonly outage?: WriteGap;
   /** Each writer's longest gap in milliseconds. */
   readonly perWriter: readonly number[];
-  readonly comeback: Comeback;
+  readonly comeback: MemberRejoinOutcome;
   /** The time from the fault until the cluster was healthy. */
   readonly wholeAfterMs: number;
   /** The number of unexplained elections after the one that the fault caused. */
   readonly furtherElections: number;
 }
 
-export interface IncidentOptions {
+export interface FaultImpactOptions {
   /** How long to wait for the cluster to become healthy. Defaults to 180 s. */
   readonly wholeMs?: number;
   readonly instances?: number;
 }
 
 /** Injects the fault into the primary and waits for the cluster to recover. @throws WaitTimeoutError */
-export async function incident(
+export async function measureFaultImpact(
   ref: ClusterRef,
-  writers: Writers,
-  fault: Fault,
-  { wholeMs = 180_000, instances = 3 }: IncidentOptions = {},
-): Promise<Incident> {
-  const start = await awaitHealthy(ref, { deadlineMs: wholeMs, instances });
-  const before = leadershipOf(start);
-  await writers.awaitOk(clientHost().now(), 10_000);
+  writers: WriteLoadGenerator,
+  fault: PrimaryFaultInjector,
+  { wholeMs = 180_000, instances = 3 }: FaultImpactOptions = {},
+): Promise<FaultImpact> {
+  const start = await waitForHealthyCluster(ref, { deadlineMs: wholeMs, instances });
+  const before = getPrimaryAndTerm(start);
+  await writers.waitForCommit(getClientHost().now(), 10_000);
   const pod = start.pods.find(({ instance }) => instance === before.primary);
   if (!pod) throw new Error(`the primary ${before.primary} has no pod`);
   const injected = await fault(pod, ref);
-  const first = await followSuccession(writers, start, injected);
-  const whole = await awaitHealthy(ref, { deadlineMs: wholeMs, instances });
-  const window = { from: injected.at, to: clientHost().now() };
-  const events = await readEvents(ref, injected.at - 1000);
+  const first = await waitForFailover(writers, start, injected);
+  const recovered = await waitForHealthyCluster(ref, { deadlineMs: wholeMs, instances });
+  const window = { from: injected.at, to: getClientHost().now() };
+  const events = await readClusterEvents(ref, injected.at - 1000);
   const entries = await writers.latest();
   return {
     before,
     after: first,
-    outage: longestSilence(entries, window),
-    perWriter: silencePerWriter(entries, window),
-    comeback: comeback(whole.members.get(before.primary), events, injected.at),
+    outage: findLongestWriteGap(entries, window),
+    perWriter: measureWriteGapPerWriter(entries, window),
+    comeback: determineRejoinOutcome(recovered.members.get(before.primary), events, injected.at),
     wholeAfterMs: window.to - injected.at,
-    furtherElections: leadershipOf(whole).term - first.term,
+    furtherElections: getPrimaryAndTerm(recovered).term - first.term,
   };
 }
 
 /** Waits until a client has written to a new primary. The fault is reverted even if the wait fails. */
-async function followSuccession(writers: Writers, start: View, injected: InjectedFault): Promise<Leadership> {
+async function waitForFailover(
+  writers: WriteLoadGenerator,
+  start: ClusterStateSnapshot,
+  injected: InjectedFault,
+): Promise<PrimaryAndTerm> {
   try {
-    const first = await awaitNewTerm(start);
-    await writers.awaitOk(clientHost().now(), 30_000);
+    const first = await waitForPrimaryInNewTerm(start);
+    await writers.waitForCommit(getClientHost().now(), 30_000);
     return first;
   } finally {
     await injected.undo?.();
@@ -116,32 +142,32 @@ async function followSuccession(writers: Writers, start: View, injected: Injecte
  * Waits for a primary in a later term than that of `start`. Only the agents are queried, because the fault
  * may affect the API server.
  */
-export function awaitNewTerm(start: View): Promise<Leadership> {
-  const { primary, term } = leadershipOf(start);
+export function waitForPrimaryInNewTerm(start: ClusterStateSnapshot): Promise<PrimaryAndTerm> {
+  const { primary, term } = getPrimaryAndTerm(start);
   return waitFor("a primary in a new term", { deadlineMs: 30_000, everyMs: 100 }, async () => {
     const others = start.pods.filter(({ instance }) => instance !== primary);
-    const found = primaryOf({ members: await readMembers(others) });
+    const found = findWritablePrimary({ members: await readMemberStatuses(others) });
     if (found && found.term > term) return { value: { primary: found.name, term: found.term } };
     // The former primary may win again: it only lost its mysqld.
-    const again = primaryOf({ members: await readMembers(start.pods) });
+    const again = findWritablePrimary({ members: await readMemberStatuses(start.pods) });
     if (again && again.term > term) return { value: { primary: again.name, term: again.term } };
     return `the term is still ${term} (primary: ${found ? found.name : "none"})`;
   });
 }
 
 /** Throws if there is no primary. */
-export function leadershipOf(view: View): Leadership {
-  const primary = primaryOf(view);
+export function getPrimaryAndTerm(view: ClusterStateSnapshot): PrimaryAndTerm {
+  const primary = findWritablePrimary(view);
   if (!primary) throw new Error("the cluster has no primary");
   return { primary: primary.name, term: primary.term };
 }
 
 /** Reads the term from the agents. */
-export async function currentTerm(ref: ClusterRef): Promise<number> {
-  return leadershipOf(await readView(ref)).term;
+export async function readCurrentTerm(ref: ClusterRef): Promise<number> {
+  return getPrimaryAndTerm(await readClusterSnapshot(ref)).term;
 }
 
 /** Returns the primary's pod as "namespace/name", the format that the fault injectors take. */
-export async function primaryPod(ref: ClusterRef): Promise<string> {
-  return `${ref.namespace}/${names.pod(leadershipOf(await readView(ref)).primary)}`;
+export async function readPrimaryPodKey(ref: ClusterRef): Promise<string> {
+  return `${ref.namespace}/${resourceNames.pod(getPrimaryAndTerm(await readClusterSnapshot(ref)).primary)}`;
 }

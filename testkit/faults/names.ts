@@ -2,7 +2,7 @@
  * The fault names that `FAULT=` accepts and reports use. Each harness supports a subset: incident.ts and
  * inject.ts inject faults on Kubernetes, and test/faults/faults.ts without it.
  */
-export const FAULT_NAMES = {
+export const FAULT_DESCRIPTIONS = {
   "mysqld-sigkill": "mysqld is killed",
   "mysqld-sigterm": "mysqld receives SIGTERM",
   "mysqld-sigstop": "mysqld freezes with its connections open",
@@ -37,7 +37,7 @@ export const FAULT_NAMES = {
   transfer: "a planned switchover",
 } as const;
 
-export type FaultName = keyof typeof FAULT_NAMES;
+export type FaultName = keyof typeof FAULT_DESCRIPTIONS;
 
 export interface InjectedFault {
   /** The time just before the injection, in epoch milliseconds. */

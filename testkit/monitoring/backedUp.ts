@@ -6,60 +6,63 @@ import type { Server } from "node:http";
 import { join } from "node:path";
 import type { Registry } from "prom-client";
 import { API_VERSION } from "../../api/kinds/names";
-import { meteredKube } from "../../kube/metered";
-import { Service } from "../applications/service";
-import { PlayedArchive } from "../controller/playedArchive";
-import { STORES } from "../controller/playedBackups";
-import { Archive } from "../process/archiveJob";
-import { backupConfig, startJob } from "../process/backupJob";
-import { ACCOUNTS, PORTS } from "../process/instance";
-import type { Cluster } from "../process/cluster";
+import { withKubeRequestMetrics } from "../../kube/metered";
+import { LoopbackService } from "../applications/service";
+import { ArchiveTestHarness } from "../controller/playedArchive";
+import { SAMPLE_BACKUP_STORES } from "../controller/playedBackups";
+import { ArchiverProcess } from "../process/archiveJob";
+import { prepareBackupJobConfig, startBackupJobProcess } from "../process/backupJob";
+import { TEST_MYSQL_ACCOUNTS, LOOPBACK_PORTS } from "../process/instance";
+import type { LoopbackCluster } from "../process/cluster";
 import { waitUntil } from "../waits";
-import { controllerMetrics, serveMetrics } from "./controllerMetrics";
+import { createTestControllerMetrics, startTestMetricsServer } from "./controllerMetrics";
 
-const KEY = "retail/shop";
-const LOOK_MS = 1_000;
+const CLUSTER_KEY = "retail/shop";
+const POLL_INTERVAL_MS = 1_000;
 
-export class BackedUp {
+export class BackupMetricsHarness {
   /** How far the controller's clock is ahead of real time. */
   aheadMs = 0;
   address = "";
-  private readonly world = new PlayedArchive();
-  private archive: Archive | undefined;
+  private readonly world = new ArchiveTestHarness();
+  private archive: ArchiverProcess | undefined;
   private server: Server | undefined;
   private look: NodeJS.Timeout | undefined;
   private isLooking = false;
   private backups = 0;
-  private readonly metrics = controllerMetrics({
+  private readonly metrics = createTestControllerMetrics({
     known: () => [this.world.cluster()],
-    backups: () => this.world.book.ages(),
-    archives: () => this.world.archives.figures(new Date(Date.now() + this.aheadMs)),
+    backups: () => this.world.book.listLastSuccessTimes(),
+    archives: () => this.world.archives.collectMetrics(new Date(Date.now() + this.aheadMs)),
   });
 
   private constructor(
-    private readonly members: Cluster | undefined,
-    private readonly service: Service,
+    private readonly members: LoopbackCluster | undefined,
+    private readonly service: LoopbackService,
     /** Additional registries to serve at the same address. */
     private readonly others: readonly Registry[],
   ) {}
 
   /** Without `cluster`, only the controller runs. */
-  static async start(cluster?: Cluster, others: readonly Registry[] = []): Promise<BackedUp> {
-    const service = await Service.open(async () => {
+  static async start(
+    cluster?: LoopbackCluster,
+    others: readonly Registry[] = [],
+  ): Promise<BackupMetricsHarness> {
+    const service = await LoopbackService.open(async () => {
       const endpoint = await cluster?.endpoint();
-      return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
     });
-    const one = new BackedUp(cluster, service, others);
-    const { world, metrics } = one;
-    world.ports = { ...world.ports, kube: meteredKube(world.kube, metrics.api), meter: metrics };
+    const harness = new BackupMetricsHarness(cluster, service, others);
+    const { world, metrics } = harness;
+    world.ports = { ...world.ports, kube: withKubeRequestMetrics(world.kube, metrics.api), meter: metrics };
     world.nowMs = Date.now();
-    await world.ready({ backup: STORES });
+    await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
     await world.run();
     world.startPod();
-    one.noteBackup(new Date());
-    one.look = setInterval(() => void one.run(), LOOK_MS);
-    await one.speak();
-    return one;
+    harness.recordSuccessfulBackup(new Date());
+    harness.look = setInterval(() => void harness.run(), POLL_INTERVAL_MS);
+    await harness.startMetricsServer();
+    return harness;
   }
 
   /** Reconciles once, using the archiver's latest state. */
@@ -70,7 +73,7 @@ export class BackedUp {
       const { world, archive, metrics } = this;
       world.nowMs = Date.now() + this.aheadMs;
       const state = archive?.states.at(-1);
-      if (state) world.says(state);
+      if (state) world.reportArchiveState(state);
       const from = performance.now();
       await world.run();
       metrics.runs.inc({ result: "ok" });
@@ -83,24 +86,24 @@ export class BackedUp {
     }
   }
 
-  private get cluster(): Cluster {
+  private get cluster(): LoopbackCluster {
     if (!this.members) throw new Error("there are no members to back up");
     return this.members;
   }
 
-  async begin(): Promise<void> {
+  async backUpAndStartArchive(): Promise<void> {
     await this.backUp();
     this.startArchive();
   }
 
   startArchive(): void {
     const { cluster, service } = this;
-    this.archive = Archive.start({
+    this.archive = ArchiverProcess.start({
       directory: join(cluster.directory, "archive"),
       home: cluster.directory,
       port: service.port,
       clusterId: cluster.intent.clusterId,
-      password: ACCOUNTS.system.password,
+      password: TEST_MYSQL_ACCOUNTS.system.password,
       tls: join(cluster.directory, "agent-tls"),
     });
   }
@@ -112,23 +115,23 @@ export class BackedUp {
   /** Takes a real backup of a replica into the archiver's store. */
   async backUp(): Promise<void> {
     const { cluster } = this;
-    const primary = await cluster.settled({ limitMs: 240_000 });
+    const primary = await cluster.waitForPrimary({ limitMs: 240_000 });
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
     const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
     const uid = String(11_111_111 * ++this.backups);
-    const { code } = await startJob(
+    const { code } = await startBackupJobProcess(
       cluster.directory,
       "backup",
-      backupConfig(cluster, source, { store, uid }),
+      prepareBackupJobConfig(cluster, source, { store, uid }),
     ).ended;
     if (code !== 0) throw new Error(`the backup exited with code ${code}`);
   }
 
   /** Simulates the watch event for the latest successful MySQLBackup. */
-  noteBackup(ended: Date): void {
+  recordSuccessfulBackup(ended: Date): void {
     const { book } = this.world;
     const endTime = ended.toISOString();
-    book.replace([
+    book.replaceAll([
       {
         apiVersion: API_VERSION,
         kind: "MySQLBackup",
@@ -140,29 +143,34 @@ export class BackedUp {
   }
 
   /** Simulates a schedule that has never produced a successful backup. */
-  expectOne(): void {
+  simulateMissingBackup(): void {
     const { book } = this.world;
-    book.replace([]);
-    book.expect([{ cluster: KEY, namespace: "retail", sinceMs: Date.now() }]);
+    book.replaceAll([]);
+    book.setExpectations([{ cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() }]);
   }
 
   /** A restarted server reuses its previous address. */
-  async speak(): Promise<void> {
+  async startMetricsServer(): Promise<void> {
     const port = Number(this.address.split(":")[1] ?? 0);
-    const { address, server } = await serveMetrics([this.metrics.registry, ...this.others], { port });
+    const { address, server } = await startTestMetricsServer([this.metrics.registry, ...this.others], {
+      port,
+    });
     [this.address, this.server] = [address, server];
   }
 
   /**
    * Sends one admission request per second to the metrics server. `instrument` attaches the request counter.
    */
-  review(follow: (server: Server) => void): NodeJS.Timeout {
-    if (this.server) follow(this.server);
+  startAdmissionRequests(instrument: (server: Server) => void): NodeJS.Timeout {
+    if (this.server) instrument(this.server);
     const url = `http://${this.address}/validate/porpoise`;
-    return setInterval(() => void fetch(url, { method: "POST", body: "{}" }).catch(() => undefined), LOOK_MS);
+    return setInterval(
+      () => void fetch(url, { method: "POST", body: "{}" }).catch(() => undefined),
+      POLL_INTERVAL_MS,
+    );
   }
 
-  silence(): void {
+  stopMetricsServer(): void {
     this.server?.close();
     this.server?.closeAllConnections();
   }
@@ -170,7 +178,7 @@ export class BackedUp {
   async close(): Promise<void> {
     clearInterval(this.look);
     await waitUntil("the last reconcile to finish", () => !this.isLooking);
-    this.silence();
+    this.stopMetricsServer();
     await this.archive?.kill();
     this.service.close();
   }

@@ -6,13 +6,13 @@
 type Series = Readonly<Record<string, string>>;
 
 const shop = 'namespace="retail",cluster="shop"';
-const of = (instance: number, more = ""): string => `{${shop},instance="shop-${instance}"${more}}`;
-const primary = of(0, ',role="primary"');
-const replica = of(1, ',role="replica"');
+const formatLabels = (instance: number, more = ""): string => `{${shop},instance="shop-${instance}"${more}}`;
+const primary = formatLabels(0, ',role="primary"');
+const replica = formatLabels(1, ',role="replica"');
 /** Builds the same series for the primary and the replica. Porpoise's own metrics have no role label. */
-const alike = (name: string, values: string): Series =>
+const forBothInstances = (name: string, values: string): Series =>
   Object.fromEntries(
-    (name.startsWith("porpoise") ? [of(0), of(1)] : [primary, replica]).map((labels) => [
+    (name.startsWith("porpoise") ? [formatLabels(0), formatLabels(1)] : [primary, replica]).map((labels) => [
       name + labels,
       values,
     ]),
@@ -21,36 +21,36 @@ const alike = (name: string, values: string): Series =>
 const GIB = 2 ** 30;
 
 /** `#` stands for the number of samples, and `~` for the sample interval in seconds. */
-export const QUIET: Series = {
-  ...alike("porpoise_agent_up", "1x#"),
-  [`porpoise_primary${of(0)}`]: "1x#",
-  [`porpoise_primary${of(1)}`]: "0x#",
+export const HEALTHY_METRIC_SERIES: Series = {
+  ...forBothInstances("porpoise_agent_up", "1x#"),
+  [`porpoise_primary${formatLabels(0)}`]: "1x#",
+  [`porpoise_primary${formatLabels(1)}`]: "0x#",
   [`porpoise_role${primary}`]: "1x#",
   [`porpoise_role${replica}`]: "1x#",
-  [`porpoise_voters_alive${of(0)}`]: "3x#",
-  [`porpoise_voters_needed${of(0)}`]: "2x#",
-  [`porpoise_voters${of(0)}`]: "3x#",
-  [`porpoise_commits_waiting${of(0)}`]: "1x#",
-  [`porpoise_acknowledgement_waits_total${of(0)}`]: "0+500x#",
-  [`porpoise_outage_seconds_total${of(0)}`]: "0x#",
-  [`porpoise_outage_seconds_total${of(1)}`]: "0x#",
-  [`porpoise_elections_total${of(0, ',result="won"')}`]: "1x#",
-  [`porpoise_elections_total${of(1, ',result="won"')}`]: "0x#",
-  [`porpoise_replication_lag_seconds${of(1)}`]: "0x#",
+  [`porpoise_voters_alive${formatLabels(0)}`]: "3x#",
+  [`porpoise_voters_needed${formatLabels(0)}`]: "2x#",
+  [`porpoise_voters${formatLabels(0)}`]: "3x#",
+  [`porpoise_commits_waiting${formatLabels(0)}`]: "1x#",
+  [`porpoise_acknowledgement_waits_total${formatLabels(0)}`]: "0+500x#",
+  [`porpoise_outage_seconds_total${formatLabels(0)}`]: "0x#",
+  [`porpoise_outage_seconds_total${formatLabels(1)}`]: "0x#",
+  [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x#",
+  [`porpoise_elections_total${formatLabels(1, ',result="won"')}`]: "0x#",
+  [`porpoise_replication_lag_seconds${formatLabels(1)}`]: "0x#",
   [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "1x#",
   [`porpoise_archive_lag_seconds{${shop}}`]: "12x#",
   [`mysql_slave_status_replica_sql_running${replica}`]: "1x#",
-  ...alike("porpoise_diverged", "0x#"),
-  ...alike("porpoise_connections_used_up", "0x#"),
+  ...forBothInstances("porpoise_diverged", "0x#"),
+  ...forBothInstances("porpoise_connections_used_up", "0x#"),
   // A busy cluster uses 1 GiB of its 100 GiB every two hours, so the volume fills up in a week.
-  ...alike("porpoise_volume_size_bytes", `${100 * GIB}x#`),
-  ...alike("porpoise_volume_free_bytes", `${80 * GIB}-${Math.round(GIB / 240)}x#`),
-  ...alike("mysql_up", "1x#"),
-  ...alike("mysql_global_status_threads_connected", "40x#"),
-  ...alike("mysql_global_variables_max_connections", "151x#"),
-  ...alike("mysql_global_status_innodb_row_lock_current_waits", "0 1 0 0 0 0x#"),
-  ...alike("mysql_global_status_ssl_server_not_after", `${60 * 86_400}x#`),
-  ...alike("porpoise_certificate_expiration_timestamp_seconds", `${60 * 86_400}x#`),
+  ...forBothInstances("porpoise_volume_size_bytes", `${100 * GIB}x#`),
+  ...forBothInstances("porpoise_volume_free_bytes", `${80 * GIB}-${Math.round(GIB / 240)}x#`),
+  ...forBothInstances("mysql_up", "1x#"),
+  ...forBothInstances("mysql_global_status_threads_connected", "40x#"),
+  ...forBothInstances("mysql_global_variables_max_connections", "151x#"),
+  ...forBothInstances("mysql_global_status_innodb_row_lock_current_waits", "0 1 0 0 0 0x#"),
+  ...forBothInstances("mysql_global_status_ssl_server_not_after", `${60 * 86_400}x#`),
+  ...forBothInstances("porpoise_certificate_expiration_timestamp_seconds", `${60 * 86_400}x#`),
   porpoise_last_sweep_timestamp_seconds: "0+~x#",
   porpoise_queue_oldest_seconds: "0x#",
   'porpoise_watch_silent_seconds{watch="pods"}': "40x#",
@@ -60,7 +60,7 @@ export const QUIET: Series = {
   porpoise_webhook_served_certificate_expiration_timestamp_seconds: `${60 * 86_400}x#`,
 };
 
-export interface Cause {
+export interface AlertScenario {
   /** Overrides of the baseline. An empty string removes a series. */
   readonly series: Series;
   /** The evaluation time at which the alert must be firing. */
@@ -70,32 +70,34 @@ export interface Cause {
 }
 
 /** Scenarios by alert name. */
-export const CAUSES: Readonly<Record<string, Cause>> = {
-  PorpoiseNoMetrics: { series: alike("porpoise_agent_up", "1x10 stale _x100"), after: "20m" },
+export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
+  PorpoiseNoMetrics: { series: forBothInstances("porpoise_agent_up", "1x10 stale _x100"), after: "20m" },
   PorpoiseNobodyWrites: {
-    series: { [`porpoise_primary${of(0)}`]: "1x10 0x100" },
+    series: { [`porpoise_primary${formatLabels(0)}`]: "1x10 0x100" },
     after: "8m",
   },
   PorpoiseCommitsWait: {
-    series: { [`porpoise_acknowledgement_waits_total${of(0)}`]: "0+500x10 5000x100" },
+    series: { [`porpoise_acknowledgement_waits_total${formatLabels(0)}`]: "0+500x10 5000x100" },
     after: "12m",
   },
   PorpoiseNoSpareVoter: {
-    series: { [`porpoise_voters_alive${of(0)}`]: "3x10 2x100" },
+    series: { [`porpoise_voters_alive${formatLabels(0)}`]: "3x10 2x100" },
     after: "12m",
   },
   PorpoiseMemberDown: { series: { [`mysql_up${replica}`]: "1x10 0x100" }, after: "12m" },
   PorpoiseReplicaBehind: {
-    series: { [`porpoise_replication_lag_seconds${of(1)}`]: "0+30x100" },
+    series: { [`porpoise_replication_lag_seconds${formatLabels(1)}`]: "0+30x100" },
     after: "12m",
   },
   PorpoiseReplicationStopped: {
     series: { [`mysql_slave_status_replica_sql_running${replica}`]: "1x10 0x100" },
     after: "12m",
   },
-  PorpoiseDiverged: { series: { [`porpoise_diverged${of(1)}`]: "0x10 1x100" }, after: "8m" },
+  PorpoiseDiverged: { series: { [`porpoise_diverged${formatLabels(1)}`]: "0x10 1x100" }, after: "8m" },
   PorpoiseExternalAcknowledger: {
-    series: { [`porpoise_external_acknowledger${of(0, ',account="cdc",address="10.0.0.9"')}`]: "_x10 1x100" },
+    series: {
+      [`porpoise_external_acknowledger${formatLabels(0, ',account="cdc",address="10.0.0.9"')}`]: "_x10 1x100",
+    },
     after: "8m",
   },
   PorpoiseAgentLacksSafetyFix: {
@@ -125,15 +127,15 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
     after: "12m",
   },
   PorpoiseVolumeFullSoon: {
-    series: { [`porpoise_volume_free_bytes${of(0)}`]: `${35 * GIB}-${Math.round(GIB / 40)}x400` },
+    series: { [`porpoise_volume_free_bytes${formatLabels(0)}`]: `${35 * GIB}-${Math.round(GIB / 40)}x400` },
     after: "2h",
   },
   PorpoiseVolumeNearlyFull: {
-    series: { [`porpoise_volume_free_bytes${of(1)}`]: `${9 * GIB}x100` },
+    series: { [`porpoise_volume_free_bytes${formatLabels(1)}`]: `${9 * GIB}x100` },
     after: "6m",
   },
   PorpoiseCertificateEnds: {
-    series: { [`porpoise_certificate_expiration_timestamp_seconds${of(1)}`]: `${5 * 86_400}x400` },
+    series: { [`porpoise_certificate_expiration_timestamp_seconds${formatLabels(1)}`]: `${5 * 86_400}x400` },
     after: "2h",
   },
   PorpoiseConnectionsNearlyUsedUp: {
@@ -145,11 +147,11 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
     after: "8m",
   },
   PorpoiseManyFailovers: {
-    series: { [`porpoise_elections_total${of(0, ',result="won"')}`]: "1x10 1+1x10 11x100" },
+    series: { [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x10 1+1x10 11x100" },
     after: "20m",
   },
   PorpoiseWritesMissTheirGoal: {
-    series: { [`porpoise_outage_seconds_total${of(1)}`]: "0x10 0+5x100" },
+    series: { [`porpoise_outage_seconds_total${formatLabels(1)}`]: "0x10 0+5x100" },
     after: "30m",
   },
   PorpoiseControllerSilent: {

@@ -1,11 +1,15 @@
 /** Serves the controller's real metrics registry in tests. */
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Monitor } from "../../capabilities/installation/monitor";
+import { HealthServer } from "../../capabilities/installation/monitor";
 import type { Registry } from "prom-client";
-import { makeMetrics, type Metrics, type Sources } from "../../capabilities/run/metrics";
+import {
+  createControllerMetrics,
+  type ControllerMetrics,
+  type ControllerMetricSources,
+} from "../../capabilities/run/metrics";
 
-export interface Asked {
+export interface TestMetricsServer {
   /** The address to scrape. */
   readonly address: string;
   /** The caller must close the server. */
@@ -13,28 +17,28 @@ export interface Asked {
 }
 
 /** By default, the queue is empty and every watch is healthy. */
-export const controllerMetrics = (known: Partial<Sources>): Metrics =>
-  makeMetrics({
+export const createTestControllerMetrics = (overrides: Partial<ControllerMetricSources>): ControllerMetrics =>
+  createControllerMetrics({
     depth: () => 0,
     oldestMs: () => 0,
     watches: () => [{ watch: "pods", ageMs: 1_000, missed: 0, refused: false }],
     namespaces: () => [],
-    ...known,
+    ...overrides,
   });
 
 /** The server allows every admission request. */
-const REVIEWED = JSON.stringify({ response: { uid: "", allowed: true } });
+const ALLOWED_RESPONSE = JSON.stringify({ response: { uid: "", allowed: true } });
 
 /** Port 0 selects a free port. `before` is called before each response. */
-export async function serveMetrics(
+export async function startTestMetricsServer(
   registries: readonly Registry[],
   { port, before }: { readonly port: number; readonly before?: () => void },
-): Promise<Asked> {
-  const monitor = new Monitor();
-  for (const registry of registries) monitor.expose(registry);
+): Promise<TestMetricsServer> {
+  const monitor = new HealthServer();
+  for (const registry of registries) monitor.addRegistry(registry);
   const server = createServer((request, response) => {
     before?.();
-    if (request.method === "POST") return void response.end(REVIEWED);
+    if (request.method === "POST") return void response.end(ALLOWED_RESPONSE);
     response.setHeader("content-type", "text/plain; version=0.0.4");
     void monitor.metrics().then((text) => response.end(text));
   });

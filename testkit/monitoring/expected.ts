@@ -7,7 +7,7 @@ const status = (...names: string[]): string[] => names.map((name) => `mysql_glob
 const variables = (...names: string[]): string[] => names.map((name) => `mysql_global_variables_${name}`);
 const replication = (...names: string[]): string[] => names.map((name) => `mysql_slave_status_${name}`);
 
-export const EXPECTED: Readonly<Record<string, readonly string[]>> = {
+export const EXPECTED_MEMBER_METRICS: Readonly<Record<string, readonly string[]>> = {
   "Up, uptime, version": ["mysql_up", ...status("uptime"), "mysql_version_info"],
   "Questions, by command": status("queries", "questions", "commands_total"),
   Connections: [
@@ -46,7 +46,7 @@ export const EXPECTED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Includes both the MySQL 8.0 names and the names used since 8.4. */
-export const EXPECTED_OF_REPLICAS: readonly string[] = [
+export const EXPECTED_REPLICA_METRICS: readonly string[] = [
   ...replication("slave_io_running", "slave_sql_running", "seconds_behind_master"),
   ...replication("replica_io_running", "replica_sql_running", "seconds_behind_source"),
   ...replication("last_errno", "relay_log_space", "sql_delay"),

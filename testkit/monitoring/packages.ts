@@ -1,7 +1,7 @@
 /** Prometheus, Alertmanager and mysqld_exporter for tests. */
-import { Unpacked, type Command } from "../debian";
+import { DebianPackageSet, type CommandPrefix } from "../debian";
 
-export const MONITORING = new Unpacked("monitoring", [
+export const MONITORING_PACKAGES = new DebianPackageSet("monitoring", [
   "prometheus",
   "prometheus-alertmanager",
   "prometheus-mysqld-exporter",
@@ -15,7 +15,8 @@ export type MonitoringProgram =
   | "prometheus-mysqld-exporter";
 
 /** Downloads the packages unless they are cached. This takes about a minute. */
-export const installMonitoring = (): Promise<void> => MONITORING.install();
+export const installMonitoringPackages = (): Promise<void> => MONITORING_PACKAGES.install();
 
 /** Returns the command that runs a program with its packaged libraries. */
-export const monitoringProgram = (name: MonitoringProgram): Command => MONITORING.program(`usr/bin/${name}`);
+export const buildMonitoringCommand = (name: MonitoringProgram): CommandPrefix =>
+  MONITORING_PACKAGES.buildCommand(`usr/bin/${name}`);

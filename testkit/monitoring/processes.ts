@@ -3,44 +3,44 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { openSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chosenCollectors } from "../../api/kinds/collectors";
-import { grantedBy } from "../../api/plan/privileges";
-import type { WantedGrant } from "../../api/wire/users";
-import { DOLLAR_VARIABLE, type MetricsConfig, type QueriesConfig } from "../../api/wire/metrics";
+import { selectExporterCollectors } from "../../api/kinds/collectors";
+import { resolvePrivileges } from "../../api/plan/privileges";
+import type { DesiredGrant } from "../../api/wire/users";
+import { DOLLAR_SIGN_ENV_VAR, type MetricsConfig, type CustomQueriesConfig } from "../../api/wire/metrics";
 import { MONITOR_GRANTS } from "../../capabilities/monitoring/account";
-import { exporterArguments } from "../../capabilities/monitoring/exporter";
-import type { Cluster } from "../process/cluster";
-import { NODE, PORTS } from "../process/instance";
+import { buildExporterArguments } from "../../capabilities/monitoring/exporter";
+import type { LoopbackCluster } from "../process/cluster";
+import { POD_NODE_BINARY, LOOPBACK_PORTS } from "../process/instance";
 import { waitUntil } from "../waits";
-import { monitoringProgram, type MonitoringProgram } from "./packages";
+import { buildMonitoringCommand, type MonitoringProgram } from "./packages";
 
 const PROGRAM = join(__dirname, "../../dist/agent/metrics.js");
 
 /** Allows for a busy machine. */
-const SLOW_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
-export interface MetricsOptions {
+export interface MetricsPodOptions {
   readonly collectors?: readonly string[];
   /** The contents of a custom queries file. */
   readonly queries?: string;
 }
 
 /** Tracks the processes that a test starts, so that `close` can kill them. */
-export class Started {
+export class TestProcessGroup {
   private readonly all: ChildProcess[] = [];
 
   constructor(readonly directory: string) {}
 
   run(name: string, command: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
     const log = openSync(join(this.directory, `${name}.log`), "a");
-    const [program = "", ...words] = command;
-    const child = spawn(program, words, { env: { ...process.env, ...env }, stdio: ["ignore", log, log] });
+    const [program = "", ...args] = command;
+    const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ["ignore", log, log] });
     this.all.push(child);
     return child;
   }
 
-  program(name: MonitoringProgram, words: readonly string[], env = {}): ChildProcess {
-    return this.run(name, [...monitoringProgram(name), ...words], env);
+  runMonitoringProgram(name: MonitoringProgram, args: readonly string[], env = {}): ChildProcess {
+    return this.run(name, [...buildMonitoringCommand(name), ...args], env);
   }
 
   async close(): Promise<void> {
@@ -56,8 +56,12 @@ export class Started {
 }
 
 /** Builds the statements that create an account from a MySQLUser's grants, as Porpoise would. */
-export function accountSql(user: string, password: string, grants: readonly WantedGrant[]): string[] {
-  const { privileges, dynamic } = grantedBy(grants);
+export function buildCreateAccountSql(
+  user: string,
+  password: string,
+  grants: readonly DesiredGrant[],
+): string[] {
+  const { privileges, dynamic } = resolvePrivileges(grants);
   const account = `'${user}'@'%'`;
   return [
     `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY '${password}' REQUIRE SSL`,
@@ -66,7 +70,7 @@ export function accountSql(user: string, password: string, grants: readonly Want
   ];
 }
 
-export const wantedGrants = (grants: typeof MONITOR_GRANTS): readonly WantedGrant[] =>
+export const toDesiredGrants = (grants: typeof MONITOR_GRANTS): readonly DesiredGrant[] =>
   grants.map(({ scope, privileges, preset }) => ({
     scope,
     grantOption: false,
@@ -74,18 +78,25 @@ export const wantedGrants = (grants: typeof MONITOR_GRANTS): readonly WantedGran
     ...(preset && { preset }),
   }));
 
-export async function letExporterIn(cluster: Cluster, grants = MONITOR_GRANTS): Promise<void> {
-  const statements = accountSql(LOGIN.username, LOGIN.password.replaceAll("'", "''"), wantedGrants(grants));
-  const make = async (): Promise<boolean> => {
+export async function createExporterAccount(
+  cluster: LoopbackCluster,
+  grants = MONITOR_GRANTS,
+): Promise<void> {
+  const statements = buildCreateAccountSql(
+    EXPORTER_TEST_LOGIN.username,
+    EXPORTER_TEST_LOGIN.password.replaceAll("'", "''"),
+    toDesiredGrants(grants),
+  );
+  const createAccount = async (): Promise<boolean> => {
     // Look up the primary on every attempt, because CPU starvation can cause an early failover.
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
+    const primary = await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
     for (const statement of statements) await primary.sql(statement);
     return true;
   };
-  await waitUntil("the exporter's account", make, SLOW_MS);
+  await waitUntil("the exporter's account", createAccount, TIMEOUT_MS);
 }
 
-export interface Pod {
+export interface LoopbackMetricsPod {
   readonly url: string;
   readonly folder: string;
   /** The metrics sidecar, which Prometheus scrapes. */
@@ -95,23 +106,27 @@ export interface Pod {
   metrics(): Promise<string>;
 }
 
-export const LOGIN = { username: "mysqld_exporter", password: "a$b#c'd-%(e)s" } as const;
+export const EXPORTER_TEST_LOGIN = { username: "mysqld_exporter", password: "a$b#c'd-%(e)s" } as const;
 
 /** Starts the metrics sidecar on `port` and mysqld_exporter on the next port. */
-export async function startMetrics(
-  started: Started,
-  cluster: Cluster,
+export async function startMetricsPod(
+  processes: TestProcessGroup,
+  cluster: LoopbackCluster,
   port: number,
-  { collectors, queries }: MetricsOptions = {},
-): Promise<Pod> {
-  const folder = join(started.directory, `metrics-${port}`);
-  const own = (name: string): string => join(folder, name);
-  for (const name of ["account", "queries"]) await mkdir(own(name), { recursive: true });
-  await writeLogin(own("account"), LOGIN);
-  if (queries !== undefined) await writeFile(join(own("queries"), "queries.yaml"), queries);
+  { collectors, queries }: MetricsPodOptions = {},
+): Promise<LoopbackMetricsPod> {
+  const folder = join(processes.directory, `metrics-${port}`);
+  const pathTo = (name: string): string => join(folder, name);
+  for (const name of ["account", "queries"]) await mkdir(pathTo(name), { recursive: true });
+  await writeLoginFiles(pathTo("account"), EXPORTER_TEST_LOGIN);
+  if (queries !== undefined) await writeFile(join(pathTo("queries"), "queries.yaml"), queries);
   const address = `127.0.0.1:${port + 1}`;
   const authority = join(cluster.directory, "tls/ca.crt");
-  const asked: QueriesConfig = { folders: [own("queries")], account: own("account"), authority };
+  const queriesConfig: CustomQueriesConfig = {
+    folders: [pathTo("queries")],
+    account: pathTo("account"),
+    authority,
+  };
   const config: MetricsConfig = {
     namespace: "retail",
     cluster: "shop",
@@ -119,32 +134,37 @@ export async function startMetrics(
     members: cluster.instances.map(({ name, host, role }) => ({
       instance: name,
       host,
-      healthPort: PORTS.health,
-      ...(role !== "witness" && { port: PORTS.mysql }),
+      healthPort: LOOPBACK_PORTS.health,
+      ...(role !== "witness" && { port: LOOPBACK_PORTS.mysql }),
     })),
     exporter: {
       url: `http://${address}`,
-      account: own("account"),
+      account: pathTo("account"),
       authority,
-      login: own("my.cnf"),
-      collectors: chosenCollectors(collectors),
+      login: pathTo("my.cnf"),
+      collectors: selectExporterCollectors(collectors),
     },
-    ...(queries !== undefined && { queries: asked }),
+    ...(queries !== undefined && { queries: queriesConfig }),
   };
-  await writeFile(own("config.json"), JSON.stringify(config));
-  const words = exporterArguments({ ...(collectors && { collectors }) }, { address, login: own("my.cnf") });
-  const exporter = started.program("prometheus-mysqld-exporter", words, { [DOLLAR_VARIABLE]: "$" });
-  const program = started.run("metrics", [NODE, PROGRAM, own("config.json")]);
+  await writeFile(pathTo("config.json"), JSON.stringify(config));
+  const args = buildExporterArguments(
+    { ...(collectors && { collectors }) },
+    { address, login: pathTo("my.cnf") },
+  );
+  const exporter = processes.runMonitoringProgram("prometheus-mysqld-exporter", args, {
+    [DOLLAR_SIGN_ENV_VAR]: "$",
+  });
+  const program = processes.run("metrics", [POD_NODE_BINARY, PROGRAM, pathTo("config.json")]);
   const url = `http://127.0.0.1:${port}/metrics`;
   // A scrape on a busy machine can exceed the usual Prometheus timeout.
   const headers = { "x-prometheus-scrape-timeout-seconds": "60" };
   const metrics = async (): Promise<string> => (await fetch(url, { headers })).text();
   const isUp = async (): Promise<boolean> => /^mysql_up\{.*\} 1$/m.test(await metrics().catch(() => ""));
-  await waitUntil("the first metrics", isUp, SLOW_MS);
+  await waitUntil("the first metrics", isUp, TIMEOUT_MS);
   return { url, folder, program, exporter, metrics };
 }
 
-export async function writeLogin(
+export async function writeLoginFiles(
   folder: string,
   { username, password }: { readonly username: string; readonly password: string },
 ): Promise<void> {

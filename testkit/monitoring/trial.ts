@@ -6,30 +6,31 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
-  clusterGroups,
-  installationGroups,
-  type RuleGroup,
+  buildClusterRuleGroups,
+  buildInstallationRuleGroups,
+  type PrometheusRuleGroup,
 } from "../../capabilities/monitoring/rules/groups";
 import { waitUntil } from "../waits";
-import { startAlertmanager, type Pager } from "./alertmanager";
-import { installMonitoring } from "./packages";
-import { Started } from "./processes";
+import { startAlertmanager, type TestAlertmanager } from "./alertmanager";
+import { installMonitoringPackages } from "./packages";
+import { TestProcessGroup } from "./processes";
 import { startPrometheus } from "./prometheus";
 
 /** This scrapes twice as often as is advisable in production. */
-const LOOKS_S = 5;
-const LIMIT_MS = 120_000;
+const SCRAPE_INTERVAL_SECONDS = 5;
+const ALERT_TIMEOUT_MS = 120_000;
 /** The namespace and name of the test clusters. */
 const SCOPE = { namespace: "retail", cluster: "shop" };
 
-const AT_ONCE: readonly RuleGroup[] = [...clusterGroups(SCOPE), ...installationGroups()].map(
-  ({ name, rules }) => ({
-    name,
-    rules: rules.map((rule) => ("alert" in rule ? { ...rule, for: "0s" } : rule)),
-  }),
-);
+const RULES_WITHOUT_DELAY: readonly PrometheusRuleGroup[] = [
+  ...buildClusterRuleGroups(SCOPE),
+  ...buildInstallationRuleGroups(),
+].map(({ name, rules }) => ({
+  name,
+  rules: rules.map((rule) => ("alert" in rule ? { ...rule, for: "0s" } : rule)),
+}));
 
-export interface Cause {
+export interface AlertTrigger {
   /** Injects the fault. If that takes a while, returns when it took effect, in epoch milliseconds. */
   readonly begins: () => Promise<number | void>;
   /** Reverts the fault. If that takes a while, returns when the fault ended. */
@@ -38,47 +39,51 @@ export interface Cause {
   readonly limitMs?: number;
 }
 
-export class Trial {
+export class AlertTestHarness {
   /** The timings of each alert, as table rows for docs/monitoring.md. */
   private readonly table: string[] = [];
 
   private constructor(
-    private readonly started: Started,
-    private readonly pager: Pager,
+    private readonly started: TestProcessGroup,
+    private readonly pager: TestAlertmanager,
   ) {}
 
   /**
    * `startTargets` starts any processes and returns the addresses to scrape. Prometheus listens on `port`,
    * and Alertmanager on `port + 2`.
    */
-  static async start(port: number, begin: (started: Started) => Promise<readonly string[]>): Promise<Trial> {
-    await installMonitoring();
-    const started = new Started(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
+  static async start(
+    port: number,
+    startTargets: (started: TestProcessGroup) => Promise<readonly string[]>,
+  ): Promise<AlertTestHarness> {
+    await installMonitoringPackages();
+    const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
     try {
-      const at = await begin(started);
+      const targets = await startTargets(started);
       const pager = await startAlertmanager(started, port + 2);
       const prometheus = await startPrometheus(started, {
         port,
-        intervalSeconds: LOOKS_S,
+        intervalSeconds: SCRAPE_INTERVAL_SECONDS,
         wakes: pager.address,
-        rules: AT_ONCE,
-        scrapes: at.map((one) => ({
+        rules: RULES_WITHOUT_DELAY,
+        scrapes: targets.map((one) => ({
           job_name: one,
           honor_labels: true,
           static_configs: [{ targets: [one] }],
         })),
       });
-      const areAsked = async (): Promise<boolean> => (await prometheus.ask("up == 1")).length === at.length;
-      await waitUntil("all scrape targets to be up", areAsked);
-      return new Trial(started, pager);
+      const areTargetsUp = async (): Promise<boolean> =>
+        (await prometheus.queryInstant("up == 1")).length === targets.length;
+      await waitUntil("all scrape targets to be up", areTargetsUp);
+      return new AlertTestHarness(started, pager);
     } catch (error) {
       await started.close();
       throw error;
     }
   }
 
-  async play(name: string, cause: Cause): Promise<void> {
-    const clears = await this.wakes(name, cause);
+  async expectFiresAndResolves(name: string, cause: AlertTrigger): Promise<void> {
+    const clears = await this.expectFires(name, cause);
     await clears();
   }
 
@@ -86,16 +91,19 @@ export class Trial {
    * Injects the fault, waits for the alert and reverts the fault. The returned function waits for the alert
    * to resolve.
    */
-  async wakes(name: string, { begins, ends, limitMs = LIMIT_MS }: Cause): Promise<() => Promise<void>> {
-    await this.pager.calms(name, limitMs);
+  async expectFires(
+    name: string,
+    { begins, ends, limitMs = ALERT_TIMEOUT_MS }: AlertTrigger,
+  ): Promise<() => Promise<void>> {
+    await this.pager.waitForResolved(name, limitMs);
     const from = Date.now();
     const since = (await begins()) ?? from;
-    const woken = await this.pager.wakes(name, limitMs);
-    const tried = Date.now();
-    const mended = (await ends()) ?? tried;
+    const firedAt = await this.pager.waitForFiring(name, limitMs);
+    const revertStartedAt = Date.now();
+    const revertedAt = (await ends()) ?? revertStartedAt;
     return async () => {
-      const calm = await this.pager.calms(name, limitMs);
-      const seconds = [woken - since, calm - mended].map((ms) => Math.round(ms / 1_000));
+      const resolvedAt = await this.pager.waitForResolved(name, limitMs);
+      const seconds = [firedAt - since, resolvedAt - revertedAt].map((ms) => Math.round(ms / 1_000));
       this.table.push(`| ${[name, ...seconds].join(" | ")} |`);
     };
   }

@@ -3,7 +3,7 @@ import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 
-export const ACT_LINES: readonly (readonly string[])[] = [
+export const PLUGIN_ACTION_COMMAND_LINES: readonly (readonly string[])[] = [
   ["switchover", "shop"],
   ["switchover", "--to=shop-2", "--timeout=5m"],
   ["restart"],
@@ -47,7 +47,7 @@ export const ACT_LINES: readonly (readonly string[])[] = [
 
 const s3 = { bucket: "shop", region: "eu-west-1" };
 
-export const ACT_SPEC: MySQLClusterSpec = {
+export const PLUGIN_ACTION_CLUSTER_SPEC: MySQLClusterSpec = {
   storage: { size: "50Gi" },
   config: { max_connections: 800 },
   backup: {
@@ -58,7 +58,7 @@ export const ACT_SPEC: MySQLClusterSpec = {
   },
 };
 
-export const goodBackup = (name: string, endTime: string): MySQLBackup => ({
+export const buildSucceededBackup = (name: string, endTime: string): MySQLBackup => ({
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLBackup",
   metadata: { name, namespace: "retail" },
@@ -66,7 +66,7 @@ export const goodBackup = (name: string, endTime: string): MySQLBackup => ({
   status: { phase: "Succeeded", endTime, store: { name: "main" } },
 });
 
-export const WEB_USER: MySQLUser = {
+export const SAMPLE_WEB_USER: MySQLUser = {
   apiVersion: "porpoise.dev/v1",
   kind: "MySQLUser",
   metadata: { name: "web", namespace: "retail" },

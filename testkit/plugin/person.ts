@@ -1,25 +1,28 @@
 /** Runs CLI commands in process, with a fake terminal and an in-memory Kubernetes API. */
-import { pathOf } from "../../kube/client";
-import type { KubeObject, Ref } from "../../kube/objects";
-import { KubeError, type Page, type Query, type WatchListener } from "../../kube/port";
-import type { TextListener } from "../../kube/stream";
-import type { CommonSwitches } from "../../cli/plugin/frame/switches";
-import type { Answered, Api, Verb, World } from "../../cli/plugin/frame/verb";
-import type { Sink } from "../../cli/plugin/frame/output";
-import { PLUGIN, type Program } from "../../cli/plugin/frame/program";
-import { run } from "../../cli/plugin/frame/run";
-import { VERBS } from "../../cli/plugin/verbs";
+import { buildKubeApiPath } from "../../kube/client";
+import type { KubeObject, KubeObjectRef } from "../../kube/objects";
+import { KubeError, type KubeListPage, type KubeListQuery, type KubeWatchListener } from "../../kube/port";
+import type { TextLineListener } from "../../kube/stream";
+import type { GlobalFlagValues } from "../../cli/plugin/frame/switches";
+import type { CapturedProcessOutput, CliKubeClient, CliCommand, CliHost } from "../../cli/plugin/frame/verb";
+import type { CliOutputStream } from "../../cli/plugin/frame/output";
+import { KUBECTL_PLUGIN_PROGRAM, type CliProgram } from "../../cli/plugin/frame/program";
+import { runCommandLine } from "../../cli/plugin/frame/run";
+import { PLUGIN_COMMANDS } from "../../cli/plugin/verbs";
 import { FakeKube } from "../controller/fakes";
 
 /** Returns a name such as "pods", "porpoise.dev/mysqlclusters" or "pods/log". */
-export function resourceOf({ apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">, part = ""): string {
-  const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
+export function formatRbacResource(
+  { apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">,
+  subresource = "",
+): string {
+  const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
   const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
-  return `${group}${plural}${part}`;
+  return `${group}${plural}${subresource}`;
 }
 
 /** Responds with 403, as Kubernetes would, to any request that `mayDo` does not allow. */
-export class PlayedApi extends FakeKube implements Api {
+export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
   override readonly objects: Map<string, KubeObject>;
   mayDo: (verb: string, resource: string) => boolean = () => true;
   /** Log lines by pod and container, such as "shop-0-0/mysql". */
@@ -40,78 +43,82 @@ export class PlayedApi extends FakeKube implements Api {
     this.objects = kube?.objects ?? new Map();
   }
 
-  private allow(verb: string, ref: Pick<Ref, "apiVersion" | "kind">, part = ""): void {
-    const resource = resourceOf(ref, part);
+  private authorise(verb: string, ref: Pick<KubeObjectRef, "apiVersion" | "kind">, subresource = ""): void {
+    const resource = formatRbacResource(ref, subresource);
     this.asked.push(`${verb} ${resource}`);
     if (this.mayDo(verb, resource)) return;
     const [name, group = ""] = resource.split("/").reverse();
-    const said = `${name}.${group} is forbidden: User "ann" cannot ${verb} resource "${name}" in API group "${group}"`;
-    throw new KubeError(403, `${verb} ${ref.kind}`, said);
+    const message = `${name}.${group} is forbidden: User "ann" cannot ${verb} resource "${name}" in API group "${group}"`;
+    throw new KubeError(403, `${verb} ${ref.kind}`, message);
   }
 
-  override async get<T extends KubeObject>(ref: Ref): Promise<T | undefined> {
-    this.allow("get", ref);
+  override async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
+    this.authorise("get", ref);
     return super.get(ref);
   }
 
-  override async list<T extends KubeObject>(query: Query): Promise<T[]> {
-    this.allow("list", query);
+  override async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
+    this.authorise("list", query);
     return super.list(query);
   }
 
   override async create(object: KubeObject): Promise<KubeObject | false> {
-    this.allow("create", object);
+    this.authorise("create", object);
     for (const warning of this.warnings) this.warned(warning);
     return super.create(object);
   }
 
   override async apply<T extends KubeObject>(object: T): Promise<T> {
-    this.allow("patch", object);
+    this.authorise("patch", object);
     for (const warning of this.warnings) this.warned(warning);
     return super.apply(object);
   }
 
-  override async patch<T extends KubeObject>(ref: Ref, change: object): Promise<T> {
-    this.allow("patch", ref);
+  override async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    this.authorise("patch", ref);
     return super.patch(ref, change);
   }
 
-  override async delete(ref: Ref, uid?: string): Promise<void> {
-    this.allow("delete", ref);
+  override async delete(ref: KubeObjectRef, uid?: string): Promise<void> {
+    this.authorise("delete", ref);
     return super.delete(ref, uid);
   }
 
-  async tryOut<T extends KubeObject>(object: T): Promise<T> {
-    this.allow("create", object);
+  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+    this.authorise("create", object);
     for (const warning of this.warnings) this.warned(warning);
     return object;
   }
 
-  async tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T> {
-    this.allow("patch", ref);
+  async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
+    this.authorise("patch", ref);
     if (this.refusal) throw new KubeError(400, "patch", this.refusal);
     for (const warning of this.warnings) this.warned(warning);
     return { ...(await super.get<T>(ref)), ...change } as T;
   }
 
-  async tryDelete(ref: Ref): Promise<void> {
-    this.allow("delete", ref);
+  async dryRunDelete(ref: KubeObjectRef): Promise<void> {
+    this.authorise("delete", ref);
   }
 
-  async page(query: Query): Promise<Page> {
+  async page(query: KubeListQuery): Promise<KubeListPage> {
     return { items: await this.list(query), resourceVersion: "1" };
   }
 
-  async watch(query: Query, _from: string, listener: WatchListener): Promise<void> {
-    this.allow("watch", query);
+  async watch(query: KubeListQuery, _from: string, listener: KubeWatchListener): Promise<void> {
+    this.authorise("watch", query);
     listener.open();
   }
 
-  async log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void> {
-    this.allow("get", pod, "/log");
+  async log(
+    pod: KubeObjectRef,
+    query: Readonly<Record<string, string>>,
+    listener: TextLineListener,
+  ): Promise<void> {
+    this.authorise("get", pod, "/log");
     const lines = this.logs.get(`${pod.name}/${query["container"]}`);
     if (!lines) throw new KubeError(400, `read the log of ${pod.name}`, "the container has no log");
-    for (const line of lines) heard.line(line);
+    for (const line of lines) listener.line(line);
   }
 
   async read(path: string): Promise<unknown> {
@@ -124,7 +131,7 @@ export class PlayedApi extends FakeKube implements Api {
   }
 }
 
-class Paper implements Sink {
+class CapturedOutput implements CliOutputStream {
   text = "";
   constructor(
     public isTerminal = false,
@@ -136,20 +143,24 @@ class Paper implements Sink {
 }
 
 /** Runs commands and returns their output and exit code. */
-export class Person {
-  readonly api: PlayedApi;
+export class CliTestHarness {
+  readonly api: FakeCliKubeApi;
   readonly environment: Record<string, string> = {};
   /** The external commands that were run, such as `kubectl exec`. */
   readonly programs: (readonly string[])[] = [];
   /** Supplies the result of an external command whose output the CLI captures. */
-  written: (program: readonly string[], input: string) => Answered = () => ({ code: 0, out: "", err: "" });
+  written: (program: readonly string[], input: string) => CapturedProcessOutput = () => ({
+    code: 0,
+    out: "",
+    err: "",
+  });
   readonly files = new Map<string, Buffer>();
   /** The user's replies to prompts, in order. */
   answers: string[] = [];
   /** Each question, preceded by everything that was printed before it. */
   readonly prompts: string[] = [];
   /** The global flags of the most recent connection. */
-  common: CommonSwitches | undefined;
+  common: GlobalFlagValues | undefined;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   isAtTerminal = false;
   /** Called whenever the command sleeps, so that a test can change the cluster in the meantime. */
@@ -157,11 +168,11 @@ export class Person {
   private interrupt = new AbortController();
 
   constructor(
-    private readonly program: Program = PLUGIN,
-    private readonly verbs: readonly Verb[] = VERBS,
+    private readonly program: CliProgram = KUBECTL_PLUGIN_PROGRAM,
+    private readonly verbs: readonly CliCommand[] = PLUGIN_COMMANDS,
     kube?: FakeKube,
   ) {
-    this.api = new PlayedApi(kube);
+    this.api = new FakeCliKubeApi(kube);
   }
 
   /** Simulates Ctrl-C. */
@@ -169,10 +180,13 @@ export class Person {
     this.interrupt.abort();
   }
 
-  async types(...line: readonly string[]): Promise<{ out: string; err: string; code: number }> {
+  async runCommand(...line: readonly string[]): Promise<{ out: string; err: string; code: number }> {
     this.interrupt = new AbortController();
-    const [out, err] = [new Paper(this.isAtTerminal, 120), new Paper(this.isAtTerminal, 120)];
-    const world: World = {
+    const [out, err] = [
+      new CapturedOutput(this.isAtTerminal, 120),
+      new CapturedOutput(this.isAtTerminal, 120),
+    ];
+    const world: CliHost = {
       environment: this.environment,
       out,
       err,
@@ -183,7 +197,7 @@ export class Person {
         this.nowMs += ms;
         await this.meanwhile();
       },
-      ask: async (question) => {
+      prompt: async (question) => {
         this.prompts.push(out.text + err.text + question);
         return this.answers.shift();
       },
@@ -191,9 +205,9 @@ export class Person {
         this.programs.push(program.flat());
         return 0;
       },
-      read: async (program, words, input) => {
-        this.programs.push([program, ...words]);
-        return this.written([program, ...words], input);
+      capture: async (program, args, input) => {
+        this.programs.push([program, ...args]);
+        return this.written([program, ...args], input);
       },
       save: async (path, content) => {
         if (this.files.has(path)) return false;
@@ -209,7 +223,7 @@ export class Person {
       program: this.program,
       verbs: this.verbs,
     };
-    const code = await run(line, world);
+    const code = await runCommandLine(line, world);
     return { out: out.text, err: err.text, code };
   }
 }

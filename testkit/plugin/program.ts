@@ -2,42 +2,45 @@
 import { execFile } from "node:child_process";
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pageDefinition } from "../../cli/console/bundle";
-import { loginsAlone } from "../../cli/plugin/loginsAlone";
-import { bundleOne } from "../../images/bundle";
-import { CHECKOUT } from "../../scripts/lib/directories";
-import type { Admin } from "../../sandbox/kube";
+import { buildConsolePageDefine } from "../../cli/console/bundle";
+import { trimKubeClientPlugin } from "../../cli/plugin/loginsAlone";
+import { bundleEntryPoint } from "../../images/bundle";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
+import type { KubectlTarget } from "../../sandbox/kube";
 
 const FOLDER = join("out", "plugin");
 
 /** Bundles the current sources and returns the directory to add to the PATH. */
-export async function buildPlugin(): Promise<string> {
-  const folder = join(CHECKOUT, FOLDER);
+export async function buildKubectlPlugin(): Promise<string> {
+  const folder = join(CHECKOUT_ROOT, FOLDER);
   // These options match those of the npm package (scripts/package.ts).
-  const form = { define: await pageDefinition(), plugins: [loginsAlone] };
-  await bundleOne(CHECKOUT, "cli/plugin/main.ts", join(FOLDER, "plugin.js"), form);
+  const bundleOptions = { define: await buildConsolePageDefine(), plugins: [trimKubeClientPlugin] };
+  await bundleEntryPoint(CHECKOUT_ROOT, "cli/plugin/main.ts", join(FOLDER, "plugin.js"), bundleOptions);
   const program = join(folder, "kubectl-porpoise");
   await writeFile(program, `#!/bin/sh\nexec "${process.execPath}" "${folder}/plugin.js" "$@"\n`);
   await chmod(program, 0o755);
   return folder;
 }
 
-export interface Typed {
+export interface PluginCommandResult {
   readonly out: string;
   readonly err: string;
   readonly code: number;
 }
 
-export type Type = (...line: readonly string[]) => Promise<Typed>;
+export type PluginCommandRunner = (...line: readonly string[]) => Promise<PluginCommandResult>;
 
 /** Returns a function that runs `kubectl porpoise` with the given arguments, without a terminal. */
-export async function pluginOf({ kubeconfig, kubectl }: Admin, limitMs = 60_000): Promise<Type> {
-  const PATH = `${await buildPlugin()}:${process.env["PATH"]}`;
+export async function createPluginCommandRunner(
+  { kubeconfig, kubectl }: KubectlTarget,
+  limitMs = 60_000,
+): Promise<PluginCommandRunner> {
+  const PATH = `${await buildKubectlPlugin()}:${process.env["PATH"]}`;
   const options = { env: { ...process.env, KUBECONFIG: kubeconfig, PATH, TZ: "UTC" }, timeout: limitMs };
   return (...line) =>
-    new Promise((told) => {
+    new Promise((resolve) => {
       const child = execFile(kubectl, ["porpoise", ...line], options, (error, out, err) =>
-        told({ out, err, code: error ? Number(error.code ?? 128) : 0 }),
+        resolve({ out, err, code: error ? Number(error.code ?? 128) : 0 }),
       );
       child.stdin?.end();
     });

@@ -3,16 +3,16 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import {
   ARCHIVE_FOLDER,
-  REACHED,
-  type ArchiveConfig,
-  type ArchivedPiece,
-  type ArchiveReached,
+  ARCHIVE_CHECKPOINT_FILE,
+  type ArchiverConfig,
+  type ArchiveSegment,
+  type ArchiveCheckpoint,
 } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import { waitUntil } from "../waits";
-import { startJob, type Job } from "./backupJob";
+import { startBackupJobProcess, type BackupJobProcess } from "./backupJob";
 
-export interface ArchiveOptions extends Partial<ArchiveConfig> {
+export interface ArchiverProcessOptions extends Partial<ArchiverConfig> {
   /** The archiver's working directory. */
   readonly directory: string;
   /** The parent of the `store` directory. */
@@ -24,19 +24,27 @@ export interface ArchiveOptions extends Partial<ArchiveConfig> {
 }
 
 /** A running archiver. The caller must stop it. */
-export class Archive {
+export class ArchiverProcess {
   private constructor(
-    private readonly job: Job,
+    private readonly job: BackupJobProcess,
     private readonly log: string,
   ) {}
 
-  static start({ directory, home, clusterId, port, password, tls, ...more }: ArchiveOptions): Archive {
+  static start({
+    directory,
+    home,
+    clusterId,
+    port,
+    password,
+    tls,
+    ...more
+  }: ArchiverProcessOptions): ArchiverProcess {
     const [account, scratch] = [join(directory, "account"), join(directory, "scratch")];
     for (const each of [account, scratch]) mkdirSync(each, { recursive: true });
     writeFileSync(join(account, "repl-username"), "porpoise_repl");
     writeFileSync(join(account, "repl-password"), password);
     const store = join(home, "store");
-    const config: ArchiveConfig = {
+    const config: ArchiverConfig = {
       store: { kind: "directory", path: store },
       clusterId,
       account,
@@ -47,7 +55,10 @@ export class Archive {
       keepMs: 7 * 86_400_000,
       ...more,
     };
-    return new Archive(startJob(directory, "archive", config), join(store, clusterId, ARCHIVE_FOLDER));
+    return new ArchiverProcess(
+      startBackupJobProcess(directory, "archive", config),
+      join(store, clusterId, ARCHIVE_FOLDER),
+    );
   }
 
   get states(): readonly ArchiveState[] {
@@ -55,16 +66,16 @@ export class Archive {
   }
 
   /** Waits until the latest reported state satisfies the predicate, and returns that state. */
-  async says(
+  async waitForState(
     what: string,
-    holds: (state: ArchiveState) => boolean,
+    predicate: (state: ArchiveState) => boolean,
     limitMs = 120_000,
   ): Promise<ArchiveState> {
     const last = (): ArchiveState | undefined => this.states.at(-1);
     try {
       await waitUntil(
         `archiver state: ${what}`,
-        () => last() !== undefined && holds(last() as ArchiveState),
+        () => last() !== undefined && predicate(last() as ArchiveState),
         limitMs,
       );
     } catch (error) {
@@ -84,17 +95,17 @@ export class Archive {
     return (await this.job.ended).code;
   }
 
-  get reached(): ArchiveReached | undefined {
-    const file = join(this.log, REACHED);
-    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ArchiveReached) : undefined;
+  get reached(): ArchiveCheckpoint | undefined {
+    const file = join(this.log, ARCHIVE_CHECKPOINT_FILE);
+    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ArchiveCheckpoint) : undefined;
   }
 
   /** The archived segments, in order. */
-  get pieces(): readonly ArchivedPiece[] {
+  get pieces(): readonly ArchiveSegment[] {
     return readdirSync(this.log)
       .filter((name) => /^\d+\.json$/.test(name))
       .sort()
-      .map((name) => JSON.parse(readFileSync(join(this.log, name), "utf8")) as ArchivedPiece);
+      .map((name) => JSON.parse(readFileSync(join(this.log, name), "utf8")) as ArchiveSegment);
   }
 
   get folder(): string {

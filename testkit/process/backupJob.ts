@@ -3,36 +3,36 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  backupPath,
-  type BackupConfig,
-  type JobEncryption,
-  type JobResult,
-  type RestoreConfig,
-  type StoreConfig,
+  buildBackupPath,
+  type BackupJobConfig,
+  type KeyringSecretConfig,
+  type BackupJobResult,
+  type RestoreJobConfig,
+  type BackupStoreConfig,
 } from "../../api/wire/backups";
 import type { JobProgress } from "../../api/wire/jobProgress";
 import { waitUntil } from "../waits";
-import type { Cluster } from "./cluster";
-import { ACCOUNTS, NODE, PORTS, type Instance } from "./instance";
+import type { LoopbackCluster } from "./cluster";
+import { TEST_MYSQL_ACCOUNTS, POD_NODE_BINARY, LOOPBACK_PORTS, type LoopbackInstance } from "./instance";
 import type { MysqlPackage } from "./mysqlPackage";
 
 const PROGRAM = join(__dirname, "../../dist/agent/backup.js");
 
-export interface Ended {
+export interface BackupJobExit {
   readonly code: number | null;
-  readonly result: JobResult;
+  readonly result: BackupJobResult;
 }
 
-export class Job {
+export class BackupJobProcess {
   readonly progress: JobProgress[] = [];
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<BackupJobExit>;
   private output = "";
 
   constructor(readonly child: ChildProcess) {
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding("utf8").on("data", (text: string) => (this.output += text));
     this.ended = new Promise((resolve) => {
-      child.once("close", (code) => resolve({ code, result: this.lines().at(-1) as JobResult }));
+      child.once("close", (code) => resolve({ code, result: this.lines().at(-1) as BackupJobResult }));
     });
   }
 
@@ -40,30 +40,31 @@ export class Job {
    * Parses the JSON lines printed so far. An incomplete last line, as a killed process may leave, is ignored.
    */
   lines(): unknown[] {
-    const whole = this.output.slice(0, this.output.lastIndexOf("\n") + 1);
-    return whole.split("\n").flatMap((line) => (line.startsWith("{") ? [JSON.parse(line)] : []));
+    const completeOutput = this.output.slice(0, this.output.lastIndexOf("\n") + 1);
+    return completeOutput.split("\n").flatMap((line) => (line.startsWith("{") ? [JSON.parse(line)] : []));
   }
 
-  async reaches(phase: JobProgress["phase"]): Promise<void> {
-    const isThere = (): boolean => (this.lines() as JobProgress[]).some((line) => line.phase === phase);
-    await waitUntil(`the phase ${phase}`, isThere, 120_000);
+  async waitForPhase(phase: JobProgress["phase"]): Promise<void> {
+    const hasReachedPhase = (): boolean =>
+      (this.lines() as JobProgress[]).some((line) => line.phase === phase);
+    await waitUntil(`the phase ${phase}`, hasReachedPhase, 120_000);
   }
 }
 
 /** Writes a script that runs mysqld with the package's directories, and returns its path. */
-export function mysqldScript(directory: string, { command, config }: MysqlPackage): string {
+export function writeMysqldWrapperScript(directory: string, { command, config }: MysqlPackage): string {
   const script = join(directory, "mysqld.sh");
-  const places = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
+  const pathOptions = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
   // The path options follow --no-defaults, which must come first. They precede the Job's options, which set
   // another plugin directory for encrypted data.
-  const line = `CALLED="$0" exec ${command} "$first" ${places.join(" ")} "$@" --user=root --secure-file-priv=`;
+  const line = `CALLED="$0" exec ${command} "$first" ${pathOptions.join(" ")} "$@" --user=root --secure-file-priv=`;
   writeFileSync(script, `#!/bin/sh\nfirst=\${1:---no-defaults}; [ $# -eq 0 ] || shift\n${line}\n`, {
     mode: 0o755,
   });
   return script;
 }
 
-export interface JobSurroundings {
+export interface BackupJobProcessOptions {
   /** A command prefix, such as the `nsenter …` in `nsenter … node backup.js`. */
   readonly leading?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -72,12 +73,12 @@ export interface JobSurroundings {
 }
 
 /** Starts `backup.js <command>`. Its configuration and temporary files go into `directory`. */
-export function startJob(
+export function startBackupJobProcess(
   directory: string,
   command: string,
   config: object,
-  { leading = [], env: more = {}, program = PROGRAM }: JobSurroundings = {},
-): Job {
+  { leading = [], env: more = {}, program = PROGRAM }: BackupJobProcessOptions = {},
+): BackupJobProcess {
   const temporary = join(directory, "tmp");
   mkdirSync(temporary, { recursive: true });
   const file = join(directory, `${command}.json`);
@@ -88,23 +89,27 @@ export function startJob(
     PORPOISE_TERMINATION_LOG: "/dev/null",
     ...more,
   };
-  const [first = NODE, ...rest] = [...leading, NODE, program, command, file];
-  return new Job(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
+  const [first = POD_NODE_BINARY, ...rest] = [...leading, POD_NODE_BINARY, program, command, file];
+  return new BackupJobProcess(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
 }
 
 /** Creates the files and configuration that the controller would provide for a backup of `source`. */
-export function backupConfig(
-  cluster: Cluster,
-  source: Instance,
-  { store, uid, ...more }: { readonly store: StoreConfig; readonly uid: string } & Partial<BackupConfig>,
-): BackupConfig {
+export function prepareBackupJobConfig(
+  cluster: LoopbackCluster,
+  source: LoopbackInstance,
+  {
+    store,
+    uid,
+    ...more
+  }: { readonly store: BackupStoreConfig; readonly uid: string } & Partial<BackupJobConfig>,
+): BackupJobConfig {
   const { clusterId } = cluster.intent;
   const account = join(cluster.directory, "job-account");
   const scratch = join(cluster.directory, "scratch");
   if (!existsSync(account)) {
     mkdirSync(account);
     writeFileSync(join(account, "repl-username"), "porpoise_repl");
-    writeFileSync(join(account, "repl-password"), ACCOUNTS.system.password);
+    writeFileSync(join(account, "repl-password"), TEST_MYSQL_ACCOUNTS.system.password);
   }
   mkdirSync(scratch, { recursive: true });
   return {
@@ -113,12 +118,12 @@ export function backupConfig(
     cluster: cluster.name,
     namespace: "test",
     backup: `backup-${uid}`,
-    path: backupPath(clusterId, new Date(), uid),
-    source: { instance: source.name, host: source.host, port: PORTS.mysql, serves: "replica" },
+    path: buildBackupPath(clusterId, new Date(), uid),
+    source: { instance: source.name, host: source.host, port: LOOPBACK_PORTS.mysql, serves: "replica" },
     account,
     scratch,
     tls: join(cluster.directory, "agent-tls"),
-    mysqld: [mysqldScript(cluster.directory, cluster.install)],
+    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)],
     ...more,
   };
 }
@@ -127,19 +132,23 @@ export function backupConfig(
  * Points a Job at an encrypted cluster's key, and at a private directory that stands in for its memory
  * volume.
  */
-export const encryptionOf = ({ directory, name }: Cluster, job: string): JobEncryption => ({
+export const buildJobEncryptionConfig = (
+  { directory, name }: LoopbackCluster,
+  job: string,
+): KeyringSecretConfig => ({
   secretName: `${name}-keyring`,
   key: "key",
   secret: join(directory, "keyring"),
   folder: join(directory, `memory-${job}`),
 });
 
-export function restoreConfig(
-  cluster: Pick<Cluster, "directory" | "install">,
-  more: Omit<RestoreConfig, "mysqld">,
-): RestoreConfig {
+export function prepareRestoreJobConfig(
+  cluster: Pick<LoopbackCluster, "directory" | "install">,
+  more: Omit<RestoreJobConfig, "mysqld">,
+): RestoreJobConfig {
   mkdirSync(more.data, { recursive: true });
-  return { mysqld: [mysqldScript(cluster.directory, cluster.install)], ...more };
+  return { mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)], ...more };
 }
 
-export const leftIn = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
+export const listLeftoverFiles = (directory: string): string[] =>
+  existsSync(directory) ? readdirSync(directory) : [];

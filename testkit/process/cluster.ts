@@ -5,29 +5,34 @@
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
-import type { Intent, Timing, WantedMember, WantedRole } from "../../api/wire/intent";
+import type {
+  ClusterIntent,
+  RaftTimingSettings,
+  DesiredMember,
+  DesiredMemberRole,
+} from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
-import { onlineOptions } from "../../api/plan/effectiveOptions";
-import { acknowledgements } from "../../api/plan/quorum";
+import { selectDynamicOptions } from "../../api/plan/effectiveOptions";
+import { countRequiredAcks } from "../../api/plan/quorum";
 import { createPeerClient } from "../../agent/peers/client";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { silentLog } from "../../agent/log";
-import { readSliceFile } from "../../agent/publish";
-import { bundle } from "../../images/bundle";
-import { agentName } from "../../capabilities/tls/names";
-import { testAuthority, writeCertificates, type TestAuthority } from "../certificates";
-import { SMALL } from "./options";
+import { readEndpointSliceFile } from "../../agent/publish";
+import { bundlePodPrograms } from "../../images/bundle";
+import { getAgentCertificateName } from "../../capabilities/tls/names";
+import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../certificates";
+import { SMALL_MYSQLD_OPTIONS } from "./options";
 import { waitUntil } from "../waits";
-import { ACCOUNTS, Instance, PORTS } from "./instance";
-import { mysqlPackage, type MysqlPackage } from "./mysqlPackage";
+import { TEST_MYSQL_ACCOUNTS, LoopbackInstance, LOOPBACK_PORTS } from "./instance";
+import { prepareMysqlPackage, type MysqlPackage } from "./mysqlPackage";
 
-export { ACCOUNTS, connectApp, Instance, PORTS } from "./instance";
+export { TEST_MYSQL_ACCOUNTS, connectAsApplication, LoopbackInstance, LOOPBACK_PORTS } from "./instance";
 
 /** Addresses are reserved for this many instances. */
-const CAPACITY = 9;
+const MAX_INSTANCES = 9;
 
-export interface ClusterOptions {
+export interface LoopbackClusterOptions {
   /** The initial number of voters that hold data. Defaults to 3. */
   readonly members?: number;
   /** Starts from cached data directories instead of empty volumes. */
@@ -48,7 +53,7 @@ export interface ClusterOptions {
   readonly intentLimitMs?: number;
   /** Adds a witness. */
   readonly witness?: boolean;
-  readonly timing?: Timing;
+  readonly timing?: RaftTimingSettings;
   /** Enables encryption at rest with this key. */
   readonly encryptionKey?: string;
   /** Additional environment variables for the agents. */
@@ -56,7 +61,7 @@ export interface ClusterOptions {
   /** The user's MySQL options, in effect from the first start. */
   readonly config?: Readonly<Record<string, string>>;
   /** Starts the cluster as a replica of another cluster. */
-  readonly site?: Intent["site"];
+  readonly site?: ClusterIntent["site"];
   /**
    * The third octet of the members' addresses, 127.0.<net>.<1 + n>. Concurrent clusters need different
    * values.
@@ -65,36 +70,36 @@ export interface ClusterOptions {
 }
 
 /** A running cluster. `close` kills its processes and deletes its files. */
-export class Cluster {
+export class LoopbackCluster {
   readonly name = "shop";
-  readonly instances: Instance[] = [];
-  intent!: Intent;
+  readonly instances: LoopbackInstance[] = [];
+  intent!: ClusterIntent;
   readonly install: MysqlPackage;
   /** The number of instances ever created. Names are never reused. */
   private placed = 0;
   private certificates!: CertificateSource;
   /** Signs the certificates of all members. */
-  authority!: TestAuthority;
+  authority!: TestCertificateAuthority;
   /** The dynamic options of my.cnf. Like the controller, the harness includes them in every intent. */
   private online: Readonly<Record<string, string>> = {};
 
   private constructor(
     readonly directory: string,
-    readonly options: ClusterOptions,
+    readonly options: LoopbackClusterOptions,
   ) {
-    this.install = options.image === undefined ? mysqlPackage() : { command: "mysqld", config: {} };
+    this.install = options.image === undefined ? prepareMysqlPackage() : { command: "mysqld", config: {} };
   }
 
   /** Starts the supervisors and agents and sends the first intent. It does not wait for a primary. */
-  static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    const missing = await bundle();
+  static async start(options: LoopbackClusterOptions = {}): Promise<LoopbackCluster> {
+    const missing = await bundlePodPrograms();
     if (missing.length > 0) throw new Error(`failed to bundle ${missing.join(", ")}`);
     const directory = await mkdtemp(path.join(tmpdir(), "porpoise-cluster-"));
-    const cluster = new Cluster(directory, options);
+    const cluster = new LoopbackCluster(directory, options);
     const count = options.members ?? 3;
     await cluster.writeSecrets(Object.values(cluster.hosts));
-    for (let at = 0; at < count; at += 1) cluster.place("voter");
-    if (options.witness) cluster.place("witness");
+    for (let at = 0; at < count; at += 1) cluster.allocateInstance("voter");
+    if (options.witness) cluster.allocateInstance("witness");
     const [first] = cluster.instances;
     if (options.restored !== undefined && first !== undefined) {
       await mkdir(first.directory, { recursive: true });
@@ -128,23 +133,23 @@ export class Cluster {
   get hosts(): Readonly<Record<string, string>> {
     const net = this.options.net ?? 8;
     const of = (_: unknown, at: number): [string, string] => [`${this.name}-${at}`, `127.0.${net}.${at + 1}`];
-    return Object.fromEntries(Array.from({ length: CAPACITY }, of));
+    return Object.fromEntries(Array.from({ length: MAX_INSTANCES }, of));
   }
 
-  private place(role: WantedRole): Instance {
+  private allocateInstance(role: DesiredMemberRole): LoopbackInstance {
     const ordinal = this.placed;
     const host = this.hosts[`${this.name}-${ordinal}`];
     if (host === undefined)
-      throw new Error(`cannot add an instance: all ${CAPACITY} addresses have been used`);
-    const instance = new Instance(this, ordinal, host, role);
+      throw new Error(`cannot add an instance: all ${MAX_INSTANCES} addresses have been used`);
+    const instance = new LoopbackInstance(this, ordinal, host, role);
     this.placed += 1;
     this.instances.push(instance);
     return instance;
   }
 
   /** Adds an instance in the controller's order: first the pod, then an intent that includes it. */
-  async add({ role, delayMs }: Omit<WantedMember, "name">): Promise<Instance> {
-    const instance = this.place(role);
+  async add({ role, delayMs }: Omit<DesiredMember, "name">): Promise<LoopbackInstance> {
+    const instance = this.allocateInstance(role);
     await instance.start();
     const wanted = { name: instance.name, role, ...(delayMs !== undefined && { delayMs }) };
     await this.putIntent({ members: [...this.intent.members, wanted] });
@@ -152,16 +157,16 @@ export class Cluster {
   }
 
   /** Sends an intent without the named members to all agents but those in `except`. No process is stopped. */
-  async unwant(names: readonly string[], but: readonly Instance[] = []): Promise<void> {
+  async removeFromIntent(names: readonly string[], except: readonly LoopbackInstance[] = []): Promise<void> {
     const members = this.intent.members.filter(({ name }) => !names.includes(name));
     await this.putIntent(
       { members },
-      this.instances.filter((each) => !but.includes(each)),
+      this.instances.filter((each) => !except.includes(each)),
     );
   }
 
   /** Kills an instance's processes and removes it from `instances`. */
-  async drop(instance: Instance): Promise<void> {
+  async drop(instance: LoopbackInstance): Promise<void> {
     await instance.end();
     this.instances.splice(this.instances.indexOf(instance), 1);
   }
@@ -170,19 +175,19 @@ export class Cluster {
    * Waits until the primary has exactly these voters, requires the matching number of acknowledgements and
    * has no membership change in progress. Returns the primary's status.
    */
-  async configured(voters: readonly string[], limitMs = 60_000): Promise<MemberStatus> {
+  async waitForVoters(voters: readonly string[], limitMs = 60_000): Promise<MemberStatus> {
     let last: MemberStatus | undefined;
-    const holds = async (): Promise<boolean> => {
+    const hasVoters = async (): Promise<boolean> => {
       const all = await Promise.all(this.instances.map((each) => each.status().catch(() => undefined)));
       last = all.find((status) => status?.role === "primary" && status.ready) ?? last;
       const names = last?.configuration?.voters.map((id) => id.slice(0, id.lastIndexOf("."))).sort();
       const { witnesses = [], k } = last?.configuration ?? {};
-      const full = acknowledgements(voters.length, voters.length - witnesses.length);
+      const full = countRequiredAcks(voters.length, voters.length - witnesses.length);
       const same = JSON.stringify(names) === JSON.stringify([...voters].sort());
       return last?.membership === undefined && same && k === full;
     };
     try {
-      await waitUntil(`the voters ${voters.join(", ")}`, holds, limitMs);
+      await waitUntil(`the voters ${voters.join(", ")}`, hasVoters, limitMs);
     } catch (error) {
       const { configuration, membership, phase } = last ?? {};
       const seen = JSON.stringify({ configuration, membership, phase });
@@ -194,12 +199,12 @@ export class Cluster {
   /**
    * Sends the changed intent to the agents, as the controller does. Throws if an agent does not accept it.
    */
-  async putIntent(change: Partial<Intent>, to = this.instances): Promise<void> {
+  async putIntent(change: Partial<ClusterIntent>, to = this.instances): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
     const intent = { ...this.intent, onlineConfig: { ...this.online, ...this.intent.onlineConfig } };
     for (const instance of to) {
       const put = async (): Promise<boolean> =>
-        (await instance.ask("PUT", "/v1/intent", intent)).status === 200;
+        (await instance.requestAgent("PUT", "/v1/intent", intent)).status === 200;
       await waitUntil(`${instance.name} to accept the intent`, put, this.options.intentLimitMs);
     }
   }
@@ -208,9 +213,13 @@ export class Cluster {
    * Waits for a single primary in a term greater than `above` and for `ready` ready members. Returns the
    * primary.
    */
-  async settled({ above = 0, limitMs = 60_000, ready = this.instances.length } = {}): Promise<Instance> {
+  async waitForPrimary({
+    above = 0,
+    limitMs = 60_000,
+    ready = this.instances.length,
+  } = {}): Promise<LoopbackInstance> {
     let seen: MemberStatus[] = [];
-    const look = async (): Promise<boolean> => {
+    const isStable = async (): Promise<boolean> => {
       seen = (await Promise.all(this.instances.map((each) => each.status().catch(() => undefined)))).flatMap(
         (status) => status ?? [],
       );
@@ -222,15 +231,15 @@ export class Cluster {
       );
     };
     try {
-      await waitUntil("a primary and its replicas", look, limitMs);
+      await waitUntil("a primary and its replicas", isStable, limitMs);
     } catch (error) {
-      const told = seen.map(({ name, term, role, phase }) => `${name} ${role} ${term}: ${phase}`);
-      throw new Error([String(error), ...told, ...(await this.logTails())].join("\n"));
+      const summaries = seen.map(({ name, term, role, phase }) => `${name} ${role} ${term}: ${phase}`);
+      throw new Error([String(error), ...summaries, ...(await this.logTails())].join("\n"));
     }
     return this.instance(seen.find((status) => status.role === "primary")?.name ?? "");
   }
 
-  instance(name: string): Instance {
+  instance(name: string): LoopbackInstance {
     const found = this.instances.find((each) => each.name === name);
     if (!found) throw new Error(`instance ${name} does not exist`);
     return found;
@@ -238,7 +247,7 @@ export class Cluster {
 
   /** Returns the endpoint that clients of `<cluster>-primary` would reach. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
-    return (await readSliceFile(this.boardDirectory, "primary"))?.endpoints[0];
+    return (await readEndpointSliceFile(this.boardDirectory, "primary"))?.endpoints[0];
   }
 
   get boardDirectory(): string {
@@ -266,9 +275,9 @@ export class Cluster {
   /** Creates a client that authenticates with the agents' certificate, as the controller does. */
   client(): ReturnType<typeof createPeerClient> {
     return createPeerClient({
-      port: PORTS.agent,
+      port: LOOPBACK_PORTS.agent,
       certificates: this.certificates,
-      names: [agentName(this.name)],
+      names: [getAgentCertificateName(this.name)],
     });
   }
 
@@ -279,14 +288,14 @@ export class Cluster {
   }
 
   private async writeSecrets(hosts: readonly string[]): Promise<void> {
-    const authority = await testAuthority("shop CA");
+    const authority = await createTestCa("shop CA");
     this.authority = authority;
     const ca = authority.certificate;
     await writeCertificates(path.join(this.directory, "tls"), await authority.issue(["shop"], hosts), ca);
-    const agents = await authority.issue([agentName(this.name)], hosts);
+    const agents = await authority.issue([getAgentCertificateName(this.name)], hosts);
     await writeCertificates(path.join(this.directory, "agent-tls"), agents, ca);
     this.certificates = await watchCertificates(path.join(this.directory, "agent-tls"), silentLog);
-    for (const [account, keys] of Object.entries(ACCOUNTS))
+    for (const [account, keys] of Object.entries(TEST_MYSQL_ACCOUNTS))
       for (const [key, value] of Object.entries(keys)) {
         await mkdir(path.join(this.directory, "secrets", account), { recursive: true });
         await writeFile(path.join(this.directory, "secrets", account, key), value);
@@ -306,8 +315,8 @@ export class Cluster {
 
   /** Replaces the user's my.cnf, as the kubelet would. Each mysqld reads it at its next start. */
   async writeConfig(options: Readonly<Record<string, string>>): Promise<void> {
-    const config = { ...SMALL, ...this.install.config, ...options };
-    this.online = onlineOptions(config);
+    const config = { ...SMALL_MYSQLD_OPTIONS, ...this.install.config, ...options };
+    this.online = selectDynamicOptions(config);
     const lines = Object.entries(config).map(([name, value]) => `${name}=${value}`);
     await mkdir(path.join(this.directory, "config"), { recursive: true });
     await writeFile(path.join(this.directory, "config", "my.cnf"), ["[mysqld]", ...lines, ""].join("\n"));

@@ -7,14 +7,14 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 /** The latest patch release of each series on conda-forge. */
-export const PATCHES: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4": "8.4.2" };
+export const CONDA_MYSQL_VERSIONS: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4": "8.4.2" };
 
 /** Returns the installation directory of the series in `cache`, installing it first if necessary. */
-export function condaMysql(series: string, cache: string): string {
-  const patch = PATCHES[series];
+export function ensureCondaMysql(series: string, cache: string): string {
+  const patch = CONDA_MYSQL_VERSIONS[series];
   if (patch === undefined)
     throw new Error(
-      `MYSQL=${series} is not supported: use ${Object.keys(PATCHES).join(" or ")}, or unset it for 9.7`,
+      `MYSQL=${series} is not supported: use ${Object.keys(CONDA_MYSQL_VERSIONS).join(" or ")}, or unset it for 9.7`,
     );
   const folder = join(cache, `mysql-${patch}`);
   if (!existsSync(folder)) install(patch, folder);
@@ -24,9 +24,9 @@ export function condaMysql(series: string, cache: string): string {
 function install(patch: string, folder: string): void {
   const partial = `${folder}.${process.pid}`;
   const packages = [`mysql-server=${patch}`, `mysql-client=${patch}`];
-  const words = ["create", "--yes", "--quiet", "--prefix", partial, "--channel", "conda-forge", ...packages];
+  const args = ["create", "--yes", "--quiet", "--prefix", partial, "--channel", "conda-forge", ...packages];
   try {
-    execFileSync("micromamba", words, { stdio: ["ignore", "ignore", "inherit"] });
+    execFileSync("micromamba", args, { stdio: ["ignore", "ignore", "inherit"] });
   } catch (error) {
     rmSync(partial, { recursive: true, force: true });
     throw new Error(`failed to install MySQL ${patch} from conda-forge: check that micromamba is installed`, {

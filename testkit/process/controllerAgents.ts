@@ -2,81 +2,94 @@
  * The controller's agent client for a loopback cluster. It sends the real requests to the local processes.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import type { Agents } from "../../agentClient/agents";
+import type { AgentClient } from "../../agentClient/agents";
 import {
-  readAccountsReport,
-  readGoneAnswer,
-  readIntentAnswer,
-  readPasswordsAnswer,
-  readRecovered,
-  readRecoverPlan,
-  readRestoreAnswer,
-  readSiteAnswer,
-  readStatus,
-  readTransferAnswer,
-  readVerifyReport,
+  parseAccountsReport,
+  parseUpgradeCheckResponse,
+  parseIntentResponse,
+  parsePasswordsResponse,
+  parseRecoveryResultResponse,
+  parseRecoveryPlanResponse,
+  parseRestoreResponse,
+  parseSiteResponse,
+  parseMemberStatusResponse,
+  parseSwitchoverResponse,
+  parseVerificationResponse,
 } from "../../agentClient/agentAnswers";
-import type { Cluster } from "./cluster";
-import type { Instance } from "./instance";
+import type { LoopbackCluster } from "./cluster";
+import type { LoopbackInstance } from "./instance";
 
-export function controllerAgents(cluster: Cluster): Agents {
+export function createLoopbackAgentClient(cluster: LoopbackCluster): AgentClient {
   /** Resolves a host name such as "shop-1-0.shop-instances.retail.svc". */
-  const at = (host: string): Instance => cluster.instance((host.split(".")[0] ?? "").replace(/-0$/, ""));
+  const findInstance = (host: string): LoopbackInstance =>
+    cluster.instance((host.split(".")[0] ?? "").replace(/-0$/, ""));
   return {
     async status({ host }) {
-      return readStatus((await at(host).ask("GET", "/v1/status")).body);
+      return parseMemberStatusResponse((await findInstance(host).requestAgent("GET", "/v1/status")).body);
     },
     async putIntent({ host }, _credentials, intent) {
-      const { status, body } = await at(host).ask("PUT", "/v1/intent", intent);
+      const { status, body } = await findInstance(host).requestAgent("PUT", "/v1/intent", intent);
       if (status !== 200) throw new Error(body);
-      return readIntentAnswer(body);
+      return parseIntentResponse(body);
     },
-    async transfer({ host }, _credentials, wanted) {
-      return readTransferAnswer((await at(host).ask("POST", "/v1/transfer", wanted, 70_000)).body);
+    async transfer({ host }, _credentials, request) {
+      return parseSwitchoverResponse(
+        (await findInstance(host).requestAgent("POST", "/v1/transfer", request, 70_000)).body,
+      );
     },
-    async restore({ host }, _credentials, wanted) {
-      const { status, body } = await at(host).ask("POST", "/v1/restore", wanted, 60_000);
-      return readRestoreAnswer(status, body);
+    async restore({ host }, _credentials, request) {
+      const { status, body } = await findInstance(host).requestAgent("POST", "/v1/restore", request, 60_000);
+      return parseRestoreResponse(status, body);
     },
-    async verify({ host }, _credentials, wanted) {
-      const { status = 0, body } = await at(host).ask("POST", "/v1/verify", wanted);
-      return readVerifyReport(status, body);
+    async verify({ host }, _credentials, request) {
+      const { status = 0, body } = await findInstance(host).requestAgent("POST", "/v1/verify", request);
+      return parseVerificationResponse(status, body);
     },
     async planRecovery({ host }) {
-      const { status = 0, body } = await at(host).ask("POST", "/v1/recover", { step: "plan" });
-      return readRecoverPlan(status, body);
+      const { status = 0, body } = await findInstance(host).requestAgent("POST", "/v1/recover", {
+        step: "plan",
+      });
+      return parseRecoveryPlanResponse(status, body);
     },
     async recover({ host }, _credentials, token) {
-      const wanted = { step: "execute", token, acceptDataLoss: true };
-      const { status = 0, body } = await at(host).ask("POST", "/v1/recover", wanted);
-      return readRecovered(status, body);
+      const request = { step: "execute", token, acceptDataLoss: true };
+      const { status = 0, body } = await findInstance(host).requestAgent("POST", "/v1/recover", request);
+      return parseRecoveryResultResponse(status, body);
     },
-    renew: () => Promise.reject(new Error("the test controller does not support agent updates")),
-    async goneIn({ host }, _credentials, series) {
-      const { status, body } = await at(host).ask("GET", `/v1/gone/${series}`);
+    upgradeAgent: () => Promise.reject(new Error("the test controller does not support agent updates")),
+    async checkUpgrade({ host }, _credentials, series) {
+      const { status, body } = await findInstance(host).requestAgent("GET", `/v1/gone/${series}`);
       if (status !== 200) throw new Error(body);
-      const { findings } = readGoneAnswer(body);
+      const { findings } = parseUpgradeCheckResponse(body);
       if (!findings) throw new Error(`the agent of ${host} is of an older release`);
       return findings;
     },
-    async orderSite({ host }, _credentials, request) {
-      const { status, body } = await at(host).ask("POST", "/v1/site", request, 20_000);
+    async sendSiteCommand({ host }, _credentials, request) {
+      const { status, body } = await findInstance(host).requestAgent("POST", "/v1/site", request, 20_000);
       if (status !== 200) throw new Error(body);
-      return readSiteAnswer(body);
+      return parseSiteResponse(body);
     },
     async accounts({ host }) {
-      return reportOf(await at(host).ask("GET", "/v1/accounts"));
+      return parseAccountsResponse(await findInstance(host).requestAgent("GET", "/v1/accounts"));
     },
-    async putAccounts({ host }, _credentials, wanted) {
-      return reportOf(await at(host).ask("PUT", "/v1/accounts", wanted));
+    async putAccounts({ host }, _credentials, request) {
+      return parseAccountsResponse(await findInstance(host).requestAgent("PUT", "/v1/accounts", request));
     },
-    async putPasswords({ host }, _credentials, told) {
-      return readPasswordsAnswer((await at(host).ask("POST", "/v1/passwords", told)).body);
+    async putPasswords({ host }, _credentials, passwords) {
+      return parsePasswordsResponse(
+        (await findInstance(host).requestAgent("POST", "/v1/passwords", passwords)).body,
+      );
     },
   };
 }
 
-function reportOf({ status, body }: { readonly status?: number; readonly body: string }): AccountsReport {
+function parseAccountsResponse({
+  status,
+  body,
+}: {
+  readonly status?: number;
+  readonly body: string;
+}): AccountsReport {
   if (status !== 200) throw new Error(body);
-  return readAccountsReport(body);
+  return parseAccountsReport(body);
 }

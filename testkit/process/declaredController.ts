@@ -2,55 +2,55 @@
  * Runs the controller for MySQLUsers and MySQLDatabases against a loopback cluster. Only Kubernetes is
  * simulated: the objects are kept in memory, and a timer replaces the watches.
  */
-import { ANNOTATION, FINALIZER, LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLDatabaseSpec } from "../../api/kinds/mysqldatabase";
 import type { MySQLUserSpec } from "../../api/kinds/mysqluser";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { instanceHost, names } from "../../api/kinds/names";
-import { hostsOf } from "../../capabilities/cluster/applicationHost";
-import { leadershipOf } from "../../capabilities/cluster/members/leadership";
-import type { Declared } from "../../capabilities/users/kind";
-import { DeclaredObjects } from "../../capabilities/users/loop";
-import type { Log } from "../../kube/log";
+import { buildInstanceHostname, resourceNames } from "../../api/kinds/names";
+import { buildApplicationHosts } from "../../capabilities/cluster/applicationHost";
+import { getLeadershipKey } from "../../capabilities/cluster/members/leadership";
+import type { AccountResource } from "../../capabilities/users/kind";
+import { AccountController } from "../../capabilities/users/loop";
+import type { ControllerLogger } from "../../kube/log";
 import type { Secret } from "../../kube/objects";
-import { FakeKube, sample, settings } from "../controller/fakes";
+import { FakeKube, buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../controller/fakes";
 import { waitFor } from "../waits";
-import type { Cluster } from "./cluster";
-import { controllerAgents } from "./controllerAgents";
-import { PORTS } from "./instance";
+import type { LoopbackCluster } from "./cluster";
+import { createLoopbackAgentClient } from "./controllerAgents";
+import { LOOPBACK_PORTS } from "./instance";
 
 const NAMESPACE = "retail";
 const WATCH_MS = 100;
-const PATIENCE_MS = 240_000;
+const READY_TIMEOUT_MS = 240_000;
 /** The loopback agent client ignores these and uses the cluster's certificate. */
 const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
 
-export class DeclaredController {
+export class LoopbackAccountsController {
   readonly kube = new FakeKube();
   /** The controller's log lines. */
   readonly logged: string[] = [];
   /** How far the controller's clock is ahead of real time. */
   aheadMs = 0;
-  private readonly controller: DeclaredObjects;
+  private readonly controller: AccountController;
   private readonly timers: readonly NodeJS.Timeout[];
   private uids = 0;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: LoopbackCluster,
     spec: MySQLClusterSpec = {},
   ) {
     this.changeCluster(spec);
     const { certificate, key } = cluster.authority;
-    this.putSecret(names.caSecret("shop"), { "tls.crt": certificate, "tls.key": key });
-    this.controller = new DeclaredObjects({
+    this.putSecret(resourceNames.caSecret("shop"), { "tls.crt": certificate, "tls.key": key });
+    this.controller = new AccountController({
       kube: this.kube,
-      agents: controllerAgents(cluster),
-      settings,
-      log: logTo(this.logged),
+      agents: createLoopbackAgentClient(cluster),
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      log: createRecordingLog(this.logged),
       rules: { user: () => [], database: () => [] },
       now: () => this.now(),
       readCluster: (namespace, name) =>
-        this.kube.get<MySQLCluster & Declared>({
+        this.kube.get<MySQLCluster & AccountResource>({
           apiVersion: "porpoise.dev/v1",
           kind: "MySQLCluster",
           namespace,
@@ -78,64 +78,64 @@ export class DeclaredController {
   private async findLeader(): Promise<void> {
     const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
     const primary = all.find((status) => status?.role === "primary" && status.ready);
-    const { front: host } = hostsOf("shop", NAMESPACE, { clusterDomain: "cluster.local" });
-    const place = { authority: this.cluster.authority.certificate, host, port: PORTS.mysql };
-    if (!primary) return this.controller.places.note(`${NAMESPACE}/shop`, place);
+    const { front: host } = buildApplicationHosts("shop", NAMESPACE, { clusterDomain: "cluster.local" });
+    const place = { authority: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
+    if (!primary) return this.controller.places.update(`${NAMESPACE}/shop`, place);
     const { name } = primary;
-    const address = { ip: "", host: instanceHost("shop", name, NAMESPACE) };
+    const address = { ip: "", host: buildInstanceHostname("shop", name, NAMESPACE) };
     const { clusterId } = this.cluster.intent;
     const leader = {
       name,
-      leadership: leadershipOf(primary),
+      leadership: getLeadershipKey(primary),
       address,
       credentials: NO_CREDENTIALS,
       clusterId,
     };
-    this.controller.places.note(`${NAMESPACE}/shop`, { ...place, leader });
+    this.controller.places.update(`${NAMESPACE}/shop`, { ...place, leader });
   }
 
   changeCluster(spec: MySQLClusterSpec): void {
-    this.kube.put(sample(spec, { annotations: { [ANNOTATION.initialised]: "true" } }));
+    this.kube.put(buildSampleCluster(spec, { annotations: { [ANNOTATION.initialised]: "true" } }));
   }
 
-  user(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}): void {
+  applyUser(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}): void {
     this.apply("MySQLUser", name, spec);
   }
 
-  database(name: string, spec: Omit<MySQLDatabaseSpec, "cluster"> = {}): void {
+  applyDatabase(name: string, spec: Omit<MySQLDatabaseSpec, "cluster"> = {}): void {
     this.apply("MySQLDatabase", name, spec);
   }
 
   /** Simulates `kubectl apply`. */
-  private apply(kind: Declared["kind"], name: string, spec: object): void {
+  private apply(kind: AccountResource["kind"], name: string, spec: object): void {
     const stored = this.find(kind, name);
     const { generation = 0, uid = `u${(this.uids += 1)}` } = stored?.metadata ?? {};
     const metadata = {
       name,
       namespace: NAMESPACE,
-      finalizers: [FINALIZER],
+      finalizers: [CLEANUP_FINALIZER],
       ...stored?.metadata,
       uid,
       generation: generation + 1,
     };
     const object = { ...stored, apiVersion: "porpoise.dev/v1", kind, metadata };
-    this.kube.put({ ...object, spec: { cluster: "shop", ...spec } } as Declared);
+    this.kube.put({ ...object, spec: { cluster: "shop", ...spec } } as AccountResource);
   }
 
   /** Simulates `kubectl delete`. */
-  delete(kind: Declared["kind"], name: string): void {
+  delete(kind: AccountResource["kind"], name: string): void {
     const stored = this.find(kind, name);
     const deletionTimestamp = this.now().toISOString();
     if (stored) this.kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
   }
 
-  find(kind: Declared["kind"], name: string): Declared | undefined {
-    return this.kube.find<Declared>(`${kind} ${NAMESPACE}/${name}`);
+  find(kind: AccountResource["kind"], name: string): AccountResource | undefined {
+    return this.kube.find<AccountResource>(`${kind} ${NAMESPACE}/${name}`);
   }
 
   /** Waits until the resource is Ready at its current generation. */
-  async ready(kind: Declared["kind"], name: string): Promise<Declared> {
-    return waitFor(`${kind} ${name}`, { deadlineMs: PATIENCE_MS }, () => {
+  async waitUntilReady(kind: AccountResource["kind"], name: string): Promise<AccountResource> {
+    return waitFor(`${kind} ${name}`, { deadlineMs: READY_TIMEOUT_MS }, () => {
       const found = this.find(kind, name);
       const { phase, observedGeneration, conditions = [] } = found?.status ?? {};
       return found && phase === "Ready" && observedGeneration === found.metadata.generation
@@ -145,23 +145,23 @@ export class DeclaredController {
   }
 
   /** Returns a Secret's decoded values, or undefined if it does not exist. */
-  secret(name: string): Readonly<Record<string, string>> | undefined {
+  readSecret(name: string): Readonly<Record<string, string>> | undefined {
     const data = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`)?.data;
-    const clear = ([key, value]: [string, string]) => [key, Buffer.from(value, "base64").toString()];
-    return data && (Object.fromEntries(Object.entries(data).map(clear)) as Record<string, string>);
+    const decode = ([key, value]: [string, string]) => [key, Buffer.from(value, "base64").toString()];
+    return data && (Object.fromEntries(Object.entries(data).map(decode)) as Record<string, string>);
   }
 
   /** Simulates `kubectl edit secret`. */
   editSecret(name: string, values: Readonly<Record<string, string>>): void {
     const stored = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`);
-    if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encoded(values) } } as Secret);
+    if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encodeSecretData(values) } } as Secret);
   }
 
   /** `user` adds the label that allows that MySQLUser to use the Secret. */
   putSecret(name: string, values: Readonly<Record<string, string>>, user?: string): void {
     const labels = user === undefined ? {} : { [LABEL.user]: user };
     const metadata = { name, namespace: NAMESPACE, labels };
-    this.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: encoded(values) } as Secret);
+    this.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: encodeSecretData(values) } as Secret);
   }
 
   async close(): Promise<void> {
@@ -170,12 +170,12 @@ export class DeclaredController {
   }
 }
 
-function logTo(lines: string[]): Log {
+function createRecordingLog(lines: string[]): ControllerLogger {
   const note = (...what: unknown[]): void => void lines.push(JSON.stringify(what));
   return { info: note, warn: note, error: note };
 }
 
-const encoded = (values: Readonly<Record<string, string>>): Record<string, string> =>
+const encodeSecretData = (values: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(
     Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
   );

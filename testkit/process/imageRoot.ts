@@ -11,7 +11,7 @@ const POD_USER = "999:999";
  * $1 is the root file system and $2 the number of directories that follow, each of which is mounted at its
  * host path. The remaining arguments are the command. The mounts are private to the process and its children.
  */
-const ENTER = `set -e
+const CHROOT_SCRIPT = `set -e
 lower=$1 count=$2; shift 2
 mount -t tmpfs tmpfs /mnt
 mkdir /mnt/upper /mnt/work /mnt/root
@@ -26,12 +26,12 @@ mount -o remount,ro /mnt/root
 exec chroot --userspec=${POD_USER} /mnt/root "$@"`;
 
 /** Builds a command prefix that enters the image. `folders` are mounted read-write at their host paths. */
-export const enterImage = (root: string, folders: readonly string[]): readonly string[] => [
-  ...["unshare", "--mount", "--propagation=private", "sh", "-c", ENTER, "sh"],
+export const buildImageChrootCommand = (root: string, folders: readonly string[]): readonly string[] => [
+  ...["unshare", "--mount", "--propagation=private", "sh", "-c", CHROOT_SCRIPT, "sh"],
   ...[root, String(folders.length), ...folders],
 ];
 
 /** Has the effect that fsGroup has on a pod's volumes. */
-export function giveToPods(folder: string): void {
+export function chownToPodUser(folder: string): void {
   execFileSync("chown", ["-R", POD_USER, folder]);
 }

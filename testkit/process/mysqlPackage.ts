@@ -7,22 +7,24 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { abilitiesOf } from "../../api/mysql/series";
-import { requirePackages } from "../../sandbox/apt";
-import { cacheDir } from "../../scripts/lib/directories";
-import { condaMysql, PATCHES } from "./condaMysql";
+import { getSeriesFeatures } from "../../api/mysql/series";
+import { installMissingAptPackages } from "../../sandbox/apt";
+import { getBuildCacheDir } from "../../scripts/lib/directories";
+import { ensureCondaMysql, CONDA_MYSQL_VERSIONS } from "./condaMysql";
 
-export const CACHE = cacheDir();
-const ROOTFS = join(CACHE, "mysqld-rootfs");
+export const TEST_CACHE_DIRECTORY = getBuildCacheDir();
+const ROOTFS = join(TEST_CACHE_DIRECTORY, "mysqld-rootfs");
 
-const SHIPPED = "9.7";
-export const TESTED_SERIES = process.env["MYSQL"] ?? SHIPPED;
-export const IS_SHIPPED = TESTED_SERIES === SHIPPED;
-export const TESTED = abilitiesOf(TESTED_SERIES);
+const SHIPPED_SERIES = "9.7";
+export const TESTED_MYSQL_SERIES = process.env["MYSQL"] ?? SHIPPED_SERIES;
+export const IS_TESTING_SHIPPED_SERIES = TESTED_MYSQL_SERIES === SHIPPED_SERIES;
+export const TESTED_SERIES_FEATURES = getSeriesFeatures(TESTED_MYSQL_SERIES);
 /** The full version, such as "9.7.4". */
-export const TESTED_VERSION = TESTED.shipped ?? PATCHES[TESTED_SERIES] ?? TESTED_SERIES;
+export const TESTED_MYSQL_VERSION =
+  TESTED_SERIES_FEATURES.shipped ?? CONDA_MYSQL_VERSIONS[TESTED_MYSQL_SERIES] ?? TESTED_MYSQL_SERIES;
 /** conda-forge builds MySQL without NUMA support, so its builds lack one option of their series. */
-export const isBuiltIn = (option: string): boolean => IS_SHIPPED || option !== "innodb_numa_interleave";
+export const isOptionInTestedBuild = (option: string): boolean =>
+  IS_TESTING_SHIPPED_SERIES || option !== "innodb_numa_interleave";
 const LOADER = "ld-linux-x86-64.so.2";
 
 export interface MysqlPackage {
@@ -37,17 +39,20 @@ export interface MysqlPackage {
  * namespace without network access.
  */
 export async function installMysqlPackage(): Promise<void> {
-  if (IS_SHIPPED) await requirePackages();
-  mysqlPackage();
+  if (IS_TESTING_SHIPPED_SERIES) await installMissingAptPackages();
+  prepareMysqlPackage();
 }
 
 /**
  * Unpacks the package unless it is cached, which takes 10 s and needs root, mmdebstrap and Debian's archive.
  */
-export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
-  const { root, share, plugins } = files(series);
-  const command = join(CACHE, `mysqld-as-called${series === SHIPPED ? "" : `-${series}`}.sh`);
-  const [loader, ...leading] = program("usr/sbin/mysqld", series);
+export function prepareMysqlPackage(series = TESTED_MYSQL_SERIES): MysqlPackage {
+  const { root, share, plugins } = ensurePackageDirectories(series);
+  const command = join(
+    TEST_CACHE_DIRECTORY,
+    `mysqld-as-called${series === SHIPPED_SERIES ? "" : `-${series}`}.sh`,
+  );
+  const [loader, ...leading] = buildMysqlProgramCommand("usr/sbin/mysqld", series);
   // An encrypted member starts mysqld through a symlink, and mysqld must look for its components next to that
   // link.
   const name = `case "\${CALLED:=$0}" in */mysqld) name=$CALLED;; *) name=${leading.at(-1)};; esac`;
@@ -63,7 +68,7 @@ export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
       lc_messages_dir: share,
       character_sets_dir: join(share, "charsets"),
       plugin_dir: plugins,
-      ...(series === SHIPPED ? {} : UTF8MB4),
+      ...(series === SHIPPED_SERIES ? {} : UTF8MB4),
     },
   };
 }
@@ -71,9 +76,13 @@ export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
 /** conda-forge's 8.0 build has a different default character set from Oracle's. */
 const UTF8MB4 = { character_set_server: "utf8mb4" };
 
-function files(series: string): { readonly root: string; readonly share: string; readonly plugins: string } {
-  if (series !== SHIPPED) {
-    const root = condaMysql(series, CACHE);
+function ensurePackageDirectories(series: string): {
+  readonly root: string;
+  readonly share: string;
+  readonly plugins: string;
+} {
+  if (series !== SHIPPED_SERIES) {
+    const root = ensureCondaMysql(series, TEST_CACHE_DIRECTORY);
     return { root, share: join(root, "share/mysql"), plugins: join(root, "lib/plugin") };
   }
   if (!existsSync(join(ROOTFS, "usr/sbin/mysqld"))) unpack();
@@ -82,17 +91,21 @@ function files(series: string): { readonly root: string; readonly share: string;
 }
 
 /** Returns the command that runs a program of the package with the package's libraries. */
-export function program(path: string, series = TESTED_SERIES): [command: string, ...leading: string[]] {
+export function buildMysqlProgramCommand(
+  path: string,
+  series = TESTED_MYSQL_SERIES,
+): [command: string, ...leading: string[]] {
   // conda-forge's programs find their own libraries, but the wrapper script needs the loader's --argv0.
-  if (series !== SHIPPED) return [`/lib64/${LOADER}`, join(condaMysql(series, CACHE), "bin", basename(path))];
+  if (series !== SHIPPED_SERIES)
+    return [`/lib64/${LOADER}`, join(ensureCondaMysql(series, TEST_CACHE_DIRECTORY), "bin", basename(path))];
   const libraries = ["usr/lib/x86_64-linux-gnu", "usr/lib/mysql/private"].map((each) => join(ROOTFS, each));
   const loader = join(ROOTFS, "usr/lib/x86_64-linux-gnu", LOADER);
   return [loader, "--library-path", libraries.join(":"), join(ROOTFS, path)];
 }
 
 function unpack(): void {
-  mkdirSync(CACHE, { recursive: true });
-  const partial = mkdtempSync(join(CACHE, "mysqld-rootfs."));
+  mkdirSync(TEST_CACHE_DIRECTORY, { recursive: true });
+  const partial = mkdtempSync(join(TEST_CACHE_DIRECTORY, "mysqld-rootfs."));
   const options = ["--variant=extract", '--aptopt=Acquire::Check-Valid-Until "false"'];
   execFileSync("mmdebstrap", [...options, "--include=mysql-server-core", "sid", partial], {
     stdio: "inherit",

@@ -2,7 +2,7 @@
 import { createConnection, type ConnectionOptions } from "mysql2/promise";
 
 /** Returns the result rows, or throws the server's error. */
-export async function query(
+export async function queryOnNewConnection(
   options: ConnectionOptions,
   statement: string,
 ): Promise<Record<string, unknown>[]> {

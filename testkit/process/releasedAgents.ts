@@ -4,11 +4,11 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { shaOf } from "../../agent/http/renewal";
-import { CHECKOUT } from "../../scripts/lib/directories";
+import { hashAgentBundle } from "../../agent/http/renewal";
+import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { extractCommit } from "../../test/released/checkout";
 import { waitUntil } from "../waits";
-import type { Cluster, Instance } from "./cluster";
+import type { LoopbackCluster, LoopbackInstance } from "./cluster";
 
 const run = promisify(execFile);
 
@@ -19,7 +19,7 @@ export const RELEASE_0_3_0 = "182b52a9";
  * option of `Cluster.start`.
  */
 export async function buildReleasedPrograms(commit: string): Promise<string> {
-  const parent = join(CHECKOUT, "out/released-programs");
+  const parent = join(CHECKOUT_ROOT, "out/released-programs");
   const programs = join(parent, commit);
   if (existsSync(programs)) return programs;
   await mkdir(parent, { recursive: true });
@@ -37,11 +37,11 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
 }
 
 /** Sends this checkout's agent to a running instance and waits until it responds. It may not be ready yet. */
-export async function replaceAgent(instance: Instance): Promise<void> {
-  const code = await readFile(join(CHECKOUT, "dist/agent/agent.js"));
-  const sha256 = shaOf(code);
+export async function replaceAgent(instance: LoopbackInstance): Promise<void> {
+  const code = await readFile(join(CHECKOUT_ROOT, "dist/agent/agent.js"));
+  const sha256 = hashAgentBundle(code);
   await waitUntil(`${instance.name} to accept the new agent`, async () => {
-    const { status, body } = await instance.renew(code.toString(), sha256);
+    const { status, body } = await instance.uploadAgent(code.toString(), sha256);
     if (status !== 200) throw new Error(`HTTP ${status}: ${body}`);
     return true;
   });
@@ -55,12 +55,12 @@ export async function replaceAgent(instance: Instance): Promise<void> {
  * Replaces all agents in the controller's order: one at a time, the primary last, each once all instances are
  * ready. Returns the primary afterwards.
  */
-export async function replaceAgents(cluster: Cluster): Promise<Instance> {
-  const primary = await cluster.settled();
+export async function replaceAgents(cluster: LoopbackCluster): Promise<LoopbackInstance> {
+  const primary = await cluster.waitForPrimary();
   for (const replica of cluster.instances.filter((instance) => instance !== primary)) {
     await replaceAgent(replica);
-    await cluster.settled();
+    await cluster.waitForPrimary();
   }
   await replaceAgent(primary);
-  return cluster.settled();
+  return cluster.waitForPrimary();
 }

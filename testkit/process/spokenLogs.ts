@@ -2,22 +2,25 @@
  * Applies `spec.logs` to a loopback cluster as the controller does: as dynamic options and a list of logs to
  * print.
  */
-import { logOptions, printedLogs } from "../../api/plan/logs";
-import { onlineOptions, rendered } from "../../api/plan/effectiveOptions";
+import { deriveMysqlLogOptions, deriveLogOutputSettings } from "../../api/plan/logs";
+import { selectDynamicOptions, renderOptionValue } from "../../api/plan/effectiveOptions";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { waitUntil } from "../waits";
-import type { Cluster } from "./cluster";
+import type { LoopbackCluster } from "./cluster";
 
-export type Logs = MySQLClusterSpec["logs"];
+export type ClusterLogsSpec = MySQLClusterSpec["logs"];
 
 /** Resolves when the settings are in effect on every mysqld. */
-export async function printLogs(cluster: Cluster, logs: Logs): Promise<void> {
-  const wanted = logOptions(logs);
-  const asked = Object.entries(wanted).map(([name, value]) => [name, rendered(name, value, 0)]);
+export async function applyLogsSpec(cluster: LoopbackCluster, logs: ClusterLogsSpec): Promise<void> {
+  const options = deriveMysqlLogOptions(logs);
+  const renderedOptions = Object.entries(options).map(([name, value]) => [
+    name,
+    renderOptionValue(name, value, 0),
+  ]);
   await cluster.putIntent({
     initialised: true,
-    onlineConfig: onlineOptions(Object.fromEntries(asked) as Record<string, string>),
-    logs: printedLogs({ logs }),
+    onlineConfig: selectDynamicOptions(Object.fromEntries(renderedOptions) as Record<string, string>),
+    logs: deriveLogOutputSettings({ logs }),
   });
   const isOn = async (): Promise<boolean> => {
     const all = await Promise.all(
@@ -25,8 +28,8 @@ export async function printLogs(cluster: Cluster, logs: Logs): Promise<void> {
     );
     return all.every(
       ([found]) =>
-        Number(found?.["g"]) === Number("general_log" in wanted) &&
-        Number(found?.["s"]) === Number("slow_query_log" in wanted),
+        Number(found?.["g"]) === Number("general_log" in options) &&
+        Number(found?.["s"]) === Number("slow_query_log" in options),
     );
   };
   await waitUntil("the log settings to take effect", isOn);

@@ -9,39 +9,49 @@ import { cp, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { initialScript } from "../../agent/mysqld/boot";
-import { initialiseArguments } from "../../agent/mysqld/config";
-import type { Secrets } from "../../agent/mysqld/options";
-import { SMALL } from "./options";
-import { CACHE, TESTED_SERIES, type MysqlPackage } from "./mysqlPackage";
+import { buildFirstBootScript } from "../../agent/mysqld/boot";
+import { buildMysqldInitialiseArgs } from "../../agent/mysqld/config";
+import type { AccountSecrets } from "../../agent/mysqld/options";
+import { SMALL_MYSQLD_OPTIONS } from "./options";
+import { TEST_CACHE_DIRECTORY, TESTED_MYSQL_SERIES, type MysqlPackage } from "./mysqlPackage";
 
 /** Instances that start concurrently share one build of the template. */
-const inTheMaking = new Map<string, Promise<void>>();
+const pendingTemplates = new Map<string, Promise<void>>();
 
 /** Creates `datadir` as the agent would on its first start with these secrets. */
-export async function fromTemplate(datadir: string, secrets: Secrets, install: MysqlPackage): Promise<void> {
+export async function copyDataDirectoryTemplate(
+  datadir: string,
+  secrets: AccountSecrets,
+  install: MysqlPackage,
+): Promise<void> {
   const key = createHash("sha256")
-    .update(JSON.stringify([initialScript(secrets), SMALL]))
+    .update(JSON.stringify([buildFirstBootScript(secrets), SMALL_MYSQLD_OPTIONS]))
     .digest("hex")
     .slice(0, 12);
-  const template = join(CACHE, `mysqld-template-${TESTED_SERIES}-${key}`);
+  const template = join(TEST_CACHE_DIRECTORY, `mysqld-template-${TESTED_MYSQL_SERIES}-${key}`);
   if (!existsSync(template)) {
-    const making = inTheMaking.get(template) ?? make(template, secrets, install);
-    inTheMaking.set(template, making);
+    const making = pendingTemplates.get(template) ?? createTemplate(template, secrets, install);
+    pendingTemplates.set(template, making);
     await making;
   }
   await cp(template, datadir, { recursive: true });
 }
 
-async function make(template: string, secrets: Secrets, install: MysqlPackage): Promise<void> {
+async function createTemplate(
+  template: string,
+  secrets: AccountSecrets,
+  install: MysqlPackage,
+): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "mysqld-template-"));
   const partial = `${template}.${process.pid}`;
   const [config, boot] = [join(directory, "my.cnf"), join(directory, "boot.sql")];
-  const options = Object.entries({ ...SMALL, ...install.config }).map(([name, value]) => `${name}=${value}`);
+  const options = Object.entries({ ...SMALL_MYSQLD_OPTIONS, ...install.config }).map(
+    ([name, value]) => `${name}=${value}`,
+  );
   const plugins = "plugin_load_add=semisync_source.so;semisync_replica.so;mysql_clone.so";
   await writeFile(config, ["[mysqld]", ...options, plugins, ""].join("\n"));
-  await writeFile(boot, initialScript(secrets));
-  await promisify(execFile)(install.command, initialiseArguments(config, partial, boot));
+  await writeFile(boot, buildFirstBootScript(secrets));
+  await promisify(execFile)(install.command, buildMysqldInitialiseArgs(config, partial, boot));
   for (const name of await readdir(partial))
     if (/^(auto\.cnf|binlog\.|relay\.|ib_buffer_pool)/.test(name)) await rm(join(partial, name));
   await rename(partial, template).catch(() => rm(partial, { recursive: true })); // Another test was quicker.

@@ -4,8 +4,12 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ADMIN, ORDERS } from "../../api/wire/proxy";
-import { serveMysql, type MysqlServer, type Reply } from "../../proxy/mysqlServer";
+import { PROXYSQL_ADMIN_LOGIN, PROXY_ADMIN_SOCKET } from "../../api/wire/proxy";
+import {
+  startMysqlProtocolServer,
+  type MysqlProtocolServer,
+  type TextResultSet,
+} from "../../proxy/mysqlServer";
 
 /** The tables and columns of ProxySQL 3.0 that Porpoise uses. */
 const TABLES = `
@@ -26,19 +30,19 @@ const TABLES = `
 type Row = Readonly<Record<string, unknown>>;
 
 /** The node:sqlite API, which is missing from the type declarations of the oldest supported Node.js. */
-interface Tables {
+interface SqliteDatabase {
   exec(sql: string): void;
   prepare(sql: string): { all(): readonly Row[] };
 }
 const { DatabaseSync } = process.getBuiltinModule("node:sqlite" as "node:fs") as unknown as {
-  readonly DatabaseSync: new (file: string) => Tables;
+  readonly DatabaseSync: new (file: string) => SqliteDatabase;
 };
 
 const LOAD = /^LOAD MYSQL (SERVERS|USERS) TO RUNTIME$/;
 
 export class FakeProxysql {
   private readonly tables = new DatabaseSync(":memory:");
-  private readonly server: MysqlServer;
+  private readonly server: MysqlProtocolServer;
   /** The tables as they were last loaded to runtime. */
   readonly runtime: { SERVERS: readonly Row[]; USERS: readonly Row[] } = { SERVERS: [], USERS: [] };
   /** The SAVE and PROXYSQL commands received. */
@@ -46,9 +50,9 @@ export class FakeProxysql {
 
   constructor(run: string) {
     this.tables.exec(TABLES);
-    writeFileSync(join(run, ADMIN.passwordFile), "generated");
-    rmSync(join(run, ORDERS), { force: true });
-    this.server = serveMysql([join(run, ORDERS)], {
+    writeFileSync(join(run, PROXYSQL_ADMIN_LOGIN.passwordFile), "generated");
+    rmSync(join(run, PROXY_ADMIN_SOCKET), { force: true });
+    this.server = startMysqlProtocolServer([join(run, PROXY_ADMIN_SOCKET)], {
       version: "8.0.11",
       reply: (statement) => this.reply(statement),
     });
@@ -61,7 +65,7 @@ export class FakeProxysql {
   /** Simulates the process exiting. */
   end = (): Promise<void> => this.server.close();
 
-  private reply(statement: string): Reply {
+  private reply(statement: string): TextResultSet {
     const [, loaded] = LOAD.exec(statement) ?? [];
     if (loaded === "SERVERS" || loaded === "USERS") {
       this.runtime[loaded] = this.sql(`SELECT * FROM mysql_${loaded.toLowerCase()} ORDER BY 1, 2`);

@@ -1,29 +1,29 @@
 /** Loads stand-ins for the proxy images into the sandbox. */
-import { readImages } from "../../api/mysql/images";
-import { loadStandIn } from "../standIn";
-import { HAPROXY, ROUTER } from "./packages";
+import { readInstallationImages } from "../../api/mysql/images";
+import { loadStandInImage } from "../standIn";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "./packages";
 
-export const loadHaproxy = (): Promise<void> =>
-  loadStandIn({
-    name: readImages({}).haproxy,
-    packages: HAPROXY,
+export const loadHaproxyImage = (): Promise<void> =>
+  loadStandInImage({
+    name: readInstallationImages({}).haproxy,
+    packages: HAPROXY_PACKAGES,
     user: { name: "haproxy", id: 99 },
     programs: [["usr/sbin/haproxy", "usr/local/sbin/haproxy"]],
   });
 
-export const loadRouter = (): Promise<void> =>
-  loadStandIn({
-    name: readImages({}).router,
-    packages: ROUTER,
+export const loadMysqlRouterImage = (): Promise<void> =>
+  loadStandInImage({
+    name: readInstallationImages({}).router,
+    packages: MYSQL_ROUTER_PACKAGES,
     user: { name: "mysqlrouter", id: 999 },
     programs: "everything",
   });
 
 /** Adds the ProxySQL binary at `path` to the contents of the MySQL Router image. */
-export const loadProxysql = (path: string): Promise<void> =>
-  loadStandIn({
-    name: readImages({}).proxysql,
-    packages: ROUTER,
+export const loadProxysqlImage = (path: string): Promise<void> =>
+  loadStandInImage({
+    name: readInstallationImages({}).proxysql,
+    packages: MYSQL_ROUTER_PACKAGES,
     user: { name: "proxysql", id: 999 },
     programs: "everything",
     own: { name: "proxysql", path },

@@ -1,9 +1,9 @@
 /** Debian's proxy packages, for tests. */
-import { Unpacked } from "../debian";
+import { DebianPackageSet } from "../debian";
 
-export const HAPROXY = new Unpacked("haproxy", ["haproxy"]);
+export const HAPROXY_PACKAGES = new DebianPackageSet("haproxy", ["haproxy"]);
 
-export const ROUTER = new Unpacked(
+export const MYSQL_ROUTER_PACKAGES = new DebianPackageSet(
   "mysql-router",
   ["mysql-router", "busybox-static"],
   ["usr/lib/mysql-router"],

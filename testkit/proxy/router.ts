@@ -2,43 +2,46 @@
 import type { ChildProcess } from "node:child_process";
 import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { PROXY_PORTS, type RouterConfig } from "../../api/wire/proxy";
-import type { Proxy } from "../../capabilities/proxy/kind";
+import { PROXY_PORTS, type RouterMetadataConfig } from "../../api/wire/proxy";
+import type { ProxySpec } from "../../capabilities/proxy/kind";
 import { hasRsaKey } from "../../capabilities/proxy/reconcile";
-import { routerConfig, routerStart } from "../../capabilities/proxy/router/config";
+import { buildRouterConfig, buildRouterStartScript } from "../../capabilities/proxy/router/config";
 import type { TlsRules } from "../../capabilities/proxy/tlsRules";
-import type { Started } from "../monitoring/processes";
-import { ROUTER } from "./packages";
+import type { TestProcessGroup } from "../monitoring/processes";
+import { MYSQL_ROUTER_PACKAGES } from "./packages";
 
 /** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
-export const routerDoors = (host: string): RouterConfig => ({
+export const buildRouterListenerAddresses = (host: string): RouterMetadataConfig => ({
   asked: `${host}:${PROXY_PORTS.asked}`,
   write: `${host}:${PROXY_PORTS.write}`,
   read: `${host}:${PROXY_PORTS.read}`,
 });
 
-export interface RouterPlace {
+export interface MysqlRouterProcessOptions {
   readonly host: string;
   /** The proxy pod's directory. */
   readonly folder: string;
   /** The directory that contains the MySQL server certificate. */
   readonly tls: string;
-  readonly proxy: Proxy;
+  readonly proxy: ProxySpec;
   readonly tlsRules: TlsRules;
 }
 
-const quoted = (words: readonly string[]): string => words.map((word) => `'${word}'`).join(" ");
+const quoteShellArguments = (words: readonly string[]): string => words.map((word) => `'${word}'`).join(" ");
 
 /** Writes wrapper scripts with the program names of the official image, and returns their directory. */
-async function programsIn(folder: string): Promise<string> {
+async function writeWrapperScripts(folder: string): Promise<string> {
   const bin = join(folder, "bin");
   await mkdir(bin, { recursive: true });
-  const plugins = `--DEFAULT.plugin_folder=${ROUTER.file("usr/lib/mysqlrouter/plugin")}`;
+  const plugins = `--DEFAULT.plugin_folder=${MYSQL_ROUTER_PACKAGES.resolvePath("usr/lib/mysqlrouter/plugin")}`;
   for (const [name, further] of [
     ["mysqlrouter", [plugins]],
     ["mysqlrouter_keyring", []],
   ] as const) {
-    const command = quoted([...ROUTER.program(`usr/bin/${name}`), ...further]);
+    const command = quoteShellArguments([
+      ...MYSQL_ROUTER_PACKAGES.buildCommand(`usr/bin/${name}`),
+      ...further,
+    ]);
     await writeFile(join(bin, name), `#!/bin/sh\nexec ${command} "$@"\n`);
     await chmod(join(bin, name), 0o755);
   }
@@ -46,16 +49,22 @@ async function programsIn(folder: string): Promise<string> {
 }
 
 /** Writes the configuration and returns a function that starts or restarts MySQL Router. */
-export async function routerIn(
-  started: Started,
-  { host, folder, tls, proxy, tlsRules }: RouterPlace,
+export async function prepareMysqlRouter(
+  processes: TestProcessGroup,
+  { host, folder, tls, proxy, tlsRules }: MysqlRouterProcessOptions,
 ): Promise<() => ChildProcess> {
-  const bin = await programsIn(folder);
+  const bin = await writeWrapperScripts(folder);
   const [file, run] = [join(folder, "router.conf"), join(folder, "router")];
   const pem = await readFile(join(tls, "tls.crt"), "utf8");
   const certificate = { digest: "", isOthers: false, hasRsaKey: hasRsaKey(pem) };
-  await writeFile(file, routerConfig(proxy, { run, tls, certificate, tlsRules }));
-  const command = routerStart({ file, run, listen: host, asked: routerDoors(host).asked, tlsRules });
+  await writeFile(file, buildRouterConfig(proxy, { run, tls, certificate, tlsRules }));
+  const command = buildRouterStartScript({
+    file,
+    run,
+    listen: host,
+    asked: buildRouterListenerAddresses(host).asked,
+    tlsRules,
+  });
   const env = { PATH: `${bin}:${process.env["PATH"] ?? ""}` };
-  return () => started.run(`router-${host}`, ["sh", "-c", command], env);
+  return () => processes.run(`router-${host}`, ["sh", "-c", command], env);
 }

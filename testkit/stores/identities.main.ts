@@ -11,7 +11,7 @@ import type { AddressInfo, Server } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
-export interface Played {
+export interface CloudIdentityScenario {
   readonly folder: string;
   readonly program: string;
   readonly tls: { readonly key: string; readonly cert: string };
@@ -26,103 +26,104 @@ const LISTS = {
   azure: "<EnumerationResults><Blobs></Blobs><NextMarker/></EnumerationResults>",
 };
 
-const REFUSAL =
+const ACCESS_DENIED_BODY =
   "<ErrorResponse><Error><Code>AccessDenied</Code><Message>Not authorized to perform this</Message></Error></ErrorResponse>";
 
-interface Asked {
+interface ServiceRequest {
   readonly path: string;
   readonly headers: IncomingMessage["headers"];
   readonly body: string;
 }
 
 /** Each handler returns its response body, or undefined to deny the request. */
-const SERVICES: readonly (readonly [path: RegExp, answer: (asked: Asked) => string | undefined])[] = [
+const SERVICES: readonly (readonly [path: RegExp, answer: (asked: ServiceRequest) => string | undefined])[] =
   [
-    /^\/$/,
-    ({ body }) => {
-      const form = new URLSearchParams(body);
-      if (form.get("Action") !== "AssumeRoleWithWebIdentity") return "";
-      if (form.get("WebIdentityToken") !== "the pod's token") return undefined;
-      const keys = Object.entries({ ...KEYS, SessionToken: "by-role" }).map(
-        ([name, value]) => `<${name}>${value}</${name}>`,
-      );
-      const result = `<AssumeRoleWithWebIdentityResult><Credentials>${keys.join("")}</Credentials></AssumeRoleWithWebIdentityResult>`;
-      return `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`;
-    },
-  ],
-  [
-    /^\/v1\/credentials$/,
-    ({ headers }) =>
-      headers.authorization === "the pod's token"
-        ? JSON.stringify({ ...KEYS, Token: "by-agent" })
-        : undefined,
-  ],
-  [
-    /^\/computeMetadata\/.*\/token/,
-    ({ headers }) =>
-      headers["metadata-flavor"] === "Google"
-        ? JSON.stringify({ access_token: "googles", expires_in: 3_599, token_type: "Bearer" })
-        : undefined,
-  ],
-  [/^\/computeMetadata\/v1\/universe/, () => "googleapis.com"],
-  [/^\/computeMetadata\//, () => "{}"],
-  [
-    /^\/tenant\/oauth2/,
-    ({ body }) =>
-      new URLSearchParams(body).get("client_assertion") === "the pod's token"
-        ? JSON.stringify({ access_token: "azures", expires_in: 3_599 })
-        : JSON.stringify({ error_description: "AADSTS700213: no matching federated identity" }),
-  ],
-  [
-    /^\/backups\/?\?/,
-    ({ headers }) =>
-      headers.authorization?.includes(KEYS.AccessKeyId) &&
-      /^by-/.test(String(headers["x-amz-security-token"]))
-        ? LISTS.s3
-        : undefined,
-  ],
-  [/^\/storage\/v1\//, ({ headers }) => (headers.authorization === "Bearer googles" ? "{}" : undefined)],
-  [
-    /^\/account\/backups\?/,
-    ({ headers }) => (headers.authorization === "Bearer azures" ? LISTS.azure : undefined),
-  ],
-];
+    [
+      /^\/$/,
+      ({ body }) => {
+        const form = new URLSearchParams(body);
+        if (form.get("Action") !== "AssumeRoleWithWebIdentity") return "";
+        if (form.get("WebIdentityToken") !== "the pod's token") return undefined;
+        const keys = Object.entries({ ...KEYS, SessionToken: "by-role" }).map(
+          ([name, value]) => `<${name}>${value}</${name}>`,
+        );
+        const result = `<AssumeRoleWithWebIdentityResult><Credentials>${keys.join("")}</Credentials></AssumeRoleWithWebIdentityResult>`;
+        return `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`;
+      },
+    ],
+    [
+      /^\/v1\/credentials$/,
+      ({ headers }) =>
+        headers.authorization === "the pod's token"
+          ? JSON.stringify({ ...KEYS, Token: "by-agent" })
+          : undefined,
+    ],
+    [
+      /^\/computeMetadata\/.*\/token/,
+      ({ headers }) =>
+        headers["metadata-flavor"] === "Google"
+          ? JSON.stringify({ access_token: "googles", expires_in: 3_599, token_type: "Bearer" })
+          : undefined,
+    ],
+    [/^\/computeMetadata\/v1\/universe/, () => "googleapis.com"],
+    [/^\/computeMetadata\//, () => "{}"],
+    [
+      /^\/tenant\/oauth2/,
+      ({ body }) =>
+        new URLSearchParams(body).get("client_assertion") === "the pod's token"
+          ? JSON.stringify({ access_token: "azures", expires_in: 3_599 })
+          : JSON.stringify({ error_description: "AADSTS700213: no matching federated identity" }),
+    ],
+    [
+      /^\/backups\/?\?/,
+      ({ headers }) =>
+        headers.authorization?.includes(KEYS.AccessKeyId) &&
+        /^by-/.test(String(headers["x-amz-security-token"]))
+          ? LISTS.s3
+          : undefined,
+    ],
+    [/^\/storage\/v1\//, ({ headers }) => (headers.authorization === "Bearer googles" ? "{}" : undefined)],
+    [
+      /^\/account\/backups\?/,
+      ({ headers }) => (headers.authorization === "Bearer azures" ? LISTS.azure : undefined),
+    ],
+  ];
 
-const answer: RequestListener = (request, response) => {
+const handleRequest: RequestListener = (request, response) => {
   void text(request).then((body) => {
     const { url: path = "", headers } = request;
     const found = SERVICES.find(([pattern]) => pattern.test(path))?.[1]({ path, headers, body });
     response.statusCode = found === undefined ? 403 : 200;
     response.setHeader("metadata-flavor", "Google");
     response.setHeader("content-type", found?.startsWith("<") ? "application/xml" : "application/json");
-    response.end(found ?? REFUSAL);
+    response.end(found ?? ACCESS_DENIED_BODY);
   });
 };
 
-async function listening(server: Server): Promise<string> {
+async function listenOnFreePort(server: Server): Promise<string> {
   await new Promise<void>((ready) => server.listen(0, "127.0.0.1", ready));
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-async function main({ folder, program, tls, cases }: Played): Promise<void> {
+async function main({ folder, program, tls, cases }: CloudIdentityScenario): Promise<void> {
   const [key, cert] = [readFileSync(tls.key), readFileSync(tls.cert)];
-  const http = await listening(createServer(answer));
-  const https = await listening(createSecureServer({ key, cert }, answer));
-  const here = (value: object): string =>
+  const http = await listenOnFreePort(createServer(handleRequest));
+  const https = await listenOnFreePort(createSecureServer({ key, cert }, handleRequest));
+  const substituteAddresses = (value: object): string =>
     JSON.stringify(value)
       .replaceAll("@HTTPS", `https://${https}`)
       .replaceAll("@HTTP", `http://${http}`)
       .replaceAll("@HOST", http);
   for (const { store, env } of cases) {
     const file = join(folder, "list.json");
-    writeFileSync(file, here({ store }));
-    const own = {
-      ...(JSON.parse(here(env)) as object),
+    writeFileSync(file, substituteAddresses({ store }));
+    const childEnv = {
+      ...(JSON.parse(substituteAddresses(env)) as object),
       PATH: process.env["PATH"],
       PORPOISE_TERMINATION_LOG: "/dev/null",
     };
     const child = spawn(process.execPath, [program, "list", file], {
-      env: own,
+      env: childEnv,
       stdio: ["ignore", "pipe", "inherit"],
     });
     const lines = (await text(child.stdout)).trim().split("\n");
@@ -131,4 +132,4 @@ async function main({ folder, program, tls, cases }: Played): Promise<void> {
   process.exit(0);
 }
 
-void main(JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as Played);
+void main(JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as CloudIdentityScenario);

@@ -5,22 +5,22 @@
  */
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
-import type { StoreConfig } from "../../api/wire/backups";
-import { openStore } from "../../backup/store/open";
+import type { BackupStoreConfig } from "../../api/wire/backups";
+import { openBackupStore } from "../../backup/store/open";
 
-const CHUNK = 64 * 1024;
-const SEVERAL_PARTS = 64 * 1024 * 1024;
+const CHUNK_BYTES = 64 * 1024;
+const SEVERAL_PARTS_BYTES = 64 * 1024 * 1024;
 
-function* bytes(size: number): Generator<Buffer> {
-  for (let at = 0; at < size; at += CHUNK) {
-    if (at === SEVERAL_PARTS) console.log("sending");
-    yield Buffer.alloc(Math.min(CHUNK, size - at), at / CHUNK);
+function* generateChunks(size: number): Generator<Buffer> {
+  for (let at = 0; at < size; at += CHUNK_BYTES) {
+    if (at === SEVERAL_PARTS_BYTES) console.log("sending");
+    yield Buffer.alloc(Math.min(CHUNK_BYTES, size - at), at / CHUNK_BYTES);
   }
 }
 
 async function main([config = "", key = "", size = ""]: readonly string[]): Promise<void> {
-  const store = await openStore(JSON.parse(config) as StoreConfig);
-  await store.put(key, Readable.from(bytes(Number(size))));
+  const store = await openBackupStore(JSON.parse(config) as BackupStoreConfig);
+  await store.put(key, Readable.from(generateChunks(Number(size))));
   const peak = /VmHWM:\s+(\d+) kB/.exec(readFileSync("/proc/self/status", "utf8"))?.[1];
   console.log(`peak ${Math.round(Number(peak) / 1024)}`);
 }

@@ -6,28 +6,33 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:f
 import { connect } from "node:net";
 import { join } from "node:path";
 import { BlobServiceClient, StorageSharedKeyCredential } from "@azure/storage-blob";
-import type { StoreConfig } from "../../api/wire/backups";
-import { NODE } from "../../images/node";
-import { buildTool } from "../../sandbox/build";
-import { cacheDir } from "../../scripts/lib/directories";
-import { exclusively } from "../../sandbox/lock";
-import { run } from "../../sandbox/run";
-import { freePorts, startChild, upWhen, type Child } from "../apiserver/children";
+import type { BackupStoreConfig } from "../../api/wire/backups";
+import { POD_NODEJS_BINARY } from "../../images/node";
+import { buildGoTestTool } from "../../sandbox/build";
+import { getBuildCacheDir } from "../../scripts/lib/directories";
+import { withFileLock } from "../../sandbox/lock";
+import { runHostCommand } from "../../sandbox/run";
+import {
+  findFreePorts,
+  startBackgroundProcess,
+  waitForProcessReady,
+  type BackgroundProcess,
+} from "../apiserver/children";
 
-export interface StoreServer {
+export interface ObjectStoreServer {
   readonly port: number;
   /** Returns the configuration of a store on this server. Pass `port` to connect through a proxy. */
-  config(port?: number): Exclude<StoreConfig, { kind: "directory" }>;
-  readonly child: Child;
+  config(port?: number): Exclude<BackupStoreConfig, { kind: "directory" }>;
+  readonly child: BackgroundProcess;
 }
 
 /** The bucket or container that every server starts with. */
-export const BUCKET = "backups";
-const UP_MS = 60_000;
+export const TEST_BUCKET_NAME = "backups";
+const STARTUP_TIMEOUT_MS = 60_000;
 const ACCOUNT = "porpoise";
 
 /** The values are long and distinctive, so that tests can search output for leaks. */
-export const SECRETS = {
+export const TEST_STORE_CREDENTIALS = {
   id: "AKIAPORPOISETESTS0001",
   key: "c2VjcmV0LXRoYXQtbXVzdC1uZXZlci1iZS1zaG93bi0wMDAx",
 } as const;
@@ -36,7 +41,7 @@ export const SECRETS = {
  * Cloud SDKs look for credentials at well-known metadata addresses, which tests must never contact. These
  * variables disable the lookups and also redirect them to a closed loopback port.
  */
-export const NO_CLOUD = {
+export const DISABLE_CLOUD_METADATA_ENV = {
   AWS_EC2_METADATA_DISABLED: "true",
   AWS_EC2_METADATA_SERVICE_ENDPOINT: "http://127.0.0.1:1",
   METADATA_SERVER_DETECTION: "none",
@@ -44,19 +49,19 @@ export const NO_CLOUD = {
 } as const;
 
 /** Serves a directory with versitygw. `tls` gives the certificate and key paths for HTTPS. */
-export async function s3Server(
+export async function startS3Server(
   directory: string,
   tls?: { readonly certificate: string; readonly key: string },
-): Promise<StoreServer> {
-  const command = await buildTool("versitygw");
-  const [port = 0] = await freePorts(1);
-  mkdirSync(join(directory, "data", BUCKET), { recursive: true });
+): Promise<ObjectStoreServer> {
+  const command = await buildGoTestTool("versitygw");
+  const [port = 0] = await findFreePorts(1);
+  mkdirSync(join(directory, "data", TEST_BUCKET_NAME), { recursive: true });
   const certificate = tls ? ["--cert", tls.certificate, "--key", tls.key] : [];
-  const credentials = secretIn(directory, {
-    AWS_ACCESS_KEY_ID: SECRETS.id,
-    AWS_SECRET_ACCESS_KEY: SECRETS.key,
+  const credentials = writeMountedSecret(directory, {
+    AWS_ACCESS_KEY_ID: TEST_STORE_CREDENTIALS.id,
+    AWS_SECRET_ACCESS_KEY: TEST_STORE_CREDENTIALS.key,
   });
-  const child = startChild({
+  const child = startBackgroundProcess({
     name: "versitygw",
     directory,
     command: [
@@ -68,11 +73,11 @@ export async function s3Server(
       "posix",
       join(directory, "data"),
     ],
-    env: { ROOT_ACCESS_KEY: SECRETS.id, ROOT_SECRET_KEY: SECRETS.key },
+    env: { ROOT_ACCESS_KEY: TEST_STORE_CREDENTIALS.id, ROOT_SECRET_KEY: TEST_STORE_CREDENTIALS.key },
   });
-  return up(child, port, (at) => ({
+  return waitForServer(child, port, (at) => ({
     kind: "s3",
-    bucket: BUCKET,
+    bucket: TEST_BUCKET_NAME,
     prefix: "team/shop",
     endpoint: `${tls ? "https" : "http"}://127.0.0.1:${at}`,
     pathStyle: true,
@@ -80,36 +85,40 @@ export async function s3Server(
   }));
 }
 
-export async function gcsServer(directory: string): Promise<StoreServer> {
-  const command = await buildTool("fake-gcs-server");
-  const [port = 0] = await freePorts(1);
-  mkdirSync(join(directory, "data", BUCKET), { recursive: true });
+export async function startGcsServer(directory: string): Promise<ObjectStoreServer> {
+  const command = await buildGoTestTool("fake-gcs-server");
+  const [port = 0] = await findFreePorts(1);
+  mkdirSync(join(directory, "data", TEST_BUCKET_NAME), { recursive: true });
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const key = {
     type: "service_account",
     client_email: "backups@porpoise.iam.gserviceaccount.com",
-    private_key_id: SECRETS.id,
+    private_key_id: TEST_STORE_CREDENTIALS.id,
     private_key: privateKey.export({ type: "pkcs8", format: "pem" }),
   };
-  const credentials = secretIn(directory, { "key.json": JSON.stringify(key) });
+  const credentials = writeMountedSecret(directory, { "key.json": JSON.stringify(key) });
   const where = ["-scheme", "http", "-host", "127.0.0.1", "-port", String(port)];
   const data = ["-backend", "filesystem", "-filesystem-root", join(directory, "data")];
-  const child = startChild({ name: "fake-gcs-server", directory, command: [command, ...where, ...data] });
-  return up(child, port, (at) => ({
+  const child = startBackgroundProcess({
+    name: "fake-gcs-server",
+    directory,
+    command: [command, ...where, ...data],
+  });
+  return waitForServer(child, port, (at) => ({
     kind: "gcs",
-    bucket: BUCKET,
+    bucket: TEST_BUCKET_NAME,
     prefix: "team/shop",
     endpoint: `http://127.0.0.1:${at}`,
     credentials,
   }));
 }
 
-export async function azureServer(directory: string): Promise<StoreServer> {
-  const program = await azurite();
-  const [port = 0] = await freePorts(1);
-  const credentials = secretIn(directory, {
+export async function startAzureBlobServer(directory: string): Promise<ObjectStoreServer> {
+  const program = await installAzurite();
+  const [port = 0] = await findFreePorts(1);
+  const credentials = writeMountedSecret(directory, {
     AZURE_STORAGE_ACCOUNT_NAME: ACCOUNT,
-    AZURE_STORAGE_ACCOUNT_KEY: SECRETS.key,
+    AZURE_STORAGE_ACCOUNT_KEY: TEST_STORE_CREDENTIALS.key,
   });
   const where = [
     "--blobHost",
@@ -119,27 +128,34 @@ export async function azureServer(directory: string): Promise<StoreServer> {
     "--location",
     join(directory, "data"),
   ];
-  const child = startChild({
+  const child = startBackgroundProcess({
     name: "azurite",
     directory,
     // The SDK may request a newer API version than Azurite knows.
-    command: [NODE, program, ...where, "--silent", "--skipApiVersionCheck", "--disableTelemetry"],
-    env: { AZURITE_ACCOUNTS: `${ACCOUNT}:${SECRETS.key}` },
+    command: [
+      POD_NODEJS_BINARY,
+      program,
+      ...where,
+      "--silent",
+      "--skipApiVersionCheck",
+      "--disableTelemetry",
+    ],
+    env: { AZURITE_ACCOUNTS: `${ACCOUNT}:${TEST_STORE_CREDENTIALS.key}` },
   });
-  const server = await up(child, port, (at) => ({
+  const server = await waitForServer(child, port, (at) => ({
     kind: "azure",
-    container: BUCKET,
+    container: TEST_BUCKET_NAME,
     prefix: "team/shop",
     endpoint: `http://127.0.0.1:${at}/${ACCOUNT}`,
     credentials,
   }));
-  const key = new StorageSharedKeyCredential(ACCOUNT, SECRETS.key);
-  await new BlobServiceClient(`http://127.0.0.1:${port}/${ACCOUNT}`, key).createContainer(BUCKET);
+  const key = new StorageSharedKeyCredential(ACCOUNT, TEST_STORE_CREDENTIALS.key);
+  await new BlobServiceClient(`http://127.0.0.1:${port}/${ACCOUNT}`, key).createContainer(TEST_BUCKET_NAME);
   return server;
 }
 
 /** Writes the files of a mounted Secret. Each value ends in a newline, as is common in users' Secrets. */
-export function secretIn(
+export function writeMountedSecret(
   directory: string,
   values: Readonly<Record<string, string>>,
   name = "secret",
@@ -150,16 +166,16 @@ export function secretIn(
   return folder;
 }
 
-async function up(
-  child: Child,
+async function waitForServer(
+  child: BackgroundProcess,
   port: number,
-  configAt: (port: number) => ReturnType<StoreServer["config"]>,
-): Promise<StoreServer> {
-  await upWhen(child, UP_MS, () => accepts(port));
+  configAt: (port: number) => ReturnType<ObjectStoreServer["config"]>,
+): Promise<ObjectStoreServer> {
+  await waitForProcessReady(child, STARTUP_TIMEOUT_MS, () => acceptsConnections(port));
   return { port, child, config: (at = port) => configAt(at) };
 }
 
-const accepts = (port: number): Promise<boolean> =>
+const acceptsConnections = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
     socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
@@ -169,15 +185,15 @@ const accepts = (port: number): Promise<boolean> =>
 const AZURITE = "azurite@3.37.0";
 
 /** Installs Azure's emulator into the cache, to keep its 200 packages out of this project's dependencies. */
-async function azurite(): Promise<string> {
-  const home = join(cacheDir(), AZURITE);
-  await exclusively(join(cacheDir(), "azurite.lock"), async () => {
+async function installAzurite(): Promise<string> {
+  const home = join(getBuildCacheDir(), AZURITE);
+  await withFileLock(join(getBuildCacheDir(), "azurite.lock"), async () => {
     if (existsSync(home)) return;
     const partial = `${home}.partial`;
     rmSync(partial, { recursive: true, force: true });
     mkdirSync(partial, { recursive: true });
     const quiet = ["--no-audit", "--no-fund", "--ignore-scripts", "--omit=dev", "--silent"];
-    await run("npm", ["install", "--prefix", partial, ...quiet, AZURITE], { timeoutMs: 600_000 });
+    await runHostCommand("npm", ["install", "--prefix", partial, ...quiet, AZURITE], { timeoutMs: 600_000 });
     renameSync(partial, home);
   });
   return join(home, "node_modules/azurite/dist/src/blob/main.js");

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-export interface Break {
+export interface ConnectionResetPlan {
   /** Whether to interrupt the request or the response. */
   readonly of: "request" | "answer";
   /** The number of bytes to let through, counted from the point where `request` matched. */
@@ -12,19 +12,19 @@ export interface Break {
   readonly times: number;
 }
 
-export class Wire {
+export class FlakyTcpProxy {
   private readonly ends = new Set<Socket>();
   private readonly server: Server;
-  private plan: Break | undefined;
+  private plan: ConnectionResetPlan | undefined;
   /** The number of connections reset under the current plan. */
   broken = 0;
 
   private constructor(private readonly to: number) {
-    this.server = createServer((near) => this.carry(near));
+    this.server = createServer((client) => this.forward(client));
   }
 
-  static async to(port: number): Promise<Wire> {
-    const wire = new Wire(port);
+  static async to(port: number): Promise<FlakyTcpProxy> {
+    const wire = new FlakyTcpProxy(port);
     wire.server.listen({ host: "127.0.0.1", port: 0 });
     await once(wire.server, "listening");
     return wire;
@@ -34,7 +34,7 @@ export class Wire {
     return (this.server.address() as AddressInfo).port;
   }
 
-  breaks(plan: Break): void {
+  scheduleResets(plan: ConnectionResetPlan): void {
     this.plan = plan;
     this.broken = 0;
   }
@@ -44,10 +44,10 @@ export class Wire {
     for (const end of this.ends) end.destroy();
   }
 
-  private carry(near: Socket): void {
-    const far = connect(this.to, "127.0.0.1");
+  private forward(client: Socket): void {
+    const upstream = connect(this.to, "127.0.0.1");
     let seen: number | undefined;
-    const passes = (of: Break["of"], chunk: Buffer): boolean => {
+    const passes = (of: ConnectionResetPlan["of"], chunk: Buffer): boolean => {
       const { plan } = this;
       if (plan === undefined || this.broken >= plan.times) return true;
       if (seen === undefined && (of === "answer" || plan.request?.test(chunk.toString("latin1")) === false))
@@ -57,15 +57,15 @@ export class Wire {
       seen += chunk.length;
       if (seen <= plan.after) return true;
       this.broken++;
-      near.resetAndDestroy();
-      far.destroy();
+      client.resetAndDestroy();
+      upstream.destroy();
       return false;
     };
-    this.join(near, far, (chunk) => passes("request", chunk));
-    this.join(far, near, (chunk) => passes("answer", chunk));
+    this.pipe(client, upstream, (chunk) => passes("request", chunk));
+    this.pipe(upstream, client, (chunk) => passes("answer", chunk));
   }
 
-  private join(from: Socket, to: Socket, passes: (chunk: Buffer) => boolean): void {
+  private pipe(from: Socket, to: Socket, passes: (chunk: Buffer) => boolean): void {
     this.ends.add(from);
     from.on("error", () => undefined);
     from.on("close", () => {

@@ -1,13 +1,17 @@
 /** Checks that the cluster an object refers to exists and allows the object's namespace. */
-import { ALL } from "../../api/kinds/access";
-import { admits, admittedBy, notAdmitted } from "../../api/kinds/allowedNamespaces";
-import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../../api/kinds/object";
-import { advise, type Path, type Problem } from "../../api/kinds/problem";
-import type { Change, KindRules } from "./admission";
-import type { Fact, ReadableKind, Reader } from "./reader";
+import { NAMESPACE_WILDCARD } from "../../api/kinds/access";
+import {
+  allowsNamespace,
+  listAllowedNamespaces,
+  checkClusterNamespaceAccess,
+} from "../../api/kinds/allowedNamespaces";
+import { getClusterNamespace, type PorpoiseResource, type ClusterRef } from "../../api/kinds/object";
+import { createAdvice, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionChange, AdmissionDefinition } from "./admission";
+import type { LookupResult, AdmissionReadableKind, AdmissionReader } from "./reader";
 
 /** The fields of a MySQLCluster that the rules read. */
-export interface ClusterView {
+export interface ReferencedCluster {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec?: {
     readonly stopped?: boolean;
@@ -31,19 +35,22 @@ export interface ClusterView {
   };
 }
 
-export interface ClusterFacts {
-  readonly cluster?: Fact<ClusterView>;
+export interface ReferencedClusterFacts {
+  readonly cluster?: LookupResult<ReferencedCluster>;
 }
 
-export type AboutCluster = ApiObject<string, ClusterRef>;
+export type ResourceWithClusterRef = PorpoiseResource<string, ClusterRef>;
 
-export async function readCluster(object: AboutCluster, reader: Reader): Promise<Fact<ClusterView>> {
-  return reader.get<ClusterView>("MySQLCluster", clusterNamespaceOf(object), object.spec.cluster);
+export async function readReferencedCluster(
+  object: ResourceWithClusterRef,
+  reader: AdmissionReader,
+): Promise<LookupResult<ReferencedCluster>> {
+  return reader.get<ReferencedCluster>("MySQLCluster", getClusterNamespace(object), object.spec.cluster);
 }
 
 /** Returns "shop" for a cluster in the same namespace, and "platform/shop" otherwise. */
-export function clusterName(object: AboutCluster): string {
-  const namespace = clusterNamespaceOf(object);
+export function formatClusterRef(object: ResourceWithClusterRef): string {
+  const namespace = getClusterNamespace(object);
   const { cluster } = object.spec;
   return namespace === object.metadata.namespace ? cluster : `${namespace}/${cluster}`;
 }
@@ -52,97 +59,106 @@ export function clusterName(object: AboutCluster): string {
  * A cluster in another namespace must allow the object's namespace. A missing or unreadable cluster rejects
  * nothing yet.
  */
-export function validateAdmitted<T extends AboutCluster>({
+export function validateNamespaceAllowed<T extends ResourceWithClusterRef>({
   next,
   facts,
-}: Change<T, ClusterFacts>): Problem[] {
-  return facts.cluster ? [notAdmitted(next, facts.cluster) ?? []].flat() : [];
+}: AdmissionChange<T, ReferencedClusterFacts>): ValidationProblem[] {
+  return facts.cluster ? [checkClusterNamespaceAccess(next, facts.cluster) ?? []].flat() : [];
 }
 
 /**
  * Wraps a definition so that an object from a disallowed namespace gets only the access error. Nothing else
  * is read and no other rule runs, so the response reveals nothing about the cluster.
  */
-export function admittedOnly<T extends AboutCluster, F extends ClusterFacts>(
-  kind: KindRules<T, F>,
-): KindRules<T, F> {
+export function restrictToAllowedNamespaces<
+  T extends ResourceWithClusterRef,
+  F extends ReferencedClusterFacts,
+>(kind: AdmissionDefinition<T, F>): AdmissionDefinition<T, F> {
   return {
     ...kind,
     rules: [
       (change) => {
-        const refused = validateAdmitted(change);
+        const refused = validateNamespaceAllowed(change);
         return refused.length > 0 ? refused : kind.rules.flatMap((rule) => rule(change));
       },
     ],
     readFacts: async (change, reader) => {
       const { next } = change;
-      if (clusterNamespaceOf(next) === next.metadata.namespace) return kind.readFacts(change, reader);
-      const cluster = await readCluster(next, reader);
-      const isAdmitted = cluster && admits(cluster, next.metadata.namespace);
+      if (getClusterNamespace(next) === next.metadata.namespace) return kind.readFacts(change, reader);
+      const cluster = await readReferencedCluster(next, reader);
+      const isAdmitted = cluster && allowsNamespace(cluster, next.metadata.namespace);
       return isAdmitted ? kind.readFacts(change, reader) : ({ cluster } as F);
     },
   };
 }
 
 /** Objects may be created in any order, so a missing cluster is not an error, but its name may be a typo. */
-export function adviseCluster<T extends AboutCluster>({ next, facts }: Change<T, ClusterFacts>): Problem[] {
-  return facts.cluster === null ? [waitsFor(["spec", "cluster"], `cluster ${clusterName(next)}`)] : [];
+export function warnMissingCluster<T extends ResourceWithClusterRef>({
+  next,
+  facts,
+}: AdmissionChange<T, ReferencedClusterFacts>): ValidationProblem[] {
+  return facts.cluster === null
+    ? [warnMissingObject(["spec", "cluster"], `cluster ${formatClusterRef(next)}`)]
+    : [];
 }
 
-export function waitsFor(path: Path, what: string): Problem {
-  return advise(path, `${what} does not exist. Porpoise will wait until it is created.`);
+export function warnMissingObject(path: FieldPath, description: string): ValidationProblem {
+  return createAdvice(path, `${description} does not exist. Porpoise will wait until it is created.`);
 }
 
 /**
  * Warns if the named store is not in the cluster's spec.backup.stores or, without a name, if the list is
  * empty.
  */
-export function adviseStore(
-  object: AboutCluster,
-  store: { readonly path: Path; readonly name: string | undefined },
-  cluster: Fact<ClusterView>,
-): Problem[] {
+export function warnMissingBackupStore(
+  object: ResourceWithClusterRef,
+  store: { readonly path: FieldPath; readonly name: string | undefined },
+  cluster: LookupResult<ReferencedCluster>,
+): ValidationProblem[] {
   if (!cluster) return [];
   const stores = cluster.spec?.backup?.stores ?? [];
   const named = store.name === undefined ? stores[0] : stores.find(({ name }) => name === store.name);
   if (named !== undefined) return [];
   const what = store.name === undefined ? "the default backup store" : `store ${store.name}`;
-  return [waitsFor(store.path, `${what} of cluster ${clusterName(object)}`)];
+  return [warnMissingObject(store.path, `${what} of cluster ${formatClusterRef(object)}`)];
 }
 
-export interface Siblings<T> {
+export interface RelatedResources<T> {
   readonly found: readonly T[];
   /** Whether all namespaces could be read. */
   readonly isComplete: boolean;
 }
 
 /** Lists the other objects of the same kind that refer to the same cluster. */
-export async function readSiblings<T extends AboutCluster>(
+export async function listSiblingResources<T extends ResourceWithClusterRef>(
   object: T,
-  cluster: Fact<ClusterView>,
-  reader: Reader,
-): Promise<Siblings<T>> {
-  const kind = object.kind as ReadableKind;
-  const home = { name: object.spec.cluster, namespace: clusterNamespaceOf(object) };
-  const namespaces = [object.metadata.namespace, ...(cluster ? admittedBy(cluster) : [])];
-  const { found, isComplete } = await readAbout<T>(kind, home, { namespaces, reader });
-  const others = found.filter(({ metadata }) => !isSame(metadata, object.metadata));
+  cluster: LookupResult<ReferencedCluster>,
+  reader: AdmissionReader,
+): Promise<RelatedResources<T>> {
+  const kind = object.kind as AdmissionReadableKind;
+  const home = { name: object.spec.cluster, namespace: getClusterNamespace(object) };
+  const namespaces = [object.metadata.namespace, ...(cluster ? listAllowedNamespaces(cluster) : [])];
+  const { found, isComplete } = await listResourcesForCluster<T>(kind, home, { namespaces, reader });
+  const others = found.filter(({ metadata }) => !isSameObject(metadata, object.metadata));
   return { found: others, isComplete: isComplete && Boolean(cluster) };
 }
 
 /** Lists the objects that refer to a cluster, in its own namespace and in `namespaces` ("*" for all). */
-export async function readAbout<T extends AboutCluster>(
-  kind: ReadableKind,
+export async function listResourcesForCluster<T extends ResourceWithClusterRef>(
+  kind: AdmissionReadableKind,
   cluster: ObjectName,
-  { namespaces, reader }: { readonly namespaces: readonly string[]; readonly reader: Reader },
-): Promise<Siblings<T>> {
-  const where = namespaces.includes(ALL) ? [undefined] : [...new Set([cluster.namespace, ...namespaces])];
+  { namespaces, reader }: { readonly namespaces: readonly string[]; readonly reader: AdmissionReader },
+): Promise<RelatedResources<T>> {
+  const where = namespaces.includes(NAMESPACE_WILDCARD)
+    ? [undefined]
+    : [...new Set([cluster.namespace, ...namespaces])];
   const lists = await Promise.all(where.map((namespace) => reader.list<T>(kind, namespace)));
   const found = lists
     .flatMap((list) => list ?? [])
-    .filter((one) => one.spec.cluster === cluster.name && clusterNamespaceOf(one) === cluster.namespace);
+    .filter((one) => one.spec.cluster === cluster.name && getClusterNamespace(one) === cluster.namespace);
   return { found, isComplete: !lists.includes(undefined) };
 }
 
-type ObjectName = Pick<ApiObject["metadata"], "name" | "namespace">;
-const isSame = (a: ObjectName, b: ObjectName): boolean => a.name === b.name && a.namespace === b.namespace;
+type ObjectName = Pick<PorpoiseResource["metadata"], "name" | "namespace">;
+const isSameObject = (a: ObjectName, b: ObjectName): boolean =>
+  a.name === b.name && a.namespace === b.namespace;

@@ -1,18 +1,18 @@
 /** Estimates the size and duration of cloning data to members. */
-import { cloneMibPerS, type CloneDonor } from "../../api/mysql/clone";
+import { getCloneBandwidthMibPerS, type CloneDonorRole } from "../../api/mysql/clone";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 
 const MIB = 1024 ** 2;
 
-export interface CopyInput {
+export interface CloneEstimateInput {
   /** Number of members that clone the data. */
   readonly copies: number;
   /** The volume size, as a Kubernetes quantity. */
   readonly size: number | string;
   readonly status?: MySQLClusterStatus;
   /** The clone donor, which is a replica if one is ready. */
-  readonly donor: CloneDonor;
+  readonly donor: CloneDonorRole;
   /** `spec.config`, which may set a different bandwidth limit. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
 }
@@ -21,22 +21,28 @@ export interface CopyInput {
  * Returns text such as "up to 6Gi each, about 2 min each at 64 MiB/s", or undefined if nothing is cloned or
  * the primary's disk usage is unknown.
  */
-export function copyText({ copies, size, status, donor, config }: CopyInput): string | undefined {
+export function formatCloneEstimate({
+  copies,
+  size,
+  status,
+  donor,
+  config,
+}: CloneEstimateInput): string | undefined {
   const disk = status?.members?.find(({ name }) => name === status.primary)?.disk;
   if (copies === 0 || disk?.free === undefined || disk.total === undefined) return undefined;
   const used = parseQuantity(disk.total) - parseQuantity(disk.free);
   // A local volume reports the usage of the whole underlying file system.
   const bytes = Math.max(MIB, Math.min(used, parseQuantity(size)));
   const each = copies === 1 ? "" : " each";
-  const speed = cloneMibPerS(donor, config);
+  const speed = getCloneBandwidthMibPerS(donor, config);
   const time =
     speed > 0
-      ? `about ${duration(bytes / MIB / speed)}${each} at ${speed} MiB/s`
+      ? `about ${formatApproximateDuration(bytes / MIB / speed)}${each} at ${speed} MiB/s`
       : "as fast as disks and network allow";
   return `up to ${formatQuantity(bytes)}${each}, ${time}`;
 }
 
-function duration(seconds: number): string {
+function formatApproximateDuration(seconds: number): string {
   if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
   return seconds < 5_400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }

@@ -1,23 +1,26 @@
 /** Limits objects from other namespaces to the access that the cluster grants (api/mysql/guests.ts). */
-import { tooMuch, type Favour } from "../../api/mysql/guests";
-import type { ApiObject, ClusterRef } from "../../api/kinds/object";
-import type { Rule } from "./admission";
-import type { ClusterFacts } from "./cluster";
+import { checkCrossNamespaceRequests, type PrivilegedRequest } from "../../api/mysql/guests";
+import type { PorpoiseResource, ClusterRef } from "../../api/kinds/object";
+import type { AdmissionRule } from "./admission";
+import type { ReferencedClusterFacts } from "./cluster";
 
 /**
  * `isApplied` reports whether a stored object has already taken effect. Such an object keeps access that
  * predates this rule: admission rejects additions, and the controller continues to reconcile it.
  */
-export function validateGuest<T extends ApiObject<string, ClusterRef>, F extends ClusterFacts>(
-  favoursOf: (object: T) => readonly Favour[],
-  stands: (object: T) => boolean = () => false,
-): Rule<T, F> {
+export function createCrossNamespaceRule<
+  T extends PorpoiseResource<string, ClusterRef>,
+  F extends ReferencedClusterFacts,
+>(
+  listRequests: (object: T) => readonly PrivilegedRequest[],
+  isApplied: (object: T) => boolean = () => false,
+): AdmissionRule<T, F> {
   return ({ next, previous, facts }) => {
     const isStored = next.metadata.resourceVersion !== undefined;
-    if (previous === undefined && isStored && stands(next)) return [];
-    return tooMuch(next, favoursOf(next), {
+    if (previous === undefined && isStored && isApplied(next)) return [];
+    return checkCrossNamespaceRequests(next, listRequests(next), {
       cluster: facts.cluster,
-      ...(previous && { had: favoursOf(previous) }),
+      ...(previous && { had: listRequests(previous) }),
       isNew: previous === undefined,
     });
   };

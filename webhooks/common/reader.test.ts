@@ -1,19 +1,22 @@
 import { expect, test } from "vitest";
-import { limitedReader, type Source } from "./reader";
+import { createReaderWithDeadline, type AdmissionDataSource } from "./reader";
 
 const never = () => new Promise<never>(() => {});
-const source = (get: Source["get"], list: Source["list"] = async () => []): Source => ({ get, list });
+const source = (
+  get: AdmissionDataSource["get"],
+  list: AdmissionDataSource["list"] = async () => [],
+): AdmissionDataSource => ({ get, list });
 
 test("returns an existing object, null for a missing one, and lists", async () => {
-  const asked: unknown[] = [];
-  const reader = limitedReader({
-    get: async (...request) => (asked.push(request), request[2] === "shop" ? { found: true } : null),
-    list: async (...request) => (asked.push(request), [1, 2]),
+  const requests: unknown[] = [];
+  const reader = createReaderWithDeadline({
+    get: async (...request) => (requests.push(request), request[2] === "shop" ? { found: true } : null),
+    list: async (...request) => (requests.push(request), [1, 2]),
   });
   expect(await reader.get("MySQLCluster", "retail", "shop")).toEqual({ found: true });
   expect(await reader.get("MySQLBackup", "retail", "none")).toBeNull();
   expect(await reader.list("StorageClass")).toEqual([1, 2]);
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     ["MySQLCluster", "retail", "shop"],
     ["MySQLBackup", "retail", "none"],
     ["StorageClass", undefined],
@@ -22,13 +25,13 @@ test("returns an existing object, null for a missing one, and lists", async () =
 
 test("returns undefined, not null, when a read fails", async () => {
   const refused = () => Promise.reject(new Error("403"));
-  const reader = limitedReader(source(refused, refused));
+  const reader = createReaderWithDeadline(source(refused, refused));
   expect(await reader.get("MySQLBackup", "retail", "one")).toBeUndefined();
   expect(await reader.list("MySQLBackup", "retail")).toBeUndefined();
 });
 
 test("returns undefined when the source throws synchronously", async () => {
-  const reader = limitedReader(
+  const reader = createReaderWithDeadline(
     source(() => {
       throw new Error("no client");
     }),
@@ -37,7 +40,7 @@ test("returns undefined when the source throws synchronously", async () => {
 });
 
 test("applies one deadline to all reads of a request", async () => {
-  const reader = limitedReader(source(never, never), 1_000);
+  const reader = createReaderWithDeadline(source(never, never), 1_000);
   const startMs = performance.now();
   expect(await reader.get("MySQLBackup", "retail", "one")).toBeUndefined();
   expect(await reader.get("MySQLBackup", "retail", "two")).toBeUndefined();

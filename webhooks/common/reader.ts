@@ -3,7 +3,7 @@
  * time is `undefined` and never causes a rejection (architecture.md, The API), because the controller runs
  * the rules again.
  */
-import type { ApprovalKey } from "../../api/wire/signedApprovals";
+import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
 
 /** The author of a request, as the API server authenticated them. */
 export interface UserInfo {
@@ -17,11 +17,11 @@ export interface UserInfo {
 interface Approver {
   /** Whether the user may patch that MySQLCluster, which need not exist. Undefined if unknown. */
   mayEditCluster?(user: UserInfo, namespace: string, name: string): Promise<boolean | undefined>;
-  readonly approvalKey?: ApprovalKey;
+  readonly approvalKey?: ApprovalKeyProvider;
 }
 
 /** The kinds that admission may read. */
-export type ReadableKind =
+export type AdmissionReadableKind =
   | "MySQLCluster"
   | "MySQLUser"
   | "MySQLDatabase"
@@ -33,16 +33,20 @@ export type ReadableKind =
   | "StorageClass";
 
 /** Null if the object does not exist, and undefined if it could not be read. */
-export type Fact<T> = T | null | undefined;
+export type LookupResult<T> = T | null | undefined;
 
-export interface Reader extends Approver {
+export interface AdmissionReader extends Approver {
   /** Reads one object. `namespace` is undefined for a cluster-scoped kind. */
-  get<T>(kind: ReadableKind, namespace: string | undefined, name: string): Promise<Fact<T>>;
+  get<T>(kind: AdmissionReadableKind, namespace: string | undefined, name: string): Promise<LookupResult<T>>;
   /**
    * Lists the objects of a kind, optionally only those labelled with `cluster`. Returns undefined if the
    * request fails or the list is too large.
    */
-  list<T>(kind: ReadableKind, namespace?: string, cluster?: string): Promise<readonly T[] | undefined>;
+  list<T>(
+    kind: AdmissionReadableKind,
+    namespace?: string,
+    cluster?: string,
+  ): Promise<readonly T[] | undefined>;
   /** Returns the version that the API server reports. */
   version?(): Promise<KubernetesVersion | undefined>;
 }
@@ -54,26 +58,33 @@ export interface KubernetesVersion {
 }
 
 /** Raw access to the API server. Calls may reject or never finish. */
-export interface Source extends Approver {
+export interface AdmissionDataSource extends Approver {
   /** Returns null if the object does not exist. */
-  get(kind: ReadableKind, namespace: string | undefined, name: string): Promise<unknown>;
-  list(kind: ReadableKind, namespace: string | undefined, cluster?: string): Promise<readonly unknown[]>;
+  get(kind: AdmissionReadableKind, namespace: string | undefined, name: string): Promise<unknown>;
+  list(
+    kind: AdmissionReadableKind,
+    namespace: string | undefined,
+    cluster?: string,
+  ): Promise<readonly unknown[]>;
   version?(): Promise<unknown>;
 }
 
 /** Time limit for all reads of one request. Kubernetes waits 10 s (webhookTimeout in package.json). */
-export const PATIENCE_MS = 2_000;
+export const ADMISSION_READ_TIMEOUT_MS = 2_000;
 
 /** Creates a reader for one request. Reads that are unfinished `timeoutMs` later return undefined. */
-export function limitedReader(source: Source, patienceMs = PATIENCE_MS): Reader {
-  const endMs = performance.now() + patienceMs;
-  const inTime = async <T>(read: () => Promise<unknown>): Promise<T | undefined> => {
+export function createReaderWithDeadline(
+  source: AdmissionDataSource,
+  timeoutMs = ADMISSION_READ_TIMEOUT_MS,
+): AdmissionReader {
+  const deadlineMs = performance.now() + timeoutMs;
+  const readBeforeDeadline = async <T>(read: () => Promise<unknown>): Promise<T | undefined> => {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<undefined>((resolve) => {
-      timer = setTimeout(() => resolve(undefined), Math.max(0, endMs - performance.now()));
+    const timeout = new Promise<undefined>((resolve) => {
+      timer = setTimeout(() => resolve(undefined), Math.max(0, deadlineMs - performance.now()));
     });
     try {
-      return (await Promise.race([read(), late])) as T | undefined;
+      return (await Promise.race([read(), timeout])) as T | undefined;
     } catch {
       return undefined;
     } finally {
@@ -81,10 +92,10 @@ export function limitedReader(source: Source, patienceMs = PATIENCE_MS): Reader 
     }
   };
   return {
-    get: (kind, namespace, name) => inTime(() => source.get(kind, namespace, name)),
-    list: (kind, namespace, ...cluster) => inTime(() => source.list(kind, namespace, ...cluster)),
-    version: () => inTime(async () => source.version?.()),
-    mayEditCluster: (...question) => inTime(async () => source.mayEditCluster?.(...question)),
+    get: (kind, namespace, name) => readBeforeDeadline(() => source.get(kind, namespace, name)),
+    list: (kind, namespace, ...cluster) => readBeforeDeadline(() => source.list(kind, namespace, ...cluster)),
+    version: () => readBeforeDeadline(async () => source.version?.()),
+    mayEditCluster: (...question) => readBeforeDeadline(async () => source.mayEditCluster?.(...question)),
     approvalKey: source.approvalKey,
   };
 }

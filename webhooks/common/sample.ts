@@ -1,19 +1,19 @@
 /** Test helpers that build resources in namespace retail, fake the API server, and run admission. */
 import { API_VERSION } from "../../api/kinds/names";
-import type { ApiObject } from "../../api/kinds/object";
-import { formatProblem } from "../../api/kinds/problem";
-import type { Admission } from "./admission";
-import type { Reader } from "./reader";
+import type { PorpoiseResource } from "../../api/kinds/object";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionHandlers } from "./admission";
+import type { AdmissionReader } from "./reader";
 
 interface Sample {
   readonly kind: string;
   readonly spec?: object;
-  readonly metadata?: Partial<ApiObject["metadata"]>;
+  readonly metadata?: Partial<PorpoiseResource["metadata"]>;
   readonly status?: object;
 }
 
 /** Builds an object in namespace retail. */
-export function sample({ kind, spec = {}, metadata, status }: Sample): ApiObject {
+export function buildSampleResource({ kind, spec = {}, metadata, status }: Sample): PorpoiseResource {
   return {
     apiVersion: API_VERSION,
     kind,
@@ -24,19 +24,19 @@ export function sample({ kind, spec = {}, metadata, status }: Sample): ApiObject
 }
 
 /** Builds cluster shop in namespace retail. */
-export const shopCluster = (spec: object = {}, status?: object): ApiObject =>
-  sample({ kind: "MySQLCluster", spec, metadata: { name: "shop" }, ...(status && { status }) });
+export const buildRetailCluster = (spec: object = {}, status?: object): PorpoiseResource =>
+  buildSampleResource({ kind: "MySQLCluster", spec, metadata: { name: "shop" }, ...(status && { status }) });
 
 /** Builds cluster shop in namespace platform. */
-export const platformCluster = (allowedNamespaces: readonly string[]): ApiObject =>
-  sample({
+export const buildPlatformCluster = (allowedNamespaces: readonly string[]): PorpoiseResource =>
+  buildSampleResource({
     kind: "MySQLCluster",
     spec: { allowedNamespaces },
     metadata: { name: "shop", namespace: "platform" },
   });
 
 /** Returns a reader that finds exactly these objects. */
-export function world(...objects: readonly ApiObject[]): Reader {
+export function createFakeReader(...objects: readonly PorpoiseResource[]): AdmissionReader {
   const here = (kind: string, namespace: string | undefined) =>
     objects.filter(
       (one) => one.kind === kind && (namespace === undefined || one.metadata.namespace === namespace),
@@ -49,22 +49,25 @@ export function world(...objects: readonly ApiObject[]): Reader {
 }
 
 /** A reader whose reads all fail. */
-export const deaf: Reader = { get: async () => undefined, list: async () => undefined };
+export const unavailableReader: AdmissionReader = { get: async () => undefined, list: async () => undefined };
 
 /** Returns the messages for a creation or update, except any that rejects the whole kind as unsupported. */
-export async function said(
-  { review }: Admission,
-  next: ApiObject,
-  { previous, reader = world(shopCluster()) }: { previous?: ApiObject; reader?: Reader } = {},
+export async function getAdmissionMessages(
+  { review }: AdmissionHandlers,
+  next: PorpoiseResource,
+  {
+    previous,
+    reader = createFakeReader(buildRetailCluster()),
+  }: { previous?: PorpoiseResource; reader?: AdmissionReader } = {},
 ): Promise<string[]> {
-  const lines = (await review(next, previous, reader)).map(formatProblem);
+  const lines = (await review(next, previous, reader)).map(formatValidationProblem);
   return lines.filter((line) => !/^\w+: not supported yet; /.test(line));
 }
 
-export async function saidToDeletion(
-  { reviewDeletion }: Admission,
-  object: ApiObject,
-  reader: Reader = world(shopCluster()),
+export async function getDeletionMessages(
+  { reviewDeletion }: AdmissionHandlers,
+  object: PorpoiseResource,
+  reader: AdmissionReader = createFakeReader(buildRetailCluster()),
 ): Promise<string[]> {
-  return (await reviewDeletion(object, reader)).map(formatProblem);
+  return (await reviewDeletion(object, reader)).map(formatValidationProblem);
 }

@@ -8,13 +8,13 @@ import { MYSQLBACKUPSTORE_KIND } from "../../api/kinds/mysqlbackupstore";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
-import type { Right } from "../../api/kinds/rights";
-import type { Source } from "./reader";
-import { WATCHED } from "./watched";
+import type { RbacPermission } from "../../api/kinds/rights";
+import type { AdmissionDataSource } from "./reader";
+import { ADMISSION_CACHED_KINDS } from "./watched";
 
 const REVIEW = { apiVersion: "authorization.k8s.io/v1", kind: "LocalSubjectAccessReview" };
 
-export const ADMISSION_RIGHTS: readonly Right[] = [
+export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLCLUSTER_KIND, MYSQLBACKUP_KIND, MYSQLBACKUPSTORE_KIND],
@@ -29,7 +29,7 @@ export const ADMISSION_RIGHTS: readonly Right[] = [
   },
   {
     apiVersion: API_VERSION,
-    kinds: WATCHED,
+    kinds: ADMISSION_CACHED_KINDS,
     verbs: ["list", "watch"],
     why: "detects two resources for the same account or database, and counts the backups that remain after a deletion",
   },
@@ -54,7 +54,7 @@ interface KindLocation {
 }
 
 /** The part of kube/client.ts that admission uses. */
-export interface Client {
+export interface AdmissionKubeClient {
   /** Returns undefined if the object does not exist. */
   get(ref: KindLocation & { readonly name: string }, mostBytes: number): Promise<unknown>;
   list(
@@ -70,33 +70,38 @@ export interface Client {
 }
 
 /** Larger results count as unknown. The limits let many concurrent requests fit into 512 MiB. */
-const MOST = 500;
-const MOST_BYTES = { list: 2 ** 20, object: 2 ** 18 } as const;
+const MAX_LIST_ITEMS = 500;
+const MAX_RESPONSE_BYTES = { list: 2 ** 20, object: 2 ** 18 } as const;
 
-const placeOf = (kind: string, namespace: string | undefined): KindLocation => ({
+const locateKind = (kind: string, namespace: string | undefined): KindLocation => ({
   apiVersion: kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION,
   kind,
   ...(namespace !== undefined && { namespace }),
 });
 
 /** Creates the client on first use. */
-export function sourceOf(client: () => Client): Source {
-  let made: Client | undefined;
-  const own = (): Client => (made ??= client());
+export function createApiServerSource(createClient: () => AdmissionKubeClient): AdmissionDataSource {
+  let cachedClient: AdmissionKubeClient | undefined;
+  const getClient = (): AdmissionKubeClient => (cachedClient ??= createClient());
   return {
     get: async (kind, namespace, name) =>
-      (await own().get({ ...placeOf(kind, namespace), name }, MOST_BYTES.object)) ?? null,
+      (await getClient().get({ ...locateKind(kind, namespace), name }, MAX_RESPONSE_BYTES.object)) ?? null,
     list: async (kind, namespace, cluster) => {
       const labels = cluster !== undefined && { labels: { [LABEL.cluster]: cluster } };
-      return own().list({ ...placeOf(kind, namespace), ...labels, most: MOST, mostBytes: MOST_BYTES.list });
+      return getClient().list({
+        ...locateKind(kind, namespace),
+        ...labels,
+        most: MAX_LIST_ITEMS,
+        mostBytes: MAX_RESPONSE_BYTES.list,
+      });
     },
-    version: async () => own().read?.("/version"),
+    version: async () => getClient().read?.("/version"),
     mayEditCluster: async ({ username: user, uid, groups, extra }, namespace, name) => {
       const [group] = API_VERSION.split("/");
       const resourceAttributes = { group, resource: "mysqlclusters", verb: "patch", namespace, name };
       const spec = { user, uid, groups, extra, resourceAttributes };
       const review = { ...REVIEW, metadata: { name: "", namespace }, spec };
-      const answer = (await own().create?.(review)) as { status?: { allowed?: boolean } } | undefined;
+      const answer = (await getClient().create?.(review)) as { status?: { allowed?: boolean } } | undefined;
       return answer?.status?.allowed;
     },
   };

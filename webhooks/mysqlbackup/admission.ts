@@ -1,77 +1,95 @@
 /** Admission rules for MySQLBackup. */
-import { admits } from "../../api/kinds/allowedNamespaces";
-import { isOfAll, type MySQLBackup } from "../../api/kinds/mysqlbackup";
-import { advise, plan, refuse, type Problem } from "../../api/kinds/problem";
-import { admissionOf, type Change, type Rule } from "../common/admission";
-import { adviseScratch, readBackupFacts, type BackupFacts } from "../common/backupFields";
+import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
+import { coversAllDatabases, type MySQLBackup } from "../../api/kinds/mysqlbackup";
+import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
-  admittedOnly,
-  adviseCluster,
-  adviseStore,
-  clusterName,
-  readCluster,
-  readSiblings,
-  validateAdmitted,
-  type ClusterFacts,
-  type Siblings,
+  warnRetainedScratchVolumes,
+  readBackupFacts,
+  type BackupAdmissionFacts,
+} from "../common/backupFields";
+import {
+  restrictToAllowedNamespaces,
+  warnMissingCluster,
+  warnMissingBackupStore,
+  formatClusterRef,
+  readReferencedCluster,
+  listSiblingResources,
+  validateNamespaceAllowed,
+  type ReferencedClusterFacts,
+  type RelatedResources,
 } from "../common/cluster";
 
 /** Messages are shown in this order. */
-export const RULES: readonly Rule<MySQLBackup, BackupFacts>[] = [
-  validateAdmitted,
-  adviseCluster,
-  adviseBackupStore,
-  adviseScratch,
-  refusePath,
+export const BACKUP_ADMISSION_RULES: readonly AdmissionRule<MySQLBackup, BackupAdmissionFacts>[] = [
+  validateNamespaceAllowed,
+  warnMissingCluster,
+  warnMissingStore,
+  warnRetainedScratchVolumes,
+  rejectCustomPath,
 ];
 
 /** An unimplemented field is rejected instead of being ignored. */
-function refusePath({ next }: Change<MySQLBackup, BackupFacts>): Problem[] {
+function rejectCustomPath({ next }: AdmissionChange<MySQLBackup, BackupAdmissionFacts>): ValidationProblem[] {
   const { path } = next.spec;
   if (path === undefined) return [];
-  return [refuse(["spec", "path"], "not supported yet", { got: path, remedy: "Remove it." })];
+  return [rejectField(["spec", "path"], "not supported yet", { got: path, remedy: "Remove it." })];
 }
 
 /** The controller calls this to validate the backup again before it starts. */
-export function validateBackup(next: MySQLBackup, cluster: ClusterFacts["cluster"]): Problem[] {
-  return RULES.flatMap((rule) => rule({ next, facts: { cluster } }));
+export function validateBackup(
+  next: MySQLBackup,
+  cluster: ReferencedClusterFacts["cluster"],
+): ValidationProblem[] {
+  return BACKUP_ADMISSION_RULES.flatMap((rule) => rule({ next, facts: { cluster } }));
 }
 
-function adviseBackupStore({ next, facts }: Change<MySQLBackup, ClusterFacts>): Problem[] {
-  return adviseStore(next, { path: ["spec", "store"], name: next.spec.store }, facts.cluster);
+function warnMissingStore({
+  next,
+  facts,
+}: AdmissionChange<MySQLBackup, ReferencedClusterFacts>): ValidationProblem[] {
+  return warnMissingBackupStore(next, { path: ["spec", "store"], name: next.spec.store }, facts.cluster);
 }
 
 /**
  * Describes the effect of a deletion on the store. `siblings` are the cluster's other backups. Retained data
  * can still be restored by store and path, so the last-backup warning applies only if the data is deleted.
  */
-export function planDeletion(backup: MySQLBackup, siblings: Siblings<MySQLBackup>): Problem[] {
+export function describeBackupDeletion(
+  backup: MySQLBackup,
+  siblings: RelatedResources<MySQLBackup>,
+): ValidationProblem[] {
   const { metadata, spec, status } = backup;
-  const place = status?.location === undefined ? "" : ` at ${status.location}`;
+  const location = status?.location === undefined ? "" : ` at ${status.location}`;
   if (spec.deletionPolicy !== "delete")
-    return [plan([], `delete: ${metadata.name}; its data is kept${place}`)];
-  const isLast = isGood(backup) && siblings.isComplete && !siblings.found.some(isGood);
-  const last = `${metadata.name} is the last backup of ${clusterName(backup)}. After this deletion, the cluster cannot be restored.`;
-  return [...(isLast ? [advise([], last)] : []), plan([], `delete: ${metadata.name} and its data${place}`)];
+    return [createPlanEntry([], `delete: ${metadata.name}; its data is kept${location}`)];
+  const isLast = isRestorable(backup) && siblings.isComplete && !siblings.found.some(isRestorable);
+  const last = `${metadata.name} is the last backup of ${formatClusterRef(backup)}. After this deletion, the cluster cannot be restored.`;
+  return [
+    ...(isLast ? [createAdvice([], last)] : []),
+    createPlanEntry([], `delete: ${metadata.name} and its data${location}`),
+  ];
 }
 
 /** Returns true for a successful full backup that is not being deleted. */
-const isGood = (backup: MySQLBackup): boolean =>
-  backup.status?.phase === "Succeeded" && backup.metadata.deletionTimestamp === undefined && isOfAll(backup);
+const isRestorable = (backup: MySQLBackup): boolean =>
+  backup.status?.phase === "Succeeded" &&
+  backup.metadata.deletionTimestamp === undefined &&
+  coversAllDatabases(backup);
 
-export const admission = admissionOf(
-  admittedOnly<MySQLBackup, BackupFacts>({
+export const backupAdmission = createAdmissionHandlers(
+  restrictToAllowedNamespaces<MySQLBackup, BackupAdmissionFacts>({
     hasFinalizer: true,
     isAct: true,
-    rules: RULES,
+    rules: BACKUP_ADMISSION_RULES,
     readFacts: readBackupFacts,
     deletion: async (backup, reader) => {
-      const cluster = await readCluster(backup, reader);
-      const isStranger = cluster ? !admits(cluster, backup.metadata.namespace) : false;
-      const siblings = isStranger
+      const cluster = await readReferencedCluster(backup, reader);
+      const isDisallowed = cluster ? !allowsNamespace(cluster, backup.metadata.namespace) : false;
+      const siblings = isDisallowed
         ? { found: [], isComplete: false }
-        : await readSiblings(backup, cluster, reader);
-      return planDeletion(backup, siblings);
+        : await listSiblingResources(backup, cluster, reader);
+      return describeBackupDeletion(backup, siblings);
     },
   }),
 );

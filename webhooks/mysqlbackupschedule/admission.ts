@@ -1,41 +1,48 @@
 /** Admission rules for MySQLBackupSchedule. */
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
-import { plan, type Problem } from "../../api/kinds/problem";
-import { admissionOf, type Change, type Rule } from "../common/admission";
-import { adviseScratch, readBackupFacts, type BackupFacts } from "../common/backupFields";
+import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
-  admittedOnly,
-  adviseCluster,
-  adviseStore,
-  validateAdmitted,
-  type ClusterFacts,
+  warnRetainedScratchVolumes,
+  readBackupFacts,
+  type BackupAdmissionFacts,
+} from "../common/backupFields";
+import {
+  restrictToAllowedNamespaces,
+  warnMissingCluster,
+  warnMissingBackupStore,
+  validateNamespaceAllowed,
+  type ReferencedClusterFacts,
 } from "../common/cluster";
-import { validateTimes } from "./times";
+import { validateBackupScheduleTimes } from "./times";
 
 /** Messages are shown in this order. */
-export const RULES: readonly Rule<MySQLBackupSchedule, BackupFacts>[] = [
-  validateAdmitted,
-  validateTimes,
-  adviseCluster,
-  adviseScheduleStore,
-  adviseScratch,
+export const SCHEDULE_ADMISSION_RULES: readonly AdmissionRule<MySQLBackupSchedule, BackupAdmissionFacts>[] = [
+  validateNamespaceAllowed,
+  validateBackupScheduleTimes,
+  warnMissingCluster,
+  warnMissingStore,
+  warnRetainedScratchVolumes,
 ];
 
-function adviseScheduleStore({ next, facts }: Change<MySQLBackupSchedule, ClusterFacts>): Problem[] {
+function warnMissingStore({
+  next,
+  facts,
+}: AdmissionChange<MySQLBackupSchedule, ReferencedClusterFacts>): ValidationProblem[] {
   const store = { path: ["spec", "template", "store"], name: next.spec.template?.store };
-  return adviseStore(next, store, facts.cluster);
+  return warnMissingBackupStore(next, store, facts.cluster);
 }
 
-export function planDeletion({ metadata }: MySQLBackupSchedule): Problem[] {
-  return [plan([], `delete: ${metadata.name}; the backups that it created are kept`)];
+export function describeScheduleDeletion({ metadata }: MySQLBackupSchedule): ValidationProblem[] {
+  return [createPlanEntry([], `delete: ${metadata.name}; the backups that it created are kept`)];
 }
 
-export const admission = admissionOf(
-  admittedOnly<MySQLBackupSchedule, BackupFacts>({
+export const backupScheduleAdmission = createAdmissionHandlers(
+  restrictToAllowedNamespaces<MySQLBackupSchedule, BackupAdmissionFacts>({
     hasFinalizer: false,
     isAct: false,
-    rules: RULES,
+    rules: SCHEDULE_ADMISSION_RULES,
     readFacts: readBackupFacts,
-    deletion: async (schedule) => planDeletion(schedule),
+    deletion: async (schedule) => describeScheduleDeletion(schedule),
   }),
 );

@@ -1,26 +1,37 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLBackupScheduleSpec } from "../../api/kinds/mysqlbackupschedule";
-import { said, saidToDeletion, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
+import {
+  getAdmissionMessages,
+  getDeletionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { backupScheduleAdmission } from "./admission";
 
 const schedule = (spec: Partial<MySQLBackupScheduleSpec> = {}) =>
-  sample({
+  buildSampleResource({
     kind: "MySQLBackupSchedule",
     spec: { cluster: "shop", schedule: "30 2 * * *", ...spec },
     metadata: { name: "nightly" },
   });
-const reader = world(shopCluster({ backup: { stores: [{ name: "main" }] } }));
+const reader = createFakeReader(buildRetailCluster({ backup: { stores: [{ name: "main" }] } }));
 
 test("rejects an unknown time zone", async () => {
-  expect(await said(admission, schedule({ timeZone: "Europe/Berlim" }), { reader })).toEqual([
-    "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
-  ]);
-  expect(await said(admission, schedule({ timeZone: "Europe/Berlin" }), { reader })).toEqual([]);
+  expect(
+    await getAdmissionMessages(backupScheduleAdmission, schedule({ timeZone: "Europe/Berlim" }), { reader }),
+  ).toEqual(["spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin."]);
+  expect(
+    await getAdmissionMessages(backupScheduleAdmission, schedule({ timeZone: "Europe/Berlin" }), { reader }),
+  ).toEqual([]);
 });
 
 describe("cron expression", () => {
-  const about = (spec: Partial<MySQLBackupScheduleSpec>, previous?: Partial<MySQLBackupScheduleSpec>) =>
-    said(admission, schedule(spec), { reader, ...(previous && { previous: schedule(previous) }) });
+  const review = (spec: Partial<MySQLBackupScheduleSpec>, previous?: Partial<MySQLBackupScheduleSpec>) =>
+    getAdmissionMessages(backupScheduleAdmission, schedule(spec), {
+      reader,
+      ...(previous && { previous: schedule(previous) }),
+    });
 
   test.each([
     ["*/90 * * * *", "steps cannot be greater than maximum value of part (60)"],
@@ -29,14 +40,14 @@ describe("cron expression", () => {
     ["50-10 * * * *", "From value is larger than to value: '50-10'"],
     ["0 2 * * 6-0", "From value is larger than to value: '6-0'"],
   ])("rejects %s with the cron library's message", async (times, what) => {
-    expect(await about({ schedule: times })).toEqual([
+    expect(await review({ schedule: times })).toEqual([
       `spec.schedule: ${what}; got ${times}. Use a value such as 30 2 * * *.`,
     ]);
   });
 
   test("allows suspending an existing schedule that is invalid", async () => {
     const old = { schedule: "*/90 * * * *" };
-    expect(await about({ ...old, suspend: true }, old)).toEqual([
+    expect(await review({ ...old, suspend: true }, old)).toEqual([
       "advice: no backups are taken, because spec.schedule is invalid: steps cannot be greater than maximum value of part (60). Use a value such as 30 2 * * *.",
     ]);
   });
@@ -58,22 +69,24 @@ describe("cron expression", () => {
       "0 2 1-7 * 1",
       "advice: 0 2 1-7 * 1 runs when either the day of month (1-7) or the weekday (1) matches. Set one of them to *.",
     ],
-  ])("warns about %s", async (times, advice) => expect(await about({ schedule: times })).toEqual([advice]));
+  ])("warns about %s", async (times, advice) => expect(await review({ schedule: times })).toEqual([advice]));
 
   test.each(["30 2 * * *", "5/15 * * * *", "0 0 29 2 *", "0 2 */2 * 1", "0 2 * * 7"])(
     "accepts %s without a warning",
-    async (times) => expect(await about({ schedule: times })).toEqual([]),
+    async (times) => expect(await review({ schedule: times })).toEqual([]),
   );
 });
 
 test("warns if the template's store does not exist", async () => {
-  expect(await said(admission, schedule({ template: { store: "away" } }), { reader })).toEqual([
-    "advice: store away of cluster shop does not exist. Porpoise will wait until it is created.",
-  ]);
+  expect(
+    await getAdmissionMessages(backupScheduleAdmission, schedule({ template: { store: "away" } }), {
+      reader,
+    }),
+  ).toEqual(["advice: store away of cluster shop does not exist. Porpoise will wait until it is created."]);
 });
 
 test("reports that deleting a schedule keeps its backups", async () => {
-  expect(await saidToDeletion(admission, schedule())).toEqual([
+  expect(await getDeletionMessages(backupScheduleAdmission, schedule())).toEqual([
     "plan: delete: nightly; the backups that it created are kept",
   ]);
 });

@@ -1,36 +1,36 @@
 /** Admission rules for MySQLBackupStore. The schema checks everything that depends on the object alone. */
 import type { MySQLBackupStore } from "../../api/kinds/mysqlbackupstore";
-import { advise, plan, type Problem } from "../../api/kinds/problem";
-import { locationOf } from "../../api/kinds/storePlace";
-import { isJudged, type Admission } from "../common/admission";
-import { adviseManagers } from "../common/managers";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { formatStoreUrl } from "../../api/kinds/storePlace";
+import { needsSpecValidation, type AdmissionHandlers } from "../common/admission";
+import { warnGitOpsConflicts } from "../common/managers";
 
 /** The object only names a location, so deleting it deletes no data. */
-export function planDeletion({ metadata, spec }: MySQLBackupStore): Problem[] {
-  const message = `delete: ${metadata.name}; the data at ${locationOf(spec)} is kept, but clusters can no longer back up to this store`;
-  return [plan([], message)];
+export function describeStoreDeletion({ metadata, spec }: MySQLBackupStore): ValidationProblem[] {
+  const message = `delete: ${metadata.name}; the data at ${formatStoreUrl(spec)} is kept, but clusters can no longer back up to this store`;
+  return [createPlanEntry([], message)];
 }
 
 /**
  * The restricted Pod Security level forbids NFS volumes, and the namespaces that will use the store are
  * unknown.
  */
-function adviseNfs({ spec }: MySQLBackupStore): Problem[] {
+function warnNfsPodSecurity({ spec }: MySQLBackupStore): ValidationProblem[] {
   if (!spec.nfs) return [];
   return [
-    advise(
+    createAdvice(
       ["spec", "nfs"],
       "pods cannot mount NFS volumes in namespaces that enforce restricted Pod Security (docs/backup.md).",
     ),
   ];
 }
 
-export const admission: Admission = {
+export const backupStoreAdmission: AdmissionHandlers = {
   guardsMetadata: false,
   defaults: () => ({}),
   review: async (next, previous) =>
-    isJudged(next, previous)
-      ? [...adviseManagers(next, previous), ...adviseNfs(next as MySQLBackupStore)]
+    needsSpecValidation(next, previous)
+      ? [...warnGitOpsConflicts(next, previous), ...warnNfsPodSecurity(next as MySQLBackupStore)]
       : [],
-  reviewDeletion: async (object) => planDeletion(object as MySQLBackupStore),
+  reviewDeletion: async (object) => describeStoreDeletion(object as MySQLBackupStore),
 };

@@ -1,34 +1,39 @@
 /** Admission handlers for MySQLCluster. */
-import { admittedBy } from "../../api/kinds/allowedNamespaces";
+import { listAllowedNamespaces } from "../../api/kinds/allowedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { keptEngine, PART_IMAGES } from "../../api/mysql/images";
-import type { Admission } from "../common/admission";
-import { readAbout } from "../common/cluster";
-import { adviseManagers } from "../common/managers";
-import { metadataDefaults } from "./defaults";
-import { validateDeletion } from "./deletion";
-import { readFacts } from "./facts";
-import { protectAnnotations, validateSiteRole } from "./protectedAnnotations";
-import { reviewChange } from "./validate";
+import { readPinnedMysqlRepository, COMPONENT_IMAGES } from "../../api/mysql/images";
+import type { AdmissionHandlers } from "../common/admission";
+import { listResourcesForCluster } from "../common/cluster";
+import { warnGitOpsConflicts } from "../common/managers";
+import { buildClusterMetadataDefaults } from "./defaults";
+import { reviewClusterDeletion } from "./deletion";
+import { readClusterAdmissionFacts } from "./facts";
+import { protectAnnotations, validateWriterRoleAnnotations } from "./protectedAnnotations";
+import { reviewClusterChange } from "./validate";
 
-export const admission: Admission = {
+export const clusterAdmission: AdmissionHandlers = {
   guardsMetadata: true,
-  defaults: ({ metadata }, { previous }) => (previous ? {} : metadataDefaults(metadata)),
+  defaults: ({ metadata }, { previous }) => (previous ? {} : buildClusterMetadataDefaults(metadata)),
   annotate: (next, previous, user, reader) =>
     protectAnnotations(next as MySQLCluster, previous as MySQLCluster | undefined, user, reader),
   review: async (next, previous, reader, isDryRun = false) => {
     const [after, before] = [next as MySQLCluster, previous as MySQLCluster | undefined];
-    const engine = process.env[PART_IMAGES.engine.variable] ?? keptEngine(before ?? after);
-    const mysqlImage = engine ?? PART_IMAGES.engine.standard;
+    const engine =
+      process.env[COMPONENT_IMAGES.engine.variable] ?? readPinnedMysqlRepository(before ?? after);
+    const mysqlImage = engine ?? COMPONENT_IMAGES.engine.standard;
     const known = { isDryRun, now: new Date(), mysqlImage };
-    const facts = { ...(await readFacts(after, before, reader)), ...known };
-    const problems = reviewChange(after, before, facts);
-    return [...validateSiteRole(after, before), ...adviseManagers(after, before), ...problems];
+    const facts = { ...(await readClusterAdmissionFacts(after, before, reader)), ...known };
+    const problems = reviewClusterChange(after, before, facts);
+    return [
+      ...validateWriterRoleAnnotations(after, before),
+      ...warnGitOpsConflicts(after, before),
+      ...problems,
+    ];
   },
   reviewDeletion: async (object, reader) => {
     const cluster = object as MySQLCluster;
-    const namespaces = admittedBy(cluster);
-    const { found } = await readAbout("MySQLBackup", cluster.metadata, { namespaces, reader });
-    return validateDeletion(cluster, found.length);
+    const namespaces = listAllowedNamespaces(cluster);
+    const { found } = await listResourcesForCluster("MySQLBackup", cluster.metadata, { namespaces, reader });
+    return reviewClusterDeletion(cluster, found.length);
   },
 };

@@ -1,28 +1,33 @@
 /** Describes the effect of a change on binary log archiving. */
-import { archiveSettings } from "../../api/kinds/archiveSettings";
-import { hasChanged } from "../../api/plan/diff";
+import { resolveArchiveSettings } from "../../api/kinds/archiveSettings";
+import { hasSpecValueChanged } from "../../api/plan/diff";
 import { formatDuration } from "../../api/kinds/duration";
-import { effective } from "../../api/plan/effectiveOptions";
-import { memoryBytes, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { advise, plan, type Path, type Problem } from "../../api/kinds/problem";
-import type { NamedStore } from "../../api/kinds/storePlace";
-import type { Change } from "./rule";
+import { computeEffectiveOptions } from "../../api/plan/effectiveOptions";
+import { getMysqlMemoryBytes, type MySQLCluster } from "../../api/kinds/mysqlcluster";
+import {
+  createAdvice,
+  createPlanEntry,
+  type FieldPath,
+  type ValidationProblem,
+} from "../../api/kinds/problem";
+import type { ClusterStoreEntry } from "../../api/kinds/storePlace";
+import type { ClusterAdmissionChange } from "./rule";
 
-const PATH: Path = ["spec", "backup", "archive"];
+const PATH: FieldPath = ["spec", "backup", "archive"];
 
-export const adviseArchive = ({ next, previous }: Change): Problem[] => [
-  ...beginning(next, previous),
-  ...interval(next),
+export const reviewArchiveChange = ({ next, previous }: ClusterAdmissionChange): ValidationProblem[] => [
+  ...describeArchiveChange(next, previous),
+  ...warnLongInterval(next),
 ];
 
-interface Archived {
-  readonly store?: NamedStore;
+interface ResolvedArchive {
+  readonly store?: ClusterStoreEntry;
   readonly intervalMs: number;
   readonly keepMs: number;
 }
 
-function archived(cluster: MySQLCluster | undefined): Archived | undefined {
-  const settings = cluster && archiveSettings(cluster.spec);
+function resolveArchive(cluster: MySQLCluster | undefined): ResolvedArchive | undefined {
+  const settings = cluster && resolveArchiveSettings(cluster.spec);
   if (!settings) return undefined;
   const stores = cluster?.spec.backup?.stores ?? [];
   const { store: name, ...rest } = settings;
@@ -30,42 +35,47 @@ function archived(cluster: MySQLCluster | undefined): Archived | undefined {
   return { ...rest, ...(store && { store }) };
 }
 
-function beginning(next: MySQLCluster, previous: MySQLCluster | undefined): Problem[] {
-  const [was, is] = [archived(previous), archived(next)];
-  const [from, to] = [was?.store?.name ?? "the backup store", is?.store?.name ?? "the backup store"];
-  if (!is) {
+function describeArchiveChange(next: MySQLCluster, previous: MySQLCluster | undefined): ValidationProblem[] {
+  const [before, after] = [resolveArchive(previous), resolveArchive(next)];
+  const [from, to] = [before?.store?.name ?? "the backup store", after?.store?.name ?? "the backup store"];
+  if (!after) {
     const stays = `the logs already in ${from} are kept until you delete them`;
-    return was ? [plan(PATH, `binary logs are no longer archived; ${stays}`)] : [];
+    return before ? [createPlanEntry(PATH, `binary logs are no longer archived; ${stays}`)] : [];
   }
-  const keep = formatDuration(is.keepMs);
-  if (!was) {
-    const every = formatDuration(is.intervalMs);
+  const keep = formatDuration(after.keepMs);
+  if (!before) {
+    const every = formatDuration(after.intervalMs);
     return [
-      plan(
+      createPlanEntry(
         PATH,
         `binary logs are archived to ${to} every ${every}; point-in-time recovery covers the last ${keep}`,
       ),
     ];
   }
-  const moved = hasChanged(was.store, is.store);
-  const shorter = is.keepMs < was.keepMs;
+  const moved = hasSpecValueChanged(before.store, after.store);
+  const shorter = after.keepMs < before.keepMs;
   return [
     ...(moved
-      ? [plan(PATH, `a new binary log archive starts in ${to}; recovery to earlier times uses ${from}`)]
+      ? [
+          createPlanEntry(
+            PATH,
+            `a new binary log archive starts in ${to}; recovery to earlier times uses ${from}`,
+          ),
+        ]
       : []),
     ...(shorter
-      ? [plan(PATH, `binary logs older than ${keep} are permanently deleted from the archive`)]
+      ? [createPlanEntry(PATH, `binary logs older than ${keep} are permanently deleted from the archive`)]
       : []),
   ];
 }
 
 /** mysqld purges binary logs by age, so they must be archived well before they expire. */
-function interval(next: MySQLCluster): Problem[] {
-  const is = archived(next);
-  const options = effective(next.spec.config, memoryBytes(next));
+function warnLongInterval(next: MySQLCluster): ValidationProblem[] {
+  const after = resolveArchive(next);
+  const options = computeEffectiveOptions(next.spec.config, getMysqlMemoryBytes(next));
   const expireMs = 1_000 * Number(options["binlog_expire_logs_seconds"] ?? 0);
-  if (!is || expireMs === 0 || 4 * is.intervalMs <= expireMs) return [];
-  const most = formatDuration(expireMs / 4);
-  const what = `binary logs may be deleted before they are archived. Use an interval of ${most} or less.`;
-  return [advise([...PATH, "interval"], what)];
+  if (!after || expireMs === 0 || 4 * after.intervalMs <= expireMs) return [];
+  const maxInterval = formatDuration(expireMs / 4);
+  const what = `binary logs may be deleted before they are archived. Use an interval of ${maxInterval} or less.`;
+  return [createAdvice([...PATH, "interval"], what)];
 }

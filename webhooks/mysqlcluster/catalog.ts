@@ -1,20 +1,20 @@
 /** Validates spec.imageCatalog and spec.maintenance. */
-import { faultOfTimes } from "../../api/kinds/clock";
-import { refuse, type Problem } from "../../api/kinds/problem";
-import type { Windows } from "../../api/plan/windows";
-import type { Change } from "./rule";
+import { validateCronSchedule } from "../../api/kinds/clock";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import type { MaintenanceWindows } from "../../api/plan/windows";
+import type { ClusterAdmissionChange } from "./rule";
 
-export function validateCatalog({ next: { spec } }: Change): Problem[] {
+export function validateImageCatalog({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.imageCatalog === undefined && spec.imageCatalogScope !== undefined)
     return [
-      refuse(["spec", "imageCatalogScope"], "requires spec.imageCatalog", {
+      rejectField(["spec", "imageCatalogScope"], "requires spec.imageCatalog", {
         remedy: "Set spec.imageCatalog, or remove this field.",
       }),
     ];
   if (spec.imageCatalog === undefined || spec.image === undefined) return [];
   const remedy = "Remove one of them.";
   return [
-    refuse(["spec", "imageCatalog"], "cannot be combined with spec.image", {
+    rejectField(["spec", "imageCatalog"], "cannot be combined with spec.image", {
       got: spec.imageCatalog,
       remedy,
     }),
@@ -27,26 +27,28 @@ const REMEDY = {
   timeZone: "Use a value such as Europe/Berlin.",
 } as const;
 
-export function validateMaintenance({ next: { spec } }: Change): Problem[] {
+export function validateMaintenanceWindows({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
   const { windows = [], hours = [], restarts = "now", upgrade = "none" } = spec.maintenance ?? {};
-  const wrong = [...faultsIn("windows", windows), ...faultsIn("hours", hours)];
-  if (windows.length > 0) return wrong;
+  const invalid = [...validateSchedules("windows", windows), ...validateSchedules("hours", hours)];
+  if (windows.length > 0) return invalid;
   const waiting = [
     ...(restarts === "window" ? [{ path: [...MAINTENANCE, "restarts"], got: restarts }] : []),
     ...(upgrade === "patch" ? [{ path: [...MAINTENANCE, "upgrade"], got: upgrade }] : []),
     ...(spec.update?.agent === "window" ? [{ path: ["spec", "update", "agent"], got: "window" }] : []),
   ];
-  const idle = waiting.map(({ path, got }) =>
-    refuse(path, "requires a maintenance window", { got, remedy: "Add maintenance.windows." }),
+  const missingWindow = waiting.map(({ path, got }) =>
+    rejectField(path, "requires a maintenance window", { got, remedy: "Add maintenance.windows." }),
   );
-  return [...wrong, ...idle];
+  return [...invalid, ...missingWindow];
 }
 
-function faultsIn(list: "windows" | "hours", windows: Windows): Problem[] {
+function validateSchedules(list: "windows" | "hours", windows: MaintenanceWindows): ValidationProblem[] {
   return windows.flatMap((window, i) => {
-    const fault = faultOfTimes(window);
+    const fault = validateCronSchedule(window);
     if (!fault) return [];
     const { field, what } = fault;
-    return [refuse([...MAINTENANCE, list, i, field], what, { got: window[field], remedy: REMEDY[field] })];
+    return [
+      rejectField([...MAINTENANCE, list, i, field], what, { got: window[field], remedy: REMEDY[field] }),
+    ];
   });
 }

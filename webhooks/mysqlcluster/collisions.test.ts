@@ -1,32 +1,34 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { neighboursOf } from "./collisions";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { listPossiblyCollidingClusters } from "./collisions";
+import { buildShopCluster } from "./sample";
 import { validateCluster } from "./validate";
 
 const named = (name: string, ...pools: string[]): MySQLCluster => {
   const readReplicas = pools.map((pool) => ({ name: pool }));
-  return shop(pools.length > 0 ? { readReplicas } : {}, { metadata: { name } });
+  return buildShopCluster(pools.length > 0 ? { readReplicas } : {}, { metadata: { name } });
 };
 
-const asks = (next: MySQLCluster, there: MySQLCluster, previous?: MySQLCluster): string[] => {
-  const neighbours = neighboursOf(next, previous).includes(there.metadata.name) ? [there] : [];
+const listErrors = (next: MySQLCluster, existing: MySQLCluster, previous?: MySQLCluster): string[] => {
+  const neighbours = listPossiblyCollidingClusters(next, previous).includes(existing.metadata.name)
+    ? [existing]
+    : [];
   return validateCluster(next, previous, { neighbours })
     .filter(({ severity }) => severity === "error")
-    .map(formatProblem);
+    .map(formatValidationProblem);
 };
 
 test("rejects a cluster named like another cluster's Service", () => {
   const says = (name: string) =>
     `metadata.name: Service ${name} belongs to cluster shop; got ${name}. Choose a different value.`;
   for (const name of ["shop-primary", "shop-replicas", "shop-instances"])
-    expect(asks(named(name), named("shop"))).toEqual([says(name)]);
-  expect(asks(named("shop-eu"), named("shop", "eu"))).toEqual([says("shop-eu")]);
+    expect(listErrors(named(name), named("shop"))).toEqual([says(name)]);
+  expect(listErrors(named("shop-eu"), named("shop", "eu"))).toEqual([says("shop-eu")]);
 });
 
 test("rejects a cluster whose Service is named like another cluster", () => {
-  expect(asks(named("shop"), named("shop-replicas"))).toEqual([
+  expect(listErrors(named("shop"), named("shop-replicas"))).toEqual([
     "metadata.name: Service shop-replicas belongs to cluster shop-replicas; got shop. Choose a different value.",
   ]);
 });
@@ -34,15 +36,15 @@ test("rejects a cluster whose Service is named like another cluster", () => {
 test("rejects a pool whose Service is named like another cluster", () => {
   const says =
     "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose a different value.";
-  expect(asks(named("shop", "eu"), named("shop-eu"))).toEqual([says]);
-  expect(asks(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([says]);
+  expect(listErrors(named("shop", "eu"), named("shop-eu"))).toEqual([says]);
+  expect(listErrors(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([says]);
 });
 
 test("rejects pools of two clusters with the same Service name", () => {
-  expect(asks(named("shop-eu", "west"), named("shop", "us", "eu-west"))).toEqual([
+  expect(listErrors(named("shop-eu", "west"), named("shop", "us", "eu-west"))).toEqual([
     "spec.readReplicas[0].name: Service shop-eu-west belongs to cluster shop; got west. Choose a different value.",
   ]);
-  expect(asks(named("shop", "us", "eu-west"), named("shop-eu", "west"))).toEqual([
+  expect(listErrors(named("shop", "us", "eu-west"), named("shop-eu", "west"))).toEqual([
     "spec.readReplicas[1].name: Service shop-eu-west belongs to cluster shop-eu; got eu-west. Choose a different value.",
   ]);
 });
@@ -53,17 +55,20 @@ test.each<[string, MySQLCluster, MySQLCluster, MySQLCluster | undefined]>([
   ["the same pool name in another cluster", named("shop", "eu"), named("store", "eu"), undefined],
   ["a collision that predates the rule", named("shop", "eu"), named("shop-primary"), named("shop")],
   ["removing a pool", named("shop"), named("shop-primary"), named("shop", "eu")],
-])("reports no collision for %s", (_, next, there, previous) => {
-  expect(asks(next, there, previous)).toEqual([]);
+])("reports no collision for %s", (_, next, existing, previous) => {
+  expect(listErrors(next, existing, previous)).toEqual([]);
 });
 
 test("looks up only clusters that could collide with an added Service", () => {
   const common = ["shop-primary", "shop-replicas", "shop-instances"];
-  expect(neighboursOf(named("shop"))).toEqual(common);
-  expect(neighboursOf(named("shop-eu"))).toEqual([
+  expect(listPossiblyCollidingClusters(named("shop"))).toEqual(common);
+  expect(listPossiblyCollidingClusters(named("shop-eu"))).toEqual([
     "shop",
     ...common.map((n) => n.replace("shop", "shop-eu")),
   ]);
-  expect(neighboursOf(named("shop", "eu-west"), named("shop"))).toEqual(["shop-eu", "shop-eu-west"]);
-  expect(neighboursOf(named("shop"), named("shop", "eu"))).toEqual([]);
+  expect(listPossiblyCollidingClusters(named("shop", "eu-west"), named("shop"))).toEqual([
+    "shop-eu",
+    "shop-eu-west",
+  ]);
+  expect(listPossiblyCollidingClusters(named("shop"), named("shop", "eu"))).toEqual([]);
 });

@@ -6,25 +6,29 @@
  * cluster's full name followed by one word.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { refuse, type Problem } from "../../api/kinds/problem";
-import { servicesOf, type NamedService } from "../../api/plan/services";
-import type { Change } from "./rule";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { listClusterServices, type ClusterService } from "../../api/plan/services";
+import type { ClusterAdmissionChange } from "./rule";
 
-type Asked = Pick<MySQLCluster, "metadata" | "spec">;
+type ClusterManifest = Pick<MySQLCluster, "metadata" | "spec">;
 
 /** The limit that the schema enforces. */
-const NAME_MAX = 32;
+const MAX_CLUSTER_NAME_LENGTH = 32;
 
 /** Rejects a new Service whose name another cluster already uses. */
-export function validateCollisions({ next, previous, facts }: Change): Problem[] {
-  const fresh = freshServices(next, previous);
+export function validateServiceNameCollisions({
+  next,
+  previous,
+  facts,
+}: ClusterAdmissionChange): ValidationProblem[] {
+  const fresh = listAddedServices(next, previous);
   return (facts.neighbours ?? []).flatMap((other) => {
-    const theirs = namesOf(other);
+    const theirs = listServiceNames(other);
     const shared = fresh.find(({ name }) => theirs.includes(name));
     if (shared === undefined) return [];
     const { path, got } = shared.askedAt ?? { path: ["metadata", "name"], got: next.metadata.name };
     const what = `Service ${shared.name} belongs to cluster ${other.metadata.name}`;
-    return [refuse(path, what, { got, remedy: "Choose a different value." })];
+    return [rejectField(path, what, { got, remedy: "Choose a different value." })];
   });
 }
 
@@ -32,18 +36,23 @@ export function validateCollisions({ next, previous, facts }: Change): Problem[]
  * Returns the names of clusters that could own a Service that this change adds. A Service's name is its
  * cluster's name, optionally followed by a dash and a suffix.
  */
-export function neighboursOf(next: Asked, previous?: Asked): readonly string[] {
-  const heads = freshServices(next, previous).flatMap(({ name }) => {
+export function listPossiblyCollidingClusters(
+  next: ClusterManifest,
+  previous?: ClusterManifest,
+): readonly string[] {
+  const prefixes = listAddedServices(next, previous).flatMap(({ name }) => {
     const parts = name.split("-");
     return parts.map((_, i) => parts.slice(0, i + 1).join("-"));
   });
-  return [...new Set(heads)].filter((name) => name !== next.metadata.name && name.length <= NAME_MAX);
+  return [...new Set(prefixes)].filter(
+    (name) => name !== next.metadata.name && name.length <= MAX_CLUSTER_NAME_LENGTH,
+  );
 }
 
-function freshServices(next: Asked, previous: Asked | undefined): NamedService[] {
-  const before = previous === undefined ? [] : namesOf(previous);
-  return servicesOf(next.metadata.name, next.spec).filter(({ name }) => !before.includes(name));
+function listAddedServices(next: ClusterManifest, previous: ClusterManifest | undefined): ClusterService[] {
+  const before = previous === undefined ? [] : listServiceNames(previous);
+  return listClusterServices(next.metadata.name, next.spec).filter(({ name }) => !before.includes(name));
 }
 
-const namesOf = ({ metadata, spec }: Asked): string[] =>
-  servicesOf(metadata.name, spec).map(({ name }) => name);
+const listServiceNames = ({ metadata, spec }: ClusterManifest): string[] =>
+  listClusterServices(metadata.name, spec).map(({ name }) => name);

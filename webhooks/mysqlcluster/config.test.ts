@@ -1,31 +1,33 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { OPTION_NAMES, optionInfo } from "../../api/mysql/options";
-import { formatProblem } from "../../api/kinds/problem";
-import { isReserved } from "../../api/mysql/reserved";
-import { validateConfig } from "./config";
-import { shop } from "./sample";
+import { MYSQL_OPTION_NAMES, findMysqlOptionInfo } from "../../api/mysql/options";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { isReservedOption } from "../../api/mysql/reserved";
+import { validateMysqlConfig } from "./config";
+import { buildShopCluster } from "./sample";
 
-const said = (spec: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
-  validateConfig({ next: shop(spec), ...(before && { previous: shop(before) }), facts: {} }).map(
-    formatProblem,
-  );
+const validate = (spec: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
+  validateMysqlConfig({
+    next: buildShopCluster(spec),
+    ...(before && { previous: buildShopCluster(before) }),
+    facts: {},
+  }).map(formatValidationProblem);
 const GI16 = { requests: { memory: "16Gi" }, limits: { memory: "16Gi" } };
 
 test("validates options against the cluster's MySQL series", () => {
   const config = { default_authentication_plugin: "mysql_native_password", innodb_undo_tablespaces: 2 };
-  expect(said({ version: "8.0", config })).toEqual([]);
-  expect(said({ version: "8.4", config })).toEqual([
+  expect(validate({ version: "8.0", config })).toEqual([]);
+  expect(validate({ version: "8.4", config })).toEqual([
     "spec.config.default_authentication_plugin: unknown to MySQL 8.4.2. Use authentication_policy.",
   ]);
-  expect(said({ version: "8.0", config: { container_aware: true } })).toEqual([
+  expect(validate({ version: "8.0", config: { container_aware: true } })).toEqual([
     expect.stringMatching(/^spec\.config\.container_aware: unknown to MySQL 8\.0\.33\./),
   ]);
-  expect(said({ version: "8.0", config: { expire_logs_days: 7, innodb_log_file_size: "1G" } })).toEqual([
+  expect(validate({ version: "8.0", config: { expire_logs_days: 7, innodb_log_file_size: "1G" } })).toEqual([
     "spec.config.expire_logs_days: has no effect. Use binlog_expire_logs_seconds.",
     "spec.config.innodb_log_file_size: has no effect. Use innodb_redo_log_capacity.",
   ]);
-  expect(said({ version: "8.0", config: { master_info_repository: "FILE", ssl: false } })).toEqual([
+  expect(validate({ version: "8.0", config: { master_info_repository: "FILE", ssl: false } })).toEqual([
     "spec.config.master_info_repository: is managed by Porpoise; got FILE. Remove it.",
     "spec.config.ssl: is managed by Porpoise; got OFF. Remove it.",
   ]);
@@ -42,7 +44,7 @@ test("accepts common options", () => {
     skip_name_resolve: true,
     loose_thread_pool_size: 8,
   };
-  expect(said({ config })).toEqual([]);
+  expect(validate({ config })).toEqual([]);
 });
 
 test.each<[string, MySQLClusterSpec, string]>([
@@ -235,11 +237,11 @@ test.each<[string, MySQLClusterSpec, string]>([
     { config: { log_output: "FILE,SYSLOG" } },
     "spec.config.log_output: accepts only NONE, FILE, TABLE; got FILE,SYSLOG. Remove SYSLOG.",
   ],
-])("rejects %s", (_, spec, text) => expect(said(spec)).toEqual([text]));
+])("rejects %s", (_, spec, text) => expect(validate(spec)).toEqual([text]));
 
 test("every numeric option has a valid range, and every enum and set has values", () => {
-  for (const name of OPTION_NAMES) {
-    const { type, range, words } = optionInfo(name)!;
+  for (const name of MYSQL_OPTION_NAMES) {
+    const { type, range, words } = findMysqlOptionInfo(name)!;
     if (type === "int") expect(BigInt(range!.least) <= BigInt(range!.most)).toBe(true);
     if (type === "number") expect(Number(range!.least)).toBeLessThan(Number(range!.most));
     if (type === "enum" || type === "set") expect(words!.length).toBeGreaterThan(0);
@@ -249,22 +251,22 @@ test("every numeric option has a valid range, and every enum and set has values"
 test("lower_case_table_names is immutable", () => {
   const fixed =
     "spec.config.lower_case_table_names: cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.";
-  expect(said({ config: { lower_case_table_names: 1 } })).toEqual([]);
-  expect(said({ config: { lower_case_table_names: 1 } }, {})).toEqual([fixed]);
-  expect(said({}, { config: { lower_case_table_names: 1 } })).toEqual([fixed]);
+  expect(validate({ config: { lower_case_table_names: 1 } })).toEqual([]);
+  expect(validate({ config: { lower_case_table_names: 1 } }, {})).toEqual([fixed]);
+  expect(validate({}, { config: { lower_case_table_names: 1 } })).toEqual([fixed]);
   expect(
-    said({ config: { lower_case_table_names: "1" } }, { config: { lower_case_table_names: 1 } }),
+    validate({ config: { lower_case_table_names: "1" } }, { config: { lower_case_table_names: 1 } }),
   ).toEqual([]);
-  expect(said({ config: { lower_case_table_names: 0 } }, {})).toEqual([]);
+  expect(validate({ config: { lower_case_table_names: 0 } }, {})).toEqual([]);
 });
 
 test("allows an option that was accepted before it became reserved, but only unchanged", () => {
   const generation = 3;
   const spec = { config: { innodb_undo_directory: "/data/undo" } };
   const edit = (value: string, observedGeneration = generation) => {
-    const previous = shop(spec, { metadata: { generation }, status: { observedGeneration } });
-    const next = shop({ config: { "innodb-undo-directory": value, max_connections: 500 } });
-    return validateConfig({ next, previous, facts: {} }).map(formatProblem);
+    const previous = buildShopCluster(spec, { metadata: { generation }, status: { observedGeneration } });
+    const next = buildShopCluster({ config: { "innodb-undo-directory": value, max_connections: 500 } });
+    return validateMysqlConfig({ next, previous, facts: {} }).map(formatValidationProblem);
   };
   const refused = (got: string) => [
     `spec.config.innodb-undo-directory: is managed by Porpoise; got ${got}. Remove it.`,
@@ -340,7 +342,7 @@ describe("reserved options in any spelling (I1, I5)", () => {
     "skip_mysqlx",
     "mysqlx_port",
     "clone",
-  ])("%s is reserved", (key) => expect(isReserved(key)).toBe(true));
+  ])("%s is reserved", (key) => expect(isReservedOption(key)).toBe(true));
 
   test.each([
     "max_connections",
@@ -356,18 +358,20 @@ describe("reserved options in any spelling (I1, I5)", () => {
     "log_error_verbosity",
     "replica_parallel_workers",
     "clone_max_concurrency",
-  ])("%s is not reserved", (key) => expect(isReserved(key)).toBe(false));
+  ])("%s is not reserved", (key) => expect(isReservedOption(key)).toBe(false));
 });
 
 test("ignores performance schema memory when the performance schema is off", () => {
   const performance_schema_max_digest_length = "1M";
-  expect(said({ config: { performance_schema_max_digest_length } })).toHaveLength(1);
-  expect(said({ config: { performance_schema_max_digest_length, performance_schema: false } })).toEqual([]);
+  expect(validate({ config: { performance_schema_max_digest_length } })).toHaveLength(1);
+  expect(validate({ config: { performance_schema_max_digest_length, performance_schema: false } })).toEqual(
+    [],
+  );
 });
 
 test("warns when Porpoise overrides a value", () => {
-  expect(said({ config: { replica_parallel_workers: 8, replica_max_allowed_packet: "1G" } })).toEqual([]);
-  expect(said({ config: { replica_parallel_workers: 200 } })).toEqual([
+  expect(validate({ config: { replica_parallel_workers: 8, replica_max_allowed_packet: "1G" } })).toEqual([]);
+  expect(validate({ config: { replica_parallel_workers: 200 } })).toEqual([
     "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   ]);
 });

@@ -1,21 +1,27 @@
 /** Tests the validation of user-supplied containers and volumes. */
 import { expect, test } from "vitest";
-import { podTemplate } from "../../capabilities/instances/pod";
-import { groupCluster } from "../../capabilities/cluster/cluster";
-import { sample, settings } from "../../testkit/controller/fakes";
-import { membersOf } from "../../api/kinds/members";
+import { buildMemberPodTemplate } from "../../capabilities/instances/pod";
+import { resolveClusterForGroup } from "../../capabilities/cluster/cluster";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../testkit/controller/fakes";
+import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { validateContainers } from "./containers";
-import { OUR_CONTAINERS, OUR_PORTS, OUR_VOLUMES } from "./ourParts";
-import { validatePod } from "./pod";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { validateContainersAndVolumes } from "./containers";
+import { RESERVED_CONTAINER_NAMES, RESERVED_CONTAINER_PORTS, RESERVED_VOLUME_NAMES } from "./ourParts";
+import { validatePodSettings } from "./pod";
+import { buildShopCluster } from "./sample";
 
 /** The schema declares only some fields of Kubernetes objects, but users may write any of them. */
 const spec = (written: object): MySQLClusterSpec => written;
-const said = (next: object, previous?: object): string[] => {
-  const change = { next: shop(spec(next)), ...(previous && { previous: shop(spec(previous)) }), facts: {} };
-  return [...validateContainers(change), ...validatePod(change)].map(formatProblem);
+const validate = (next: object, previous?: object): string[] => {
+  const change = {
+    next: buildShopCluster(spec(next)),
+    ...(previous && { previous: buildShopCluster(spec(previous)) }),
+    facts: {},
+  };
+  return [...validateContainersAndVolumes(change), ...validatePodSettings(change)].map(
+    formatValidationProblem,
+  );
 };
 
 const tail = { name: "tail", image: "busybox" };
@@ -198,29 +204,34 @@ test.each<[name: string, written: object, says: string[]]>([
       "advice: preStop: MySQL starts shutting down only after this hook, within the rest of the 90 s grace period.",
     ],
   ],
-])("%s", (_, written, says) => expect(said(written)).toEqual(says));
+])("%s", (_, written, says) => expect(validate(written)).toEqual(says));
 
 test("rejects changing the user that owns the files on existing volumes", () => {
   const of = (runAsUser: number) => ({ pod: { securityContext: { runAsUser } } });
-  expect(said(of(1000))).toEqual([]);
-  expect(said(of(1000), of(1000))).toEqual([]);
-  expect(said(of(999), {})).toEqual([]);
+  expect(validate(of(1000))).toEqual([]);
+  expect(validate(of(1000), of(1000))).toEqual([]);
+  expect(validate(of(999), {})).toEqual([]);
   const pool = { readReplicas: [{ name: "new", ...of(1000) }] };
-  expect(said(pool, {})).toEqual([]);
-  expect(said({ ...pool, instances: 5 }, { readReplicas: [{ name: "new" }] })).toHaveLength(1);
-  expect(said(of(1000), {})).toEqual([
+  expect(validate(pool, {})).toEqual([]);
+  expect(validate({ ...pool, instances: 5 }, { readReplicas: [{ name: "new" }] })).toHaveLength(1);
+  expect(validate(of(1000), {})).toEqual([
     "spec.pod.securityContext.runAsUser: cannot be changed after creation, because this user owns the files on the volumes; got 999 -> 1000. Revert the change.",
   ]);
 });
 
 test("reserves every container, volume and port in the controller's pod template", () => {
-  const whole = sample({ encryption: { keyring: { secretName: "key" } } });
-  const [member] = membersOf(whole);
-  const cluster = groupCluster(whole, "");
-  const pod = podTemplate({ cluster, member, options: {}, settings }).spec!;
+  const whole = buildSampleCluster({ encryption: { keyring: { secretName: "key" } } });
+  const [member] = listDeclaredMembers(whole);
+  const cluster = resolveClusterForGroup(whole, "");
+  const pod = buildMemberPodTemplate({
+    cluster,
+    member,
+    options: {},
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+  }).spec!;
   const containers = [...(pod.initContainers ?? []), ...pod.containers];
-  expect(OUR_CONTAINERS).toEqual(expect.arrayContaining(containers.map(({ name }) => name)));
-  expect(OUR_VOLUMES).toEqual(expect.arrayContaining((pod.volumes ?? []).map(({ name }) => name)));
+  expect(RESERVED_CONTAINER_NAMES).toEqual(expect.arrayContaining(containers.map(({ name }) => name)));
+  expect(RESERVED_VOLUME_NAMES).toEqual(expect.arrayContaining((pod.volumes ?? []).map(({ name }) => name)));
   const ports = containers.flatMap((one) => one.ports ?? []).map(({ containerPort }) => containerPort);
-  expect(OUR_PORTS).toEqual(expect.arrayContaining(ports));
+  expect(RESERVED_CONTAINER_PORTS).toEqual(expect.arrayContaining(ports));
 });

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { metadataDefaults } from "./defaults";
+import { buildClusterMetadataDefaults } from "./defaults";
 
 test("adds the finalizer and cluster label to those of the user", () => {
-  expect(metadataDefaults({ name: "shop", finalizers: ["x/y"], labels: { team: "a" } })).toEqual({
+  expect(buildClusterMetadataDefaults({ name: "shop", finalizers: ["x/y"], labels: { team: "a" } })).toEqual({
     finalizers: ["x/y", "porpoise.dev/cleanup"],
     labels: { team: "a", "porpoise.dev/cluster": "shop" },
   });
 });
 
 test("does not duplicate the finalizer, and omits the label until the name is generated", () => {
-  expect(metadataDefaults({ finalizers: ["porpoise.dev/cleanup"] })).toEqual({
+  expect(buildClusterMetadataDefaults({ finalizers: ["porpoise.dev/cleanup"] })).toEqual({
     finalizers: ["porpoise.dev/cleanup"],
     labels: {},
   });

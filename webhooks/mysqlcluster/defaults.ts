@@ -1,20 +1,20 @@
 /** The metadata that admission adds to a new MySQLCluster. All other defaults are in the schema. */
-import { FINALIZER, LABEL } from "../../api/kinds/labels";
-import type { ObjectMeta } from "../../api/kinds/mysqlcluster";
+import { CLEANUP_FINALIZER, LABEL } from "../../api/kinds/labels";
+import type { NamespacedMetadata } from "../../api/kinds/mysqlcluster";
 
-type NewMetadata = Pick<ObjectMeta, "finalizers" | "labels"> & { readonly name?: string };
+type NewMetadata = Pick<NamespacedMetadata, "finalizers" | "labels"> & { readonly name?: string };
 
 /**
  * Adds the finalizer and the cluster label. With generateName, the API server assigns the name after the
  * webhooks have run, so the controller adds the label instead.
  */
-export function metadataDefaults({
+export function buildClusterMetadataDefaults({
   name,
   finalizers = [],
   labels = {},
-}: NewMetadata): Pick<ObjectMeta, "finalizers" | "labels"> {
+}: NewMetadata): Pick<NamespacedMetadata, "finalizers" | "labels"> {
   return {
-    finalizers: finalizers.includes(FINALIZER) ? finalizers : [...finalizers, FINALIZER],
+    finalizers: finalizers.includes(CLEANUP_FINALIZER) ? finalizers : [...finalizers, CLEANUP_FINALIZER],
     labels: name === undefined || name === "" ? labels : { ...labels, [LABEL.cluster]: name },
   };
 }

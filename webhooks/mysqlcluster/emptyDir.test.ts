@@ -1,12 +1,12 @@
 /** Tests the restrictions of `spec.storage.emptyDir` and the plan of a restart. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { adviseEmptyDir, validateEmptyDir } from "./emptyDir";
-import { planChange } from "./plan";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
+import { describeClusterChange } from "./plan";
+import { buildShopCluster } from "./sample";
 
-const inPods = (spec: MySQLClusterSpec = {}): MySQLClusterSpec => ({
+const withEmptyDir = (spec: MySQLClusterSpec = {}): MySQLClusterSpec => ({
   ...spec,
   storage: { emptyDir: {}, ...spec.storage },
 });
@@ -21,36 +21,36 @@ const limits = (memory: string) => ({ requests: { memory }, limits: { memory } }
 
 test.each<[string, MySQLClusterSpec, string[]]>([
   ["does not restrict a cluster with persistent volumes", { storage: { size: "20Gi" }, stopped: true }, []],
-  ["accepts no other settings", inPods(), []],
+  ["accepts no other settings", withEmptyDir(), []],
   [
     "accepts the schema's defaults",
-    inPods({ storage: { size: "10Gi", accessModes: ["ReadWriteOnce"] } }),
+    withEmptyDir({ storage: { size: "10Gi", accessModes: ["ReadWriteOnce"] } }),
     [],
   ],
-  ["rejects a volume size", inPods({ storage: { size: "20Gi" } }), [volumes("storage.size", "20Gi")]],
+  ["rejects a volume size", withEmptyDir({ storage: { size: "20Gi" } }), [volumes("storage.size", "20Gi")]],
   [
     "rejects a StorageClass",
-    inPods({ storage: { storageClass: "fast" } }),
+    withEmptyDir({ storage: { storageClass: "fast" } }),
     [volumes("storage.storageClass", "fast")],
   ],
   [
     "rejects an access mode",
-    inPods({ storage: { accessModes: ["ReadWriteOncePod"] } }),
+    withEmptyDir({ storage: { accessModes: ["ReadWriteOncePod"] } }),
     [volumes("storage.accessModes", "ReadWriteOncePod")],
   ],
   [
     "rejects automatic expansion",
-    inPods({ storage: { autoGrow: { max: "2Ti" } } }),
+    withEmptyDir({ storage: { autoGrow: { max: "2Ti" } } }),
     [volumes("storage.autoGrow", "2Ti")],
   ],
   [
     "rejects extra volumes",
-    inPods({ storage: { extra: [{ name: "logs", size: "1Gi", mountPath: "/logs" }] } }),
+    withEmptyDir({ storage: { extra: [{ name: "logs", size: "1Gi", mountPath: "/logs" }] } }),
     [volumes("storage.extra", "logs")],
   ],
   [
     "rejects storage settings of pools and overrides",
-    inPods({
+    withEmptyDir({
       readReplicas: [{ name: "eu", storage: { size: "20Gi" } }],
       overrides: [{ ordinals: [1], storage: { storageClass: "fast" } }],
     }),
@@ -61,33 +61,33 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   ],
   [
     "rejects bootstrapping from a backup",
-    inPods({ bootstrap: { restore: { backup: "nightly" } } }),
+    withEmptyDir({ bootstrap: { restore: { backup: "nightly" } } }),
     [volumes("bootstrap.restore", '{"backup":"nightly"}')],
   ],
   [
     "rejects bootstrapping with SQL",
-    inPods({ bootstrap: { init: { charset: "latin1" } } }),
+    withEmptyDir({ bootstrap: { init: { charset: "latin1" } } }),
     [volumes("bootstrap.init", '{"charset":"latin1"}')],
   ],
-  ["accepts an initial database", inPods({ bootstrap: { init: { database: "shop" } } }), []],
+  ["accepts an initial database", withEmptyDir({ bootstrap: { init: { database: "shop" } } }), []],
   [
     "rejects stopping the cluster",
-    inPods({ stopped: true }),
+    withEmptyDir({ stopped: true }),
     [`spec.stopped: ${all}; got true. Remove it, or delete the cluster.`],
   ],
   [
     "rejects operating hours",
-    inPods({ maintenance: { hours: [{ schedule: "0 7 * * 1-5", duration: "12h" }] } }),
+    withEmptyDir({ maintenance: { hours: [{ schedule: "0 7 * * 1-5", duration: "12h" }] } }),
     [`spec.maintenance.hours: ${all}. Remove it, or delete the cluster.`],
   ],
   [
     "rejects a size limit on the node's disk",
-    inPods({ storage: { emptyDir: { sizeLimit: "10Gi" } } }),
+    withEmptyDir({ storage: { emptyDir: { sizeLimit: "10Gi" } } }),
     [`spec.storage.emptyDir.sizeLimit: ${together}; got 10Gi. Remove it, or set emptyDir.medium: Memory.`],
   ],
   [
     "rejects an ephemeral-storage limit",
-    inPods({ resources: { limits: { "ephemeral-storage": "10Gi" } } }),
+    withEmptyDir({ resources: { limits: { "ephemeral-storage": "10Gi" } } }),
     [
       `spec.resources.limits.ephemeral-storage: ${together}; got 10Gi. Remove it, or set emptyDir.medium: Memory.`,
     ],
@@ -117,7 +117,9 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     ],
   ],
 ])("emptyDir validation %s", (_, spec, says) => {
-  expect(validateEmptyDir({ next: shop(spec), facts: {} }).map(formatProblem)).toEqual(says);
+  expect(validateEmptyDir({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem)).toEqual(
+    says,
+  );
 });
 
 test.each([
@@ -126,8 +128,10 @@ test.each([
   ["8.0.33", "8.0.36", false],
   ["8.0", "8.0", true],
 ])("checks an upgrade from %s to %s with emptyDir (accepted: %s)", (before, after, isAccepted) => {
-  const of = (version: string) => shop(inPods({ version }));
-  const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(formatProblem);
+  const of = (version: string) => buildShopCluster(withEmptyDir({ version }));
+  const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(
+    formatValidationProblem,
+  );
   const what =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
   const refusal = `spec.version: ${what}; got ${before} -> ${after}. Create a replica cluster (replicaOf) and promote it.`;
@@ -135,14 +139,15 @@ test.each([
 });
 
 test("warns on creation how many pod failures lose the data", () => {
-  const told = (spec: MySQLClusterSpec) => adviseEmptyDir({ next: shop(spec), facts: {} }).map(formatProblem);
-  expect(told(inPods())).toEqual([
+  const listWarnings = (spec: MySQLClusterSpec) =>
+    warnEphemeralStorage({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem);
+  expect(listWarnings(withEmptyDir())).toEqual([
     "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
   ]);
-  expect(told(inPods({ instances: 1 }))).toEqual([
+  expect(listWarnings(withEmptyDir({ instances: 1 }))).toEqual([
     "advice: with storage.emptyDir, all data is lost when the only pod is deleted.",
   ]);
-  expect(told({})).toEqual([]);
+  expect(listWarnings({})).toEqual([]);
 });
 
 describe("restart plan with emptyDir", () => {
@@ -154,10 +159,14 @@ describe("restart plan with emptyDir", () => {
     ],
   };
   const planned = (instances: number) => {
-    const [before, after] = [{}, { innodb_page_cleaners: 2 }].map((config) => inPods({ instances, config }));
-    return planChange({ next: shop(after), previous: shop(before, { status }), facts: {} }).map(
-      formatProblem,
+    const [before, after] = [{}, { innodb_page_cleaners: 2 }].map((config) =>
+      withEmptyDir({ instances, config }),
     );
+    return describeClusterChange({
+      next: buildShopCluster(after),
+      previous: buildShopCluster(before, { status }),
+      facts: {},
+    }).map(formatValidationProblem);
   };
 
   test("includes a clone for each instance", () => {

@@ -3,47 +3,53 @@
  * member. Rejects settings that need a persistent volume or would terminate all pods, and adds the cost of
  * cloning to the plan of a restart.
  */
-import { beginsWithSql } from "../../api/kinds/bootstrap";
-import { VOTERS, votersOf } from "../../api/kinds/members";
+import { bootstrapsWithSql } from "../../api/kinds/bootstrap";
+import { INSTANCES_GROUP, listDeclaredVoters } from "../../api/kinds/members";
 import {
-  withDefaults,
+  applyClusterDefaults,
   type DefaultedMySQLClusterSpec,
   type MySQLCluster,
 } from "../../api/kinds/mysqlcluster";
-import { movesIn } from "../../api/kinds/outside";
-import { isInPods } from "../../api/kinds/podData";
-import { advise, plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { replicatesFromExternalServer } from "../../api/kinds/outside";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import {
+  createAdvice,
+  createPlanEntry,
+  rejectField,
+  type FieldPath,
+  type ValidationProblem,
+} from "../../api/kinds/problem";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
-import { parseVersion } from "../../api/mysql/versions";
-import { configOf, effective } from "../../api/plan/effectiveOptions";
-import { groupMemory, groupSpec } from "../../api/plan/groups";
-import type { Step, StepOf } from "../../api/plan/plan";
-import { electionQuorum, toleratedLosses } from "../../api/plan/quorum";
-import { copyText } from "../common/copy";
-import type { CopyInput } from "./copy";
-import type { Change } from "./rule";
+import { parseMysqlVersion } from "../../api/mysql/versions";
+import { collectRequestedOptions, computeEffectiveOptions } from "../../api/plan/effectiveOptions";
+import { getGroupMemoryBytes, resolveGroupSpec } from "../../api/plan/groups";
+import type { ChangePlanStep, PlanStepOfKind } from "../../api/plan/plan";
+import { computeElectionQuorum, countToleratedFailures } from "../../api/plan/quorum";
+import { formatCloneEstimate } from "../common/copy";
+import type { ClusterSpecAndStatus } from "./copy";
+import type { ClusterAdmissionChange } from "./rule";
 
-const AT: Path = ["spec", "storage", "emptyDir"];
+const AT: FieldPath = ["spec", "storage", "emptyDir"];
 const MI = 1024 ** 2;
 
-export function validateEmptyDir(change: Change): Problem[] {
+export function validateEmptyDir(change: ClusterAdmissionChange): ValidationProblem[] {
   const { next, previous } = change;
-  if (!isInPods(next.spec)) return [];
+  if (!usesEphemeralStorage(next.spec)) return [];
   return [
-    ...needingVolumes(next),
-    ...endingAll(next),
-    ...sizeProblems(withDefaults(next.spec)),
-    ...(previous ? otherSeries(next, previous) : []),
+    ...rejectVolumeSettings(next),
+    ...rejectStopping(next),
+    ...validateSizeLimit(applyClusterDefaults(next.spec)),
+    ...(previous ? rejectIncompatibleVersion(next, previous) : []),
   ];
 }
 
-const outsideOf = (spec: MySQLCluster["spec"]): unknown =>
-  movesIn(spec) ? spec.replicaOf?.endpoints : undefined;
+const getMigrationEndpoints = (spec: MySQLCluster["spec"]): unknown =>
+  replicatesFromExternalServer(spec) ? spec.replicaOf?.endpoints : undefined;
 
 /** Rejects settings that would be ignored or that initialise a volume. Default values are allowed. */
-function needingVolumes({ spec }: MySQLCluster): Problem[] {
-  const { size, storageClass, accessModes, autoGrow, extra = [] } = withDefaults(spec).storage;
-  const fields: readonly (readonly [Path, unknown])[] = [
+function rejectVolumeSettings({ spec }: MySQLCluster): ValidationProblem[] {
+  const { size, storageClass, accessModes, autoGrow, extra = [] } = applyClusterDefaults(spec).storage;
+  const fields: readonly (readonly [FieldPath, unknown])[] = [
     [["storage", "size"], parseQuantity(size) === parseQuantity(DEFAULT_SIZE) ? undefined : size],
     [["storage", "storageClass"], storageClass],
     [["storage", "accessModes"], accessModes.find((mode) => mode !== "ReadWriteOnce")],
@@ -52,16 +58,16 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
     ...(spec.overrides ?? []).map(({ storage }, i) => [["overrides", i, "storage"], storage] as const),
     ...(spec.readReplicas ?? []).map(({ storage }, i) => [["readReplicas", i, "storage"], storage] as const),
     [["bootstrap", "restore"], spec.bootstrap?.restore],
-    [["replicaOf", "endpoints"], outsideOf(spec)],
+    [["replicaOf", "endpoints"], getMigrationEndpoints(spec)],
     [["bootstrap", "clone"], spec.bootstrap?.clone],
-    [["bootstrap", "init"], beginsWithSql(spec) ? spec.bootstrap?.init : undefined],
+    [["bootstrap", "init"], bootstrapsWithSql(spec) ? spec.bootstrap?.init : undefined],
   ];
   const remedy = "Remove one of the two.";
   return fields.flatMap(([path, got]) =>
     got === undefined
       ? []
       : [
-          refuse(
+          rejectField(
             ["spec", ...path],
             "requires persistent volumes and cannot be combined with storage.emptyDir",
             { got, remedy },
@@ -70,16 +76,16 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
   );
 }
 
-const DEFAULT_SIZE = withDefaults({}).storage.size;
+const DEFAULT_SIZE = applyClusterDefaults({}).storage.size;
 
 /** Stopping all pods would leave no member to clone from. */
-function endingAll({ spec }: MySQLCluster): Problem[] {
+function rejectStopping({ spec }: MySQLCluster): ValidationProblem[] {
   const what = "stopping a cluster that uses storage.emptyDir would lose all data";
   const remedy = "Remove it, or delete the cluster.";
   return [
-    ...(spec.stopped === true ? [refuse(["spec", "stopped"], what, { got: true, remedy })] : []),
+    ...(spec.stopped === true ? [rejectField(["spec", "stopped"], what, { got: true, remedy })] : []),
     ...((spec.maintenance?.hours ?? []).length > 0
-      ? [refuse(["spec", "maintenance", "hours"], what, { remedy })]
+      ? [rejectField(["spec", "maintenance", "hours"], what, { remedy })]
       : []),
   ];
 }
@@ -88,89 +94,97 @@ function endingAll({ spec }: MySQLCluster): Problem[] {
  * Kubernetes evicts a pod that exceeds its limit on the node's disk. All instances hold the same data, so
  * they would be evicted together. A memory-backed file system fills up instead, like a persistent volume.
  */
-function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
+function validateSizeLimit(spec: DefaultedMySQLClusterSpec): ValidationProblem[] {
   const { medium = "", sizeLimit } = spec.storage.emptyDir ?? {};
-  if (medium === "Memory") return sizeLimit === undefined ? [unlimited] : roomProblems(spec, sizeLimit);
+  if (medium === "Memory")
+    return sizeLimit === undefined ? [MISSING_SIZE_LIMIT] : validateMemoryFit(spec, sizeLimit);
   const ephemeral = spec.resources.limits?.["ephemeral-storage"];
   const what = "Kubernetes would evict all instances at about the same time when they reach this limit";
   const remedy = "Remove it, or set emptyDir.medium: Memory.";
   return [
-    ...(sizeLimit === undefined ? [] : [refuse([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })]),
+    ...(sizeLimit === undefined ? [] : [rejectField([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })]),
     ...(ephemeral === undefined
       ? []
-      : [refuse(["spec", "resources", "limits", "ephemeral-storage"], what, { got: ephemeral, remedy })]),
+      : [
+          rejectField(["spec", "resources", "limits", "ephemeral-storage"], what, { got: ephemeral, remedy }),
+        ]),
   ];
 }
 
-const unlimited = refuse([...AT, "sizeLimit"], "is required with medium Memory", {
+const MISSING_SIZE_LIMIT = rejectField([...AT, "sizeLimit"], "is required with medium Memory", {
   remedy: "Use a value such as 2Gi.",
 });
 
 /** Headroom above the buffer pool for connections and the agent, and above the redo log for data. */
-const BESIDE = 512 * MI;
+const HEADROOM_BYTES = 512 * MI;
 
 /** A memory-backed volume counts towards the container's memory, so mysqld is killed unless both fit. */
-function roomProblems(spec: DefaultedMySQLClusterSpec, sizeLimit: string): Problem[] {
-  const groups = [VOTERS, ...(spec.readReplicas ?? []).map(({ name }) => name)];
-  const found = groups.flatMap((group): Problem[] => {
-    const memory = groupMemory(spec, group);
-    const options = effective(configOf(groupSpec(spec, group)), memory);
+function validateMemoryFit(spec: DefaultedMySQLClusterSpec, sizeLimit: string): ValidationProblem[] {
+  const groups = [INSTANCES_GROUP, ...(spec.readReplicas ?? []).map(({ name }) => name)];
+  const found = groups.flatMap((group): ValidationProblem[] => {
+    const memory = getGroupMemoryBytes(spec, group);
+    const options = computeEffectiveOptions(collectRequestedOptions(resolveGroupSpec(spec, group)), memory);
     const bytesOf = (option: string) => parseQuantity(options[option] ?? "0");
     const [pool, redo] = [bytesOf("innodb_buffer_pool_size"), bytesOf("innodb_redo_log_capacity")];
     const limit = parseQuantity(sizeLimit);
-    if (limit < redo + BESIDE) {
-      const remedy = `Set ${formatQuantity(redo + BESIDE)} or more, or a smaller innodb_redo_log_capacity.`;
+    if (limit < redo + HEADROOM_BYTES) {
+      const remedy = `Set ${formatQuantity(redo + HEADROOM_BYTES)} or more, or a smaller innodb_redo_log_capacity.`;
       return [
-        refuse([...AT, "sizeLimit"], "is too small for both the redo log and the data", {
+        rejectField([...AT, "sizeLimit"], "is too small for both the redo log and the data", {
           got: sizeLimit,
           remedy,
         }),
       ];
     }
-    if (limit + pool + BESIDE <= memory) return [];
+    if (limit + pool + HEADROOM_BYTES <= memory) return [];
     const what = `does not fit into ${formatQuantity(memory)} of memory together with the ${formatQuantity(pool)} buffer pool`;
     const remedy = "Increase the memory, or reduce innodb_buffer_pool_size.";
-    return [refuse([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })];
+    return [rejectField([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })];
   });
   return found.slice(0, 1);
 }
 
 /** MySQL clones only within a series. All but the latest 8.0 releases also require the same patch release. */
-function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
-  const [before, after] = [previous, next].map(({ spec }) => String(withDefaults(spec).version));
-  const [was, is] = [before, after].map((version = "") => parseVersion(version));
+function rejectIncompatibleVersion(next: MySQLCluster, previous: MySQLCluster): ValidationProblem[] {
+  const [before, after] = [previous, next].map(({ spec }) => String(applyClusterDefaults(spec).version));
+  const [was, is] = [before, after].map((version = "") => parseMysqlVersion(version));
   const isSame = was?.series === is?.series && (is?.series !== "8.0" || was?.patch === is?.patch);
   if (isSame) return [];
   const what =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
   const remedy = "Create a replica cluster (replicaOf) and promote it.";
-  return [refuse(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
+  return [rejectField(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
 }
 
 /** Warns only on creation. */
-export function adviseEmptyDir({ next, previous }: Change): Problem[] {
-  if (previous !== undefined || !isInPods(next.spec)) return [];
-  const voters = votersOf(next).length;
+export function warnEphemeralStorage({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
+  if (previous !== undefined || !usesEphemeralStorage(next.spec)) return [];
+  const voters = listDeclaredVoters(next).length;
   const text =
     voters === 1
       ? "with storage.emptyDir, all data is lost when the only pod is deleted."
-      : `with storage.emptyDir, data is lost if ${electionQuorum(voters)} pods are deleted at the same time.`;
-  return [advise(AT, text)];
+      : `with storage.emptyDir, data is lost if ${computeElectionQuorum(voters)} pods are deleted at the same time.`;
+  return [createAdvice(AT, text)];
 }
 
 /** Each restarted instance clones the data again before the next one restarts. */
-export function recopyLines(steps: readonly Step[], { after, status }: CopyInput): Problem[] {
-  const restart = steps.find((step): step is StepOf<"restart"> => step.do === "restart");
-  if (!isInPods(after) || restart === undefined) return [];
+export function describeClonesAfterRestart(
+  steps: readonly ChangePlanStep[],
+  { after, status }: ClusterSpecAndStatus,
+): ValidationProblem[] {
+  const restart = steps.find((step): step is PlanStepOfKind<"restart"> => step.do === "restart");
+  if (!usesEphemeralStorage(after) || restart === undefined) return [];
   const known = { metadata: { name: "", namespace: "" }, spec: after };
-  if (toleratedLosses(votersOf(known).length) === 0) {
+  if (countToleratedFailures(listDeclaredVoters(known).length) === 0) {
     const waits =
       "the restart is postponed to protect the data in storage.emptyDir. Set instances: 3 until it completes.";
-    return [advise(AT, waits)];
+    return [createAdvice(AT, waits)];
   }
   const copies = restart.steps.filter((one) => one.do === "restart").length;
   const size = status?.members?.find(({ name }) => name === status.primary)?.disk?.total ?? 0;
   const input = { copies, size, config: after.config, ...(status && { status }) };
-  const text = copyText({ ...input, donor: copies > 1 ? "replica" : "primary" });
-  return text === undefined ? [] : [plan(AT, `clone: ${text}; each restarted instance starts empty`)];
+  const text = formatCloneEstimate({ ...input, donor: copies > 1 ? "replica" : "primary" });
+  return text === undefined
+    ? []
+    : [createPlanEntry(AT, `clone: ${text}; each restarted instance starts empty`)];
 }

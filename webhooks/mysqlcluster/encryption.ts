@@ -1,40 +1,46 @@
 /** Warnings about `spec.encryption`, and rejection of options that would disable it. */
-import { bareOption } from "../../api/mysql/options";
-import { advise, refuse, type Problem } from "../../api/kinds/problem";
-import type { Change } from "./rule";
+import { toBareOptionName } from "../../api/mysql/options";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import type { ClusterAdmissionChange } from "./rule";
 
 const PATH = ["spec", "encryption"] as const;
 
 /** Warns only on creation, because the choice cannot be changed later. */
-export function adviseEncryption({ next: { spec }, previous }: Change): Problem[] {
+export function warnEncryptionKeyLoss({
+  next: { spec },
+  previous,
+}: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.encryption === undefined || previous !== undefined) return [];
   const { secretName, key = "key" } = spec.encryption.keyring;
   const lost = `if the encryption key (Secret ${secretName}, entry ${key}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
-  return [advise(PATH, lost)];
+  return [createAdvice(PATH, lost)];
 }
 
 /** Dumps and archived binary logs contain statements and rows, not MySQL's encrypted files. */
-export function adviseClearBackups({ next: { spec } }: Change): Problem[] {
+export function warnUnencryptedBackups({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.encryption === undefined || (spec.backup?.stores ?? []).length === 0) return [];
   if (spec.backup?.encryption !== undefined) return [];
   const text = "logical backups and archived binary logs are stored unencrypted. Set backup.encryption.";
-  return [advise(["spec", "backup", "encryption"], text)];
+  return [createAdvice(["spec", "backup", "encryption"], text)];
 }
 
-const DECIDED =
+const REQUIRED_ENCRYPTION_OPTIONS =
   /^(default_table_encryption|table_encryption_privilege_check|innodb_(redo|undo)_log_encrypt|innodb_file_per_table)$/;
 
 /**
  * Turning these options off online would let mysqld write plaintext, or would make CREATE TABLE fail because
  * the shared tablespace is not encrypted.
  */
-export function validateEncryption({ next: { spec } }: Change): Problem[] {
+export function validateEncryptionOptions({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.encryption === undefined) return [];
   return Object.entries(spec.config ?? {})
-    .filter(([key, value]) => DECIDED.test(bareOption(key)) && !/^(on|1|true)$/i.test(String(value)))
+    .filter(
+      ([key, value]) =>
+        REQUIRED_ENCRYPTION_OPTIONS.test(toBareOptionName(key)) && !/^(on|1|true)$/i.test(String(value)),
+    )
     .map(([key, value]) => {
       const got = value === false ? "OFF" : value;
-      return refuse(["spec", "config", key], "must be ON when spec.encryption is set", {
+      return rejectField(["spec", "config", key], "must be ON when spec.encryption is set", {
         got,
         remedy: "Remove it.",
       });

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import type { Reader } from "../common/reader";
-import { readFacts } from "./facts";
-import { shop } from "./sample";
+import type { AdmissionReader } from "../common/reader";
+import { readClusterAdmissionFacts } from "./facts";
+import { buildShopCluster } from "./sample";
 
 const CLASSES = [
   { metadata: { name: "fast" }, allowVolumeExpansion: true },
   { metadata: { name: "local", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } } },
 ];
-const OTHER = shop({}, { metadata: { name: "shop-eu" } });
+const OTHER = buildShopCluster({}, { metadata: { name: "shop-eu" } });
 const OBJECTS: Readonly<Record<string, unknown>> = {
   "StorageClass fast": CLASSES[0],
   "MySQLCluster retail/dc2": {},
@@ -17,9 +17,9 @@ const OBJECTS: Readonly<Record<string, unknown>> = {
 };
 
 /** Returns a reader of these objects. `asked` logs its requests. */
-function world(): { readonly reader: Reader; readonly asked: string[] } {
+function createRecordingReader(): { readonly reader: AdmissionReader; readonly asked: string[] } {
   const asked: string[] = [];
-  const reader: Reader = {
+  const reader: AdmissionReader = {
     get: async <T>(kind: string, namespace: string | undefined, name: string) => {
       const key = `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
       asked.push(key);
@@ -32,11 +32,11 @@ function world(): { readonly reader: Reader; readonly asked: string[] } {
   };
   return { reader, asked };
 }
-const blind: Reader = {
+const unavailableReader: AdmissionReader = {
   get: async () => Promise.resolve(undefined),
   list: async () => Promise.resolve(undefined),
 };
-const small = shop({ storage: { size: "10Gi" } });
+const small = buildShopCluster({ storage: { size: "10Gi" } });
 
 test.each([
   [
@@ -47,7 +47,10 @@ test.each([
   ["the default class", { storage: { size: "20Gi" } }, { name: "local", expandable: false }],
   ["a missing class", { storage: { size: "20Gi", storageClass: "gone" } }, undefined],
 ])("looks up %s when volumes grow", async (_, spec, storageClass) =>
-  expect((await readFacts(shop(spec), small, world().reader)).storageClass).toEqual(storageClass),
+  expect(
+    (await readClusterAdmissionFacts(buildShopCluster(spec), small, createRecordingReader().reader))
+      .storageClass,
+  ).toEqual(storageClass),
 );
 
 test.each<[string, MySQLClusterSpec, string[]]>([
@@ -57,24 +60,32 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   ["a missing cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
   ["an Issuer, which admission does not read", { tls: { issuer: { name: "corp" } } }, []],
 ])("checks a reference to %s", async (_, spec, names) => {
-  const { missing = [] } = await readFacts(shop(spec), undefined, world().reader);
+  const { missing = [] } = await readClusterAdmissionFacts(
+    buildShopCluster(spec),
+    undefined,
+    createRecordingReader().reader,
+  );
   expect(missing.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
 });
 
 test("reads the allowed namespaces of a cluster in another namespace", async () => {
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
-  const { targets } = await readFacts(shop(spec), undefined, world().reader);
+  const { targets } = await readClusterAdmissionFacts(
+    buildShopCluster(spec),
+    undefined,
+    createRecordingReader().reader,
+  );
   expect(targets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
 });
 
 test("reads only the objects that a rule needs, each once", async () => {
-  const { reader, asked } = world();
+  const { reader, asked } = createRecordingReader();
   const clone = { cluster: "dc1" };
-  const named = shop({ replicaOf: clone, bootstrap: { clone } });
-  await readFacts(named, named, reader);
-  await readFacts(shop({ version: "9.8" }), small, reader);
+  const named = buildShopCluster({ replicaOf: clone, bootstrap: { clone } });
+  await readClusterAdmissionFacts(named, named, reader);
+  await readClusterAdmissionFacts(buildShopCluster({ version: "9.8" }), small, reader);
   expect(asked).toEqual([]);
-  await readFacts(named, undefined, reader);
+  await readClusterAdmissionFacts(named, undefined, reader);
   const neighbours = ["primary", "replicas", "instances", "link"].map(
     (one) => `MySQLCluster retail/shop-${one}`,
   );
@@ -83,19 +94,31 @@ test("reads only the objects that a rule needs, each once", async () => {
 
 test("reads the clusters whose Service names could collide", async () => {
   const spec = { readReplicas: [{ name: "eu" }] };
-  expect((await readFacts(shop(spec), undefined, world().reader)).neighbours).toEqual([OTHER]);
-  const { reader, asked } = world();
-  expect((await readFacts(shop(spec), small, reader)).neighbours).toEqual([OTHER]);
+  expect(
+    (await readClusterAdmissionFacts(buildShopCluster(spec), undefined, createRecordingReader().reader))
+      .neighbours,
+  ).toEqual([OTHER]);
+  const { reader, asked } = createRecordingReader();
+  expect((await readClusterAdmissionFacts(buildShopCluster(spec), small, reader)).neighbours).toEqual([
+    OTHER,
+  ]);
   expect(asked).toEqual(["MySQLCluster retail/shop-eu"]);
 });
 
 test("treats adding an empty map as a spec change", async () => {
   const named = { replicaOf: { cluster: "other" } };
-  const { missing = [] } = await readFacts(shop({ ...named, witness: {} }), shop(named), world().reader);
+  const { missing = [] } = await readClusterAdmissionFacts(
+    buildShopCluster({ ...named, witness: {} }),
+    buildShopCluster(named),
+    createRecordingReader().reader,
+  );
   expect(missing.map(({ name }) => name)).toEqual(["other"]);
 });
 
 test("omits facts that cannot be read", async () => {
-  const grown = shop({ storage: { size: "20Gi", storageClass: "fast" }, replicaOf: { cluster: "a" } });
-  expect(await readFacts(grown, small, blind)).toEqual({});
+  const grown = buildShopCluster({
+    storage: { size: "20Gi", storageClass: "fast" },
+    replicaOf: { cluster: "a" },
+  });
+  expect(await readClusterAdmissionFacts(grown, small, unavailableReader)).toEqual({});
 });

@@ -1,13 +1,13 @@
 /** Reads the Kubernetes objects that the MySQLCluster rules need for a given change. */
-import type { Target } from "../../api/kinds/access";
+import type { AccessTarget } from "../../api/kinds/access";
 import { readSignedApprovals } from "../../api/wire/signedApprovals";
-import { hasChanged } from "../../api/plan/diff";
-import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Fact, Reader } from "../common/reader";
-import { neighboursOf } from "./collisions";
-import { readFirstData } from "./firstData";
-import { referencesOf, isSame, type Reference } from "./references";
-import type { Facts } from "./rule";
+import { hasSpecValueChanged } from "../../api/plan/diff";
+import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
+import type { LookupResult, AdmissionReader } from "../common/reader";
+import { listPossiblyCollidingClusters } from "./collisions";
+import { readBootstrapBackups } from "./firstData";
+import { listReferencedObjects, isSameObjectReference, type SpecObjectReference } from "./references";
+import type { ClusterAdmissionFacts } from "./rule";
 
 /** The fields of a StorageClass that the rules read. */
 export interface StorageClass {
@@ -17,31 +17,33 @@ export interface StorageClass {
 
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
 /** Limits the API server requests that one admission request can cause. */
-const LOOKUPS_MAX = 32;
+const MAX_LOOKUPS = 32;
 
 /**
  * Reads the StorageClass only if volumes may grow, referenced objects only if the spec changed, and similarly
  * named clusters only if a Service is added. Anything that cannot be read in time is omitted, so that it does
  * not block admission (architecture.md, The API).
  */
-export async function readFacts(
+export async function readClusterAdmissionFacts(
   next: MySQLCluster,
   previous: MySQLCluster | undefined,
-  reader: Reader,
-): Promise<Facts> {
-  const after = withDefaults(next.spec);
-  const before = previous && withDefaults(previous.spec);
-  if (before !== undefined && !hasChanged(before, after)) return {};
+  reader: AdmissionReader,
+): Promise<ClusterAdmissionFacts> {
+  const after = applyClusterDefaults(next.spec);
+  const before = previous && applyClusterDefaults(previous.spec);
+  if (before !== undefined && !hasSpecValueChanged(before, after)) return {};
   const [storageClass, found, neighbours, backups, kubernetesMinor] = await Promise.all([
-    grows(before, after) ? readStorageClass(after.storage.storageClass, reader) : undefined,
-    lookUp(next, reader),
-    readNeighbours(next, previous, reader),
-    readFirstData(next, previous, reader),
-    before !== undefined && isResized(before, after) ? readMinor(reader) : undefined,
+    mayExpandVolumes(before, after) ? readStorageClass(after.storage.storageClass, reader) : undefined,
+    readReferencedObjects(next, reader),
+    readSimilarlyNamedClusters(next, previous, reader),
+    readBootstrapBackups(next, previous, reader),
+    before !== undefined && changesResources(before, after) ? readKubernetesMinor(reader) : undefined,
   ]);
   const missing = found.filter(({ object }) => object === null).map(({ reference }) => reference);
   const targets = found.flatMap(({ reference: { kind, namespace, name }, object }) =>
-    namespace !== undefined && object ? [[`${kind} ${namespace}/${name}`, object as Target] as const] : [],
+    namespace !== undefined && object
+      ? [[`${kind} ${namespace}/${name}`, object as AccessTarget] as const]
+      : [],
   );
   const approvals = readSignedApprovals(next, reader.approvalKey);
   return {
@@ -55,33 +57,33 @@ export async function readFacts(
   };
 }
 
-type Spec = ReturnType<typeof withDefaults>;
+type Spec = ReturnType<typeof applyClusterDefaults>;
 
 /** Returns true if the volume size changes or automatic expansion is enabled. */
-function grows(before: Spec | undefined, { storage: { size, autoGrow } }: Spec): boolean {
-  const growsItself = autoGrow !== undefined && autoGrow.enabled !== false;
-  return growsItself || (before !== undefined && before.storage.size !== size);
+function mayExpandVolumes(before: Spec | undefined, { storage: { size, autoGrow } }: Spec): boolean {
+  const autoGrows = autoGrow !== undefined && autoGrow.enabled !== false;
+  return autoGrows || (before !== undefined && before.storage.size !== size);
 }
 
-const isResized = (before: Spec, after: Spec): boolean =>
-  hasChanged(before.resources, after.resources) ||
-  hasChanged(...([before, after].map(poolSizes) as [unknown, unknown]));
+const changesResources = (before: Spec, after: Spec): boolean =>
+  hasSpecValueChanged(before.resources, after.resources) ||
+  hasSpecValueChanged(...([before, after].map(listPoolResources) as [unknown, unknown]));
 
-const poolSizes = ({ readReplicas = [] }: Spec) =>
+const listPoolResources = ({ readReplicas = [] }: Spec) =>
   readReplicas.map(({ name, resources }) => ({ name, resources }));
 
 /** The version determines whether pods can be resized in place. */
-async function readMinor(reader: Reader): Promise<number | undefined> {
+async function readKubernetesMinor(reader: AdmissionReader): Promise<number | undefined> {
   const { major, minor = "" } = (await reader.version?.()) ?? {};
   return major === "1" && /^\d+/.test(minor) ? parseInt(minor, 10) : undefined;
 }
 
-async function readNeighbours(
+async function readSimilarlyNamedClusters(
   next: MySQLCluster,
   previous: MySQLCluster | undefined,
-  reader: Reader,
+  reader: AdmissionReader,
 ): Promise<readonly MySQLCluster[]> {
-  const candidates = neighboursOf(next, previous).slice(0, LOOKUPS_MAX);
+  const candidates = listPossiblyCollidingClusters(next, previous).slice(0, MAX_LOOKUPS);
   const { namespace } = next.metadata;
   const found = await Promise.all(
     candidates.map((name) => reader.get<MySQLCluster>("MySQLCluster", namespace, name)),
@@ -89,29 +91,35 @@ async function readNeighbours(
   return found.flatMap((one) => one ?? []);
 }
 
-async function readStorageClass(name: string | undefined, reader: Reader): Promise<Facts["storageClass"]> {
+async function readStorageClass(
+  name: string | undefined,
+  reader: AdmissionReader,
+): Promise<ClusterAdmissionFacts["storageClass"]> {
   const classes = (await reader.list<StorageClass>("StorageClass")) ?? [];
-  const found = classes.find(isClassOf(name));
+  const found = classes.find(matchStorageClass(name));
   if (found?.metadata?.name === undefined) return undefined;
   return { name: found.metadata.name, expandable: found.allowVolumeExpansion === true };
 }
 
 /** Matches the class with this name, or the default class if there is no name. */
-function isClassOf(name: string | undefined): (candidate: StorageClass) => boolean {
+function matchStorageClass(name: string | undefined): (candidate: StorageClass) => boolean {
   return ({ metadata }) =>
     name === undefined ? metadata?.annotations?.[DEFAULT_CLASS] === "true" : metadata?.name === name;
 }
 
 interface FoundReference {
-  readonly reference: Reference;
-  readonly object: Fact<unknown>;
+  readonly reference: SpecObjectReference;
+  readonly object: LookupResult<unknown>;
 }
 
 /** Reads each referenced object once. Admission has no access to cert-manager's Issuers. */
-async function lookUp(next: MySQLCluster, reader: Reader): Promise<readonly FoundReference[]> {
-  const references = referencesOf(next)
-    .filter((one, i, all) => all.findIndex((other) => isSame(one, other)) === i)
-    .slice(0, LOOKUPS_MAX);
+async function readReferencedObjects(
+  next: MySQLCluster,
+  reader: AdmissionReader,
+): Promise<readonly FoundReference[]> {
+  const references = listReferencedObjects(next)
+    .filter((one, i, all) => all.findIndex((other) => isSameObjectReference(one, other)) === i)
+    .slice(0, MAX_LOOKUPS);
   return Promise.all(
     references.map(async (reference): Promise<FoundReference> => {
       const { kind, name } = reference;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { validateFirstDatabase } from "./firstDatabase";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { validateInitialDatabase } from "./firstDatabase";
+import { buildShopCluster } from "./sample";
 
 type Init = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>;
 
@@ -25,10 +25,10 @@ test.each<[string, Init, readonly string[]]>([
     { charset: "latin1", collation: "utf8mb4_bin" },
     ["collation: does not match character set latin1"],
   ],
-])("%s", (_, init, says) => {
-  const next = shop({ bootstrap: { init } });
-  const said = validateFirstDatabase({ next, facts: {} }).map(formatProblem);
-  expect(said).toHaveLength(says.length);
-  says.forEach((text, at) => expect(said[at]).toContain(`spec.bootstrap.init.${text}`));
-  expect(validateFirstDatabase({ next, previous: next, facts: {} })).toEqual([]);
+])("%s", (_, init, expected) => {
+  const next = buildShopCluster({ bootstrap: { init } });
+  const messages = validateInitialDatabase({ next, facts: {} }).map(formatValidationProblem);
+  expect(messages).toHaveLength(expected.length);
+  expected.forEach((text, at) => expect(messages[at]).toContain(`spec.bootstrap.init.${text}`));
+  expect(validateInitialDatabase({ next, previous: next, facts: {} })).toEqual([]);
 });

@@ -1,23 +1,24 @@
 /** Validates the initial database and its owner (spec.bootstrap.init) beyond the schema. */
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
-import type { Change } from "./rule";
+import type { ClusterAdmissionChange } from "./rule";
 
-const AT: Path = ["spec", "bootstrap", "init"];
+const AT: FieldPath = ["spec", "bootstrap", "init"];
 
 /** These fields are immutable, so they are checked only on creation. */
-export function validateFirstDatabase({ next, previous }: Change): Problem[] {
+export function validateInitialDatabase({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const { database = "", owner = "", charset, collation } = next.spec.bootstrap?.init ?? {};
   if (previous !== undefined) return [];
-  const reserved = (field: string, got: string): Problem =>
-    refuse([...AT, field], "is reserved for MySQL or Porpoise", { got, remedy: "Choose another name." });
-  const foreign = charset !== undefined && collation !== undefined && !isOf(collation, charset);
+  const reserved = (field: string, got: string): ValidationProblem =>
+    rejectField([...AT, field], "is reserved for MySQL or Porpoise", { got, remedy: "Choose another name." });
+  const isMismatched =
+    charset !== undefined && collation !== undefined && !belongsToCharset(collation, charset);
   return [
     ...(isReservedDatabase(database) ? [reserved("database", database)] : []),
     ...(isReservedAccount(owner) ? [reserved("owner", owner)] : []),
-    ...(foreign
+    ...(isMismatched
       ? [
-          refuse([...AT, "collation"], `does not match character set ${charset}`, {
+          rejectField([...AT, "collation"], `does not match character set ${charset}`, {
             got: collation,
             remedy: "Remove the charset or the collation.",
           }),
@@ -26,5 +27,5 @@ export function validateFirstDatabase({ next, previous }: Change): Problem[] {
   ];
 }
 
-const isOf = (collation: string, charset: string): boolean =>
+const belongsToCharset = (collation: string, charset: string): boolean =>
   collation === charset || collation.startsWith(`${charset.replace(/^utf8$/, "utf8mb3")}_`);

@@ -1,38 +1,46 @@
 /** Describes how long clients cannot write while a plan is executed. */
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { stepOf, SWITCHOVER_GAP_MS, type Step, type StepOf } from "../../api/plan/plan";
-import { plan, type Problem } from "../../api/kinds/problem";
+import {
+  findPlanStep,
+  SWITCHOVER_DOWNTIME_MS,
+  type ChangePlanStep,
+  type PlanStepOfKind,
+} from "../../api/plan/plan";
+import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 
-const seconds = (ms: number): string => `${ms / 1_000} s`;
+const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
 
-type Rolling = StepOf<"restart" | "renew" | "exchange">;
+type Rolling = PlanStepOfKind<"restart" | "renew" | "exchange">;
 
 const hasSwitchover = ({ leaderUnknown, steps }: Rolling): boolean =>
   leaderUnknown || steps.some((step) => step.do === "switchover");
 
 /** Returns one line for each cause of write downtime. */
-export function planGaps(
-  steps: readonly Step[],
+export function describeWriteDowntime(
+  steps: readonly ChangePlanStep[],
   { instances, witness }: DefaultedMySQLClusterSpec,
-): Problem[] {
-  const restart = stepOf(steps, "restart");
-  const renewal = stepOf(steps, "renew");
-  const handsOver =
+): ValidationProblem[] {
+  const restart = findPlanStep(steps, "restart");
+  const renewal = findPlanStep(steps, "renew");
+  const switchesOver =
     steps.some((step) => step.do === "remove" && step.switchover) ||
-    [restart, renewal, stepOf(steps, "exchange")].some((step) => step !== undefined && hasSwitchover(step));
-  const withData = restart?.steps.some((step) => step.do === "restart" && /-\d+$/.test(step.name)) === true;
-  const { usual, seldomOver } = SWITCHOVER_GAP_MS;
+    [restart, renewal, findPlanStep(steps, "exchange")].some(
+      (step) => step !== undefined && hasSwitchover(step),
+    );
+  const restartsMysql =
+    restart?.steps.some((step) => step.do === "restart" && /-\d+$/.test(step.name)) === true;
+  const { usual, seldomOver } = SWITCHOVER_DOWNTIME_MS;
   const lines = [
-    handsOver
-      ? `write downtime: about ${seconds(usual)} at the switchover, rarely over ${seconds(seldomOver)}`
+    switchesOver
+      ? `write downtime: about ${formatSeconds(usual)} at the switchover, rarely over ${formatSeconds(seldomOver)}`
       : "",
     steps.some((step) => step.do === "set" && step.field === "readOnly" && step.after === true)
       ? "write downtime: until readOnly is false; reads continue"
       : "",
-    withData && instances === 1 ? "write downtime: until the only instance has restarted" : "",
-    withData && instances === 2 && witness === undefined
+    restartsMysql && instances === 1 ? "write downtime: until the only instance has restarted" : "",
+    restartsMysql && instances === 2 && witness === undefined
       ? "write downtime: with two voters and no witness, writes block while either instance restarts"
       : "",
   ];
-  return lines.filter((line) => line !== "").map((line) => plan(["spec"], line));
+  return lines.filter((line) => line !== "").map((line) => createPlanEntry(["spec"], line));
 }

@@ -1,53 +1,58 @@
 /** Restrictions and warnings for `topology: group`, in addition to those in the schema. */
-import { withDefaults } from "../../api/kinds/mysqlcluster";
-import { advise, refuse, type Problem } from "../../api/kinds/problem";
-import { bareOption } from "../../api/mysql/options";
-import { seriesOf } from "../../api/mysql/versions";
-import type { Change } from "./rule";
+import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { toBareOptionName } from "../../api/mysql/options";
+import { getMysqlSeriesName } from "../../api/mysql/versions";
+import type { ClusterAdmissionChange } from "./rule";
 
 /** Group Replication has been tested only with this series. */
-const SERIES = "9.7";
+const SUPPORTED_SERIES = "9.7";
 
-export function validateGroup({ next, previous }: Change): Problem[] {
-  const { topology, version } = withDefaults(next.spec);
+export function validateGroupReplication({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
+  const { topology, version } = applyClusterDefaults(next.spec);
   if (topology !== "group") return [];
-  const problems: Problem[] = [];
-  if (seriesOf(String(version)) !== SERIES)
+  const problems: ValidationProblem[] = [];
+  if (getMysqlSeriesName(String(version)) !== SUPPORTED_SERIES)
     problems.push(
-      refuse(["spec", "version"], "Group Replication is not yet supported on this MySQL series", {
+      rejectField(["spec", "version"], "Group Replication is not yet supported on this MySQL series", {
         got: String(version),
-        remedy: `Set "${SERIES}", or use topology raft.`,
+        remedy: `Set "${SUPPORTED_SERIES}", or use topology raft.`,
       }),
     );
   if (next.spec.replicaOf !== undefined && next.spec.group?.multiPrimary === true)
     problems.push(
-      refuse(["spec", "replicaOf"], "requires single-primary mode", { remedy: "Remove group.multiPrimary." }),
+      rejectField(["spec", "replicaOf"], "requires single-primary mode", {
+        remedy: "Remove group.multiPrimary.",
+      }),
     );
   // MySQL accepts such a table and rejects only writes to it, so users find out late.
   if (previous === undefined)
     problems.push(
-      advise(["spec", "topology"], "Group Replication rejects writes to tables without a primary key."),
+      createAdvice(["spec", "topology"], "Group Replication rejects writes to tables without a primary key."),
     );
-  return [...problems, ...ofWriters({ next, previous })];
+  return [...problems, ...validateMultiPrimary({ next, previous })];
 }
 
-function ofWriters({ next, previous }: Pick<Change, "next" | "previous">): Problem[] {
+function validateMultiPrimary({
+  next,
+  previous,
+}: Pick<ClusterAdmissionChange, "next" | "previous">): ValidationProblem[] {
   const { group, config = {} } = next.spec;
   if (group?.multiPrimary !== true) {
     const remedy = "Set multiPrimary: true, or remove it.";
     return group?.writers === "all"
-      ? [refuse(["spec", "group", "writers"], "requires multiPrimary", { got: "all", remedy })]
+      ? [rejectField(["spec", "group", "writers"], "requires multiPrimary", { got: "all", remedy })]
       : [];
   }
   const numbering = Object.keys(config)
-    .filter((option) => /^auto_increment_(increment|offset)$/.test(bareOption(option)))
+    .filter((option) => /^auto_increment_(increment|offset)$/.test(toBareOptionName(option)))
     .map((option) =>
-      refuse(["spec", "config", option], "is set separately for each instance in multi-primary mode", {
+      rejectField(["spec", "config", option], "is set separately for each instance in multi-primary mode", {
         got: config[option],
         remedy: "Remove it.",
       }),
     );
   if (previous?.spec.group?.multiPrimary === true) return numbering;
   const text = "in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.";
-  return [...numbering, advise(["spec", "group", "multiPrimary"], text)];
+  return [...numbering, createAdvice(["spec", "group", "multiPrimary"], text)];
 }

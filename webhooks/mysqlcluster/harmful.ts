@@ -2,15 +2,15 @@
  * Rejects values that MySQL accepts but that break a cluster, for example because no member could become the
  * primary or no replica could connect. `make sweep` searches for such values.
  */
-import { characterSetOf } from "../../api/plan/effectiveOptions";
-import { bareOption } from "../../api/mysql/options";
-import { abilitiesOf, type Series } from "../../api/mysql/series";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { getCollationCharset } from "../../api/plan/effectiveOptions";
+import { toBareOptionName } from "../../api/mysql/options";
+import { getSeriesFeatures, type MysqlSeries } from "../../api/mysql/series";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 
-interface Harm {
+interface HarmfulValueRule {
   readonly name: RegExp;
   /** `getOption` returns the value of another option, by its unprefixed name. */
-  readonly isHarmful: (value: string, other: (name: string) => string, series: Series) => boolean;
+  readonly isHarmful: (value: string, getOption: (name: string) => string, series: MysqlSeries) => boolean;
   readonly what: string;
   readonly remedy: string;
 }
@@ -19,11 +19,16 @@ const isOn = (value: string): boolean => /^(on|1|true)$/i.test(value);
 
 /** The TLS 1.3 cipher suites that every client supports. mysqld supports one more. */
 const SUITES = "TLS_AES_128_GCM_SHA256|TLS_AES_256_GCM_SHA384|TLS_CHACHA20_POLY1305_SHA256";
-const areSuites = new RegExp(`^(TLS_AES_128_CCM_SHA256:)*(${SUITES})(:(${SUITES}|TLS_AES_128_CCM_SHA256))*$`);
+const USABLE_SUITE_LIST = new RegExp(
+  `^(TLS_AES_128_CCM_SHA256:)*(${SUITES})(:(${SUITES}|TLS_AES_128_CCM_SHA256))*$`,
+);
 
 /** Lists the built-in password authentication plugins that are enabled. */
-function passwordLogins({ formerLogins = {} }: Series, other: (name: string) => string): string[] {
-  const former = Object.entries(formerLogins).filter(([, { by }]) => by === undefined || isOn(other(by)));
+function listPasswordPlugins(
+  { formerLogins = {} }: MysqlSeries,
+  getOption: (name: string) => string,
+): string[] {
+  const former = Object.entries(formerLogins).filter(([, { by }]) => by === undefined || isOn(getOption(by)));
   return ["caching_sha2_password", "sha256_password", ...former.map(([name]) => name)];
 }
 
@@ -31,23 +36,24 @@ function passwordLogins({ formerLogins = {} }: Series, other: (name: string) => 
  * A policy has up to three factors, of which the first is required. Each factor is a plugin, or `*` with an
  * optional default plugin.
  */
-function areFactors(value: string, builtIn: readonly string[]): boolean {
+function isValidAuthenticationPolicy(value: string, builtIn: readonly string[]): boolean {
   const plugin = `(${builtIn.join("|")}|authentication_\\w+|auth_socket|mysql_no_login)`;
   const factor = `(${plugin}|\\*(:${plugin})?)`;
   return new RegExp(`^${factor}(,${factor}?){0,2}$`, "i").test(value);
 }
 
-const HARMS: readonly Harm[] = [
+const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
   {
     name: /^authentication_policy$/,
-    isHarmful: (value, other, series) =>
-      !areFactors(value.replaceAll(" ", ""), passwordLogins(series, other)),
+    isHarmful: (value, getOption, series) =>
+      !isValidAuthenticationPolicy(value.replaceAll(" ", ""), listPasswordPlugins(series, getOption)),
     what: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
     name: /^default_authentication_plugin$/,
-    isHarmful: (value, other, series) => !passwordLogins(series, other).includes(value.toLowerCase()),
+    isHarmful: (value, getOption, series) =>
+      !listPasswordPlugins(series, getOption).includes(value.toLowerCase()),
     what: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
@@ -84,18 +90,18 @@ const HARMS: readonly Harm[] = [
   {
     name: /^tls_ciphersuites$/,
     // With an empty list, a client that offers TLS 1.3 is rejected instead of falling back to TLS 1.2.
-    isHarmful: (value, other) =>
-      value === "" ? !/^TLSv1\.2$/i.test(other("tls_version")) : !areSuites.test(value),
+    isHarmful: (value, getOption) =>
+      value === "" ? !/^TLSv1\.2$/i.test(getOption("tls_version")) : !USABLE_SUITE_LIST.test(value),
     what: "must list cipher suites that replicas and clients support",
     remedy: "Set TLS_AES_256_GCM_SHA384 or TLS_AES_128_GCM_SHA256.",
   },
   {
     name: /^collation_server$/,
-    isHarmful: (value, other) => {
-      const characterSet = other("character_set_server")
+    isHarmful: (value, getOption) => {
+      const characterSet = getOption("character_set_server")
         .toLowerCase()
         .replace(/^utf8$/, "utf8mb3");
-      return characterSet !== "" && characterSetOf(value) !== characterSet;
+      return characterSet !== "" && getCollationCharset(value) !== characterSet;
     },
     what: "does not match character_set_server",
     remedy: "Remove one of the two.",
@@ -128,20 +134,26 @@ const HARMS: readonly Harm[] = [
 
 type Config = Readonly<Record<string, unknown>>;
 
-interface Beside {
+interface VersionedConfig {
   readonly config: Config;
   readonly version: string | number;
 }
 
-export function validateHarm(path: Path, key: string, { config, version }: Beside): Problem[] {
-  const [name, text] = [bareOption(key), written(config[key])];
-  const other = (wanted: string): string =>
-    written(Object.entries(config).find(([one]) => bareOption(one) === wanted)?.[1] ?? "");
-  const harm = HARMS.find((one) => one.name.test(name) && one.isHarmful(text, other, abilitiesOf(version)));
-  return harm === undefined ? [] : [refuse(path, harm.what, { got: text, remedy: harm.remedy })];
+export function rejectHarmfulOptionValue(
+  path: FieldPath,
+  key: string,
+  { config, version }: VersionedConfig,
+): ValidationProblem[] {
+  const [name, text] = [toBareOptionName(key), formatValue(config[key])];
+  const getOption = (wanted: string): string =>
+    formatValue(Object.entries(config).find(([one]) => toBareOptionName(one) === wanted)?.[1] ?? "");
+  const harm = HARMFUL_VALUE_RULES.find(
+    (one) => one.name.test(name) && one.isHarmful(text, getOption, getSeriesFeatures(version)),
+  );
+  return harm === undefined ? [] : [rejectField(path, harm.what, { got: text, remedy: harm.remedy })];
 }
 
-const written = (value: unknown): string =>
+const formatValue = (value: unknown): string =>
   typeof value === "boolean" ? (value ? "ON" : "OFF") : String(value).trim();
 
 function isTimeZone(text: string): boolean {

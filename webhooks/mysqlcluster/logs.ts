@@ -1,19 +1,19 @@
 /** Rules for `spec.logs`, which sets MySQL options of its own. */
-import { bareOption } from "../../api/mysql/options";
-import { advise, refuse, type Problem } from "../../api/kinds/problem";
-import { hasChanged } from "../../api/plan/diff";
-import { logOptions } from "../../api/plan/logs";
-import type { Change } from "./rule";
+import { toBareOptionName } from "../../api/mysql/options";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { hasSpecValueChanged } from "../../api/plan/diff";
+import { deriveMysqlLogOptions } from "../../api/plan/logs";
+import type { ClusterAdmissionChange } from "./rule";
 
 /** Each option can be set in one place only. A different log_output would hide the logs from the agent. */
-export function validateLogs({ next }: Change): Problem[] {
-  const set = logOptions(next.spec.logs);
+export function validateLogOptionConflicts({ next }: ClusterAdmissionChange): ValidationProblem[] {
+  const set = deriveMysqlLogOptions(next.spec.logs);
   if (Object.keys(set).length === 0) return [];
   const taken = new Set([...Object.keys(set), "log_output"]);
   return Object.entries(next.spec.config ?? {}).flatMap(([key, value]) =>
-    taken.has(bareOption(key))
+    taken.has(toBareOptionName(key))
       ? [
-          refuse(["spec", "config", key], "is already controlled by spec.logs", {
+          rejectField(["spec", "config", key], "is already controlled by spec.logs", {
             got: value,
             remedy: "Remove one of the two.",
           }),
@@ -22,15 +22,15 @@ export function validateLogs({ next }: Change): Problem[] {
   );
 }
 
-export function adviseLogs({ next, previous }: Change): Problem[] {
+export function warnStatementLogging({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const { logs } = next.spec;
-  if (!hasChanged(previous?.spec.logs, logs)) return [];
+  if (!hasSpecValueChanged(previous?.spec.logs, logs)) return [];
   const { slow, general, audit, values } = logs ?? {};
   const isPrinted = (slow !== undefined && slow.enabled !== false) || general === true || audit === true;
   return [
     ...(general === true || audit === true
       ? [
-          advise(
+          createAdvice(
             ["spec", "logs"],
             "the general and audit logs write every statement to the data volume. Measure the overhead.",
           ),
@@ -38,7 +38,7 @@ export function adviseLogs({ next, previous }: Change): Problem[] {
       : []),
     ...(values === true && isPrinted
       ? [
-          advise(
+          createAdvice(
             ["spec", "logs", "values"],
             "logged statements include literal values, which anyone who can read the pod logs will see.",
           ),

@@ -1,85 +1,101 @@
 /** Describes the members that a change adds and removes, how long that takes, and what is irreversible. */
-import { WITNESS } from "../../api/kinds/members";
+import { WITNESS_GROUP } from "../../api/kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { names } from "../../api/kinds/names";
-import type { Step, StepOf } from "../../api/plan/plan";
-import { plan, type Path, type Problem } from "../../api/kinds/problem";
-import { specMembers, type MemberState } from "../../api/plan/state";
-import { copyLine } from "./copy";
-import { listed } from "./text";
+import { resourceNames } from "../../api/kinds/names";
+import type { ChangePlanStep, PlanStepOfKind } from "../../api/plan/plan";
+import { createPlanEntry, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { listMembersInSpec, type PlanMemberState } from "../../api/plan/state";
+import { describeNewMemberClones } from "./copy";
+import { formatPlanList } from "./text";
 
 type Spec = DefaultedMySQLClusterSpec;
-type AddStep = StepOf<"add">;
-type RemoveStep = StepOf<"remove">;
-type Group = readonly MemberState[];
+type AddStep = PlanStepOfKind<"add">;
+type RemoveStep = PlanStepOfKind<"remove">;
+type Group = readonly PlanMemberState[];
 
-export interface MembersInput {
+export interface MembershipPlanInput {
   /** Absent for a new cluster. */
   readonly before?: Spec;
   readonly after: Spec;
   readonly status?: MySQLCluster["status"];
 }
 
-export function planMembers(steps: readonly Step[], { before, after, status }: MembersInput): Problem[] {
+export function describeMembershipChanges(
+  steps: readonly ChangePlanStep[],
+  { before, after, status }: MembershipPlanInput,
+): ValidationProblem[] {
   const adds = steps.filter((step): step is AddStep => step.do === "add");
   const removes = steps.filter((step): step is RemoveStep => step.do === "remove");
-  const votes = { before: before ? voters(before) : 0, after: voters(after) };
-  const turn = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
+  const votes = { before: before ? countVoters(before) : 0, after: countVoters(after) };
+  const voterChange = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
   // The number of voters is shown once, on the last step that changes it.
-  const telling = adds.filter(votesIn).at(-1) ?? removes.filter(votesIn).at(-1);
-  const turnOf = (step: AddStep | RemoveStep): string => (step === telling ? turn : "");
+  const lastVoterStep = adds.filter(affectsVoters).at(-1) ?? removes.filter(affectsVoters).at(-1);
+  const formatVoterChange = (step: AddStep | RemoveStep): string =>
+    step === lastVoterStep ? voterChange : "";
   return [
-    ...adds.flatMap((step) => said(step.members, "add", `${what(step.members)}${turnOf(step)}`)),
-    ...copyLine(adds, { after, status }),
-    ...steps.flatMap((step) => serviceLine(step, "serve", "created")),
-    ...removes.flatMap((step) => removal(step, turnOf(step))),
-    ...steps.flatMap((step) => serviceLine(step, "unserve", "removed")),
+    ...adds.flatMap((step) =>
+      describeMembers(step.members, "add", `${describeRole(step.members)}${formatVoterChange(step)}`),
+    ),
+    ...describeNewMemberClones(adds, { after, status }),
+    ...steps.flatMap((step) => describeServiceChange(step, "serve", "created")),
+    ...removes.flatMap((step) => describeRemoval(step, formatVoterChange(step))),
+    ...steps.flatMap((step) => describeServiceChange(step, "unserve", "removed")),
   ];
 }
 
-const said = (members: Group, head: string, tail: string): Problem[] =>
-  listed({ head, items: members.map(({ name }) => name), glue: ", ", tail }).map((line) =>
-    plan(pathOf(members), line),
+const describeMembers = (members: Group, head: string, tail: string): ValidationProblem[] =>
+  formatPlanList({ head, items: members.map(({ name }) => name), glue: ", ", tail }).map((line) =>
+    createPlanEntry(getGroupPath(members), line),
   );
 
-function removal({ members, volumes, switchover }: RemoveStep, turn: string): Problem[] {
-  const one = members.length === 1;
-  const own = one ? "its volume" : "their volumes";
-  const lostWith = ` with ${one ? "its" : "their"} data`;
+function describeRemoval(
+  { members, volumes, switchover }: RemoveStep,
+  voterChange: string,
+): ValidationProblem[] {
+  const isSingle = members.length === 1;
+  const own = isSingle ? "its volume" : "their volumes";
+  const lostWith = ` with ${isSingle ? "its" : "their"} data`;
   const fate =
     volumes === "none"
       ? lostWith
       : volumes === "retain"
-        ? `; ${own} ${one ? "is kept" : "are kept"}`
+        ? `; ${own} ${isSingle ? "is kept" : "are kept"}`
         : ` and ${own}`;
-  const claims = members.map(({ name }) => names.dataVolume(name));
-  const path: Path = ["spec", "storage", "scaleIn"];
-  const tail = one ? " is deleted with all its data" : " are deleted with all their data";
-  const lost = listed({ head: "irreversible", items: claims, glue: ", ", tail });
+  const claims = members.map(({ name }) => resourceNames.dataVolume(name));
+  const path: FieldPath = ["spec", "storage", "scaleIn"];
+  const tail = isSingle ? " is deleted with all its data" : " are deleted with all their data";
+  const lost = formatPlanList({ head: "irreversible", items: claims, glue: ", ", tail });
   return [
-    ...said(members, "remove", `${fate}${turn}`),
+    ...describeMembers(members, "remove", `${fate}${voterChange}`),
     ...(switchover
       ? [
-          plan(
-            pathOf(members),
+          createPlanEntry(
+            getGroupPath(members),
             "switchover: the primary is being removed, so another instance is promoted first",
           ),
         ]
       : []),
-    ...(volumes === "delete" ? lost.map((line) => plan(path, line)) : []),
+    ...(volumes === "delete" ? lost.map((line) => createPlanEntry(path, line)) : []),
   ];
 }
 
-function serviceLine(step: Step, kind: "serve" | "unserve", fate: string): Problem[] {
-  return step.do === kind ? [plan(["spec", "services"], `service: ${step.service} is ${fate}`)] : [];
+function describeServiceChange(
+  step: ChangePlanStep,
+  kind: "serve" | "unserve",
+  fate: string,
+): ValidationProblem[] {
+  return step.do === kind
+    ? [createPlanEntry(["spec", "services"], `service: ${step.service} is ${fate}`)]
+    : [];
 }
 
-const voters = (spec: Spec): number => specMembers("", spec).filter(({ kind }) => kind !== "learner").length;
+const countVoters = (spec: Spec): number =>
+  listMembersInSpec("", spec).filter(({ kind }) => kind !== "learner").length;
 
-const votesIn = ({ members: [first] }: AddStep | RemoveStep): boolean =>
+const affectsVoters = ({ members: [first] }: AddStep | RemoveStep): boolean =>
   first !== undefined && first.kind !== "learner";
 
-function what([first]: Group): string {
+function describeRole([first]: Group): string {
   if (first?.kind === "witness") return " (votes, holds no data)";
   if (first?.kind !== "learner") return "";
   return (first.delay ?? "0s") === "0s"
@@ -87,7 +103,7 @@ function what([first]: Group): string {
     : ` (non-voting read replica, delayed by ${first.delay})`;
 }
 
-function pathOf([first]: Group): Path {
+function getGroupPath([first]: Group): FieldPath {
   if (first?.kind === "learner") return ["spec", "readReplicas"];
-  return ["spec", first?.group === WITNESS ? "witness" : "instances"];
+  return ["spec", first?.group === WITNESS_GROUP ? "witness" : "instances"];
 }

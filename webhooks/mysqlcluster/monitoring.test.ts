@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
+import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateMonitoring } from "./monitoring";
-import { shop } from "./sample";
+import { buildShopCluster } from "./sample";
 
 type Exporter = NonNullable<MySQLClusterSpec["monitoring"]>["exporter"];
 
@@ -30,8 +30,10 @@ test.each<[string, Exporter, string[]]>([
     { args: ["--web.listen-address=:80"] },
     ["spec.monitoring.exporter.args: is managed by Porpoise; got --web.listen-address=:80. Remove it."],
   ],
-])("%s", (_, exporter, said) =>
+])("%s", (_, exporter, expected) =>
   expect(
-    validateMonitoring({ next: shop({ monitoring: { exporter } }), facts: {} }).map(formatProblem),
-  ).toEqual(said),
+    validateMonitoring({ next: buildShopCluster({ monitoring: { exporter } }), facts: {} }).map(
+      formatValidationProblem,
+    ),
+  ).toEqual(expected),
 );

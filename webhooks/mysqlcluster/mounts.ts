@@ -1,13 +1,25 @@
 /** Validates user-supplied volumes and their mounts. */
-import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
-import { misnamed, OF_JOBS, OF_MEMBERS, reserved, type OurParts } from "./ourParts";
-import type { Change } from "./rule";
-import { writtenPods, type Container, type Mount, type Volume, type WrittenPod } from "./writtenPods";
+import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import {
+  validateDnsLabel,
+  RESERVED_IN_JOB_PODS,
+  RESERVED_IN_MEMBER_PODS,
+  rejectReservedValue,
+  type ReservedPodNames,
+} from "./ourParts";
+import type { ClusterAdmissionChange } from "./rule";
+import {
+  listPodSettingsBlocks,
+  type UserContainer,
+  type UserVolumeMount,
+  type UserVolume,
+  type PodSettingsBlock,
+} from "./writtenPods";
 
-export function volumeProblems(pod: WrittenPod): Problem[] {
+export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
   const { at, own, whole, isJob } = pod;
-  const ours = isJob ? OF_JOBS : OF_MEMBERS;
-  const volumes: readonly Volume[] = own.volumes ?? [];
+  const ours = isJob ? RESERVED_IN_JOB_PODS : RESERVED_IN_MEMBER_PODS;
+  const volumes: readonly UserVolume[] = own.volumes ?? [];
   const known = new Set([...(whole.volumes ?? []).map(({ name }) => name), ...pod.extra]);
   // Inherited mounts are validated where they are declared, unless this pod replaces the volumes that they
   // need.
@@ -15,45 +27,45 @@ export function volumeProblems(pod: WrittenPod): Problem[] {
   return [
     ...volumes.flatMap(({ name }, i) =>
       ours.volumes.includes(name)
-        ? [reserved([...at, "volumes", i, "name"], name)]
-        : misnamed([...at, "volumes", i, "name"], name),
+        ? [rejectReservedValue([...at, "volumes", i, "name"], name)]
+        : validateDnsLabel([...at, "volumes", i, "name"], name),
     ),
-    ...hostPaths(volumes, [...at, "volumes"]),
-    ...reservedPaths(own.volumeMounts ?? [], [...at, "volumeMounts"], ours.folders),
-    ...unknownVolumes(lists.volumeMounts ?? [], [...at, "volumeMounts"], { known, ours }),
+    ...rejectHostPaths(volumes, [...at, "volumes"]),
+    ...rejectReservedMountPaths(own.volumeMounts ?? [], [...at, "volumeMounts"], ours.folders),
+    ...validateMountedVolumes(lists.volumeMounts ?? [], [...at, "volumeMounts"], { known, ours }),
     ...(["initContainers", "sidecars"] as const).flatMap((field) => {
-      const containers: readonly Container[] = lists[field] ?? [];
+      const containers: readonly UserContainer[] = lists[field] ?? [];
       return containers.flatMap(({ volumeMounts }, i) => {
         const here = [...at, field, i, "volumeMounts"];
-        return unknownVolumes(volumeMounts ?? [], here, { known, ours, mayRead: !isJob });
+        return validateMountedVolumes(volumeMounts ?? [], here, { known, ours, mayRead: !isJob });
       });
     }),
   ];
 }
 
 /** A mount over one of these directories would hide the image's binaries. */
-const OF_IMAGE: readonly string[] = [
+const SYSTEM_DIRECTORIES: readonly string[] = [
   ...["/bin", "/sbin", "/lib", "/lib64", "/usr", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64"],
   ...["/dev", "/proc", "/sys"],
 ];
 
 /** A mount over a reserved directory would hide files from the agent or mysqld. */
-export function reservedPaths(
-  mounts: readonly Mount[],
-  at: Path,
-  folders: readonly string[] = OF_MEMBERS.folders,
-): Problem[] {
+export function rejectReservedMountPaths(
+  mounts: readonly UserVolumeMount[],
+  at: FieldPath,
+  folders: readonly string[] = RESERVED_IN_MEMBER_PODS.folders,
+): ValidationProblem[] {
   return mounts.flatMap(({ mountPath = "" }, i) => {
-    const path = folderOf(mountPath);
-    const isOurs =
-      OF_IMAGE.includes(path.slice(0, -1)) ||
+    const path = normalizeDirectory(mountPath);
+    const isReserved =
+      SYSTEM_DIRECTORIES.includes(path.slice(0, -1)) ||
       folders.some((ours) => path.startsWith(`${ours}/`) || `${ours}/`.startsWith(path));
-    return isOurs ? [reserved([...at, i, "mountPath"], mountPath)] : [];
+    return isReserved ? [rejectReservedValue([...at, i, "mountPath"], mountPath)] : [];
   });
 }
 
 /** For example, turns "//data/x/../" into "/data/". */
-function folderOf(path: string): string {
+function normalizeDirectory(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {
     if (part === "..") parts.pop();
@@ -62,19 +74,19 @@ function folderOf(path: string): string {
   return parts.length === 0 ? "/" : `/${parts.join("/")}/`;
 }
 
-interface Mountable {
+interface MountContext {
   readonly known: ReadonlySet<string>;
-  readonly ours: OurParts;
+  readonly ours: ReservedPodNames;
   /** Whether the data volume may be mounted read-only, for example to read MySQL's logs. */
   readonly mayRead?: boolean;
 }
 
 /** Otherwise Kubernetes would reject the StatefulSet, long after the change was accepted. */
-function unknownVolumes(
-  mounts: readonly Mount[],
-  at: Path,
-  { known, ours, mayRead = false }: Mountable,
-): Problem[] {
+function validateMountedVolumes(
+  mounts: readonly UserVolumeMount[],
+  at: FieldPath,
+  { known, ours, mayRead = false }: MountContext,
+): ValidationProblem[] {
   return mounts.flatMap(({ name = "", readOnly }, i) => {
     const path = [...at, i, "name"];
     if (known.has(name)) return [];
@@ -82,22 +94,22 @@ function unknownVolumes(
       const remedy = "Set readOnly: true.";
       return readOnly === true
         ? []
-        : [refuse(path, "only MySQL may write to the data volume", { got: name, remedy })];
+        : [rejectField(path, "only MySQL may write to the data volume", { got: name, remedy })];
     }
     if (ours.volumes.includes(name)) {
-      return [refuse(path, "is reserved", { got: name, remedy: "Add a volume of your own." })];
+      return [rejectField(path, "is reserved", { got: name, remedy: "Add a volume of your own." })];
     }
-    return [refuse(path, "no volume has this name", { got: name, remedy: "Add it to volumes." })];
+    return [rejectField(path, "no volume has this name", { got: name, remedy: "Add it to volumes." })];
   });
 }
 
 /** A hostPath volume violates the restricted Pod Security level, and ties its data to one node. */
-function hostPaths(volumes: readonly Volume[], at: Path): Problem[] {
+function rejectHostPaths(volumes: readonly UserVolume[], at: FieldPath): ValidationProblem[] {
   return volumes.flatMap(({ hostPath }, i) =>
     hostPath === undefined || hostPath === null
       ? []
       : [
-          refuse([...at, i, "hostPath"], "not allowed", {
+          rejectField([...at, i, "hostPath"], "not allowed", {
             got: hostPath.path,
             remedy: "Use a StorageClass that provides local volumes.",
           }),
@@ -106,13 +118,13 @@ function hostPaths(volumes: readonly Volume[], at: Path): Problem[] {
 }
 
 /** Most volumes attach to one node only, so other pods that share the PVC would never start. */
-export function adviseSharedVolumes({ next }: Change): Problem[] {
-  return writtenPods(next.spec).flatMap(({ at, own, isJob }) =>
-    ((own.volumes ?? []) as readonly Volume[]).flatMap(({ name, persistentVolumeClaim: claim }, i) =>
+export function warnSharedVolumeClaims({ next }: ClusterAdmissionChange): ValidationProblem[] {
+  return listPodSettingsBlocks(next.spec).flatMap(({ at, own, isJob }) =>
+    ((own.volumes ?? []) as readonly UserVolume[]).flatMap(({ name, persistentVolumeClaim: claim }, i) =>
       isJob || !claim
         ? []
         : [
-            advise(
+            createAdvice(
               [...at, "volumes", i],
               `volume ${name}: all pods share PVC ${claim.claimName ?? ""}. Unless it is ReadWriteMany, pods on other nodes cannot start. Use an ephemeral volume to give each pod its own.`,
             ),

@@ -1,9 +1,9 @@
 /** Rejects labels and annotations that are reserved for Porpoise or Kubernetes. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 
 /** Services, PodDisruptionBudgets and the agents select pods by these labels. */
-const OUR_LABELS: ReadonlySet<string> = new Set([
+const SELECTOR_LABELS: ReadonlySet<string> = new Set([
   LABEL.name,
   LABEL.instance,
   LABEL.component,
@@ -11,23 +11,26 @@ const OUR_LABELS: ReadonlySet<string> = new Set([
 ]);
 const KUBERNETES_LABELS =
   /^(statefulset\.kubernetes\.io\/|apps\.kubernetes\.io\/pod-index$|controller-revision-hash$)/;
-const OUR_DOMAIN = /^porpoise\.dev\//;
+const RESERVED_PREFIX = /^porpoise\.dev\//;
 
-export interface Added {
+export interface UserSuppliedMetadata {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-export function validateMetadata({ labels = {}, annotations = {} }: Added, at: Path): Problem[] {
+export function rejectReservedMetadata(
+  { labels = {}, annotations = {} }: UserSuppliedMetadata,
+  at: FieldPath,
+): ValidationProblem[] {
   return [
     ...Object.keys(labels)
-      .filter((key) => OUR_DOMAIN.test(key) || OUR_LABELS.has(key) || KUBERNETES_LABELS.test(key))
-      .map((key) => reserved([...at, "labels", key], key)),
+      .filter((key) => RESERVED_PREFIX.test(key) || SELECTOR_LABELS.has(key) || KUBERNETES_LABELS.test(key))
+      .map((key) => rejectReservedKey([...at, "labels", key], key)),
     ...Object.keys(annotations)
-      .filter((key) => OUR_DOMAIN.test(key) && key !== ANNOTATION.quiet)
-      .map((key) => reserved([...at, "annotations", key], key)),
+      .filter((key) => RESERVED_PREFIX.test(key) && key !== ANNOTATION.quiet)
+      .map((key) => rejectReservedKey([...at, "annotations", key], key)),
   ];
 }
 
-export const reserved = (path: Path, got: string): Problem =>
-  refuse(path, "is reserved", { got, remedy: "Choose a different value." });
+export const rejectReservedKey = (path: FieldPath, got: string): ValidationProblem =>
+  rejectField(path, "is reserved", { got, remedy: "Choose a different value." });

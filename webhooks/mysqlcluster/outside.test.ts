@@ -1,38 +1,38 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { validateClone, validateOutside } from "./outside";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { validateCloneSource, validateReplicationSource } from "./outside";
+import { buildShopCluster } from "./sample";
 
-const OLD = { endpoints: [{ host: "db" }], secretName: "db" };
+const EXTERNAL_SERVER = { endpoints: [{ host: "db" }], secretName: "db" };
 const clusterId = "3e11fa47-71ca-41e1-9e33-c80aa9429562";
-const BY_ADDRESS = { ...OLD, endpoints: [{ host: "10.0.0.7" }] };
+const BY_ADDRESS = { ...EXTERNAL_SERVER, endpoints: [{ host: "10.0.0.7" }] };
 
 test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
-  ["accepts an external source for a new cluster", { replicaOf: OLD }, undefined, []],
+  ["accepts an external source for a new cluster", { replicaOf: EXTERNAL_SERVER }, undefined, []],
   [
     "accepts changing the endpoint",
     { replicaOf: { ...BY_ADDRESS, tls: { verify: "none" } } },
-    shop({ replicaOf: OLD }),
+    buildShopCluster({ replicaOf: EXTERNAL_SERVER }),
     [],
   ],
   [
     "accepts restoring a removed external source",
-    { replicaOf: OLD },
-    { ...shop({}), status: { replicaOf: { source: "db:3306" } } },
+    { replicaOf: EXTERNAL_SERVER },
+    { ...buildShopCluster({}), status: { replicaOf: { source: "db:3306" } } },
     [],
   ],
   [
     "rejects an external source for an existing cluster",
-    { replicaOf: OLD },
-    shop({}),
+    { replicaOf: EXTERNAL_SERVER },
+    buildShopCluster({}),
     [
       "spec.replicaOf.endpoints: only a new cluster can replicate from an external server. Remove it, or create a new cluster.",
     ],
   ],
   [
     "rejects two sources of initial data",
-    { replicaOf: OLD, bootstrap: { restore: { backup: "nightly" } } },
+    { replicaOf: EXTERNAL_SERVER, bootstrap: { restore: { backup: "nightly" } } },
     undefined,
     [
       "spec.replicaOf.endpoints: conflicts with another source of initial data. Remove the other source from spec.bootstrap or spec.storage.dataSource.",
@@ -40,7 +40,7 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
   ],
   [
     "rejects CA verification without a CA",
-    { replicaOf: { ...OLD, tls: { verify: "ca" } } },
+    { replicaOf: { ...EXTERNAL_SERVER, tls: { verify: "ca" } } },
     undefined,
     ["spec.replicaOf.tls.verify: requires caSecretName; got ca. Set it to a Secret that contains ca.crt."],
   ],
@@ -61,7 +61,7 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
   [
     "rejects switching from an external server to a cluster",
     { replicaOf: { cluster: "west" } },
-    shop({ replicaOf: OLD }),
+    buildShopCluster({ replicaOf: EXTERNAL_SERVER }),
     [
       "spec.replicaOf.cluster: cannot be set while this cluster is migrating from an external server. Promote this cluster first.",
     ],
@@ -80,25 +80,27 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
   ],
   [
     "rejects a remote cluster without certificate verification",
-    { replicaOf: { ...OLD, clusterId, tls: { verify: "none" } } },
+    { replicaOf: { ...EXTERNAL_SERVER, clusterId, tls: { verify: "none" } } },
     undefined,
     ["spec.replicaOf.tls.verify: the certificate of a source cluster must be verified; got none. Use ca."],
   ],
   [
     "accepts a remote source cluster for an existing cluster",
-    { replicaOf: { ...OLD, clusterId } },
-    shop({}),
+    { replicaOf: { ...EXTERNAL_SERVER, clusterId } },
+    buildShopCluster({}),
     [],
   ],
   [
     "rejects a physical clone of an external server",
-    { bootstrap: { clone: { ...OLD, method: "clone" } } },
+    { bootstrap: { clone: { ...EXTERNAL_SERVER, method: "clone" } } },
     undefined,
     [
       "spec.bootstrap.clone.method: an external server can be copied only with method dump; got clone. Remove it.",
     ],
   ],
 ])("%s", (_, spec, previous, says) => {
-  const change = { next: shop(spec), facts: {}, ...(previous && { previous }) };
-  expect([...validateOutside(change), ...validateClone(change)].map(formatProblem)).toEqual(says);
+  const change = { next: buildShopCluster(spec), facts: {}, ...(previous && { previous }) };
+  expect(
+    [...validateReplicationSource(change), ...validateCloneSource(change)].map(formatValidationProblem),
+  ).toEqual(says);
 });

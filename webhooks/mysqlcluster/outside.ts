@@ -1,151 +1,178 @@
 /** Rules for the source that a cluster replicates or clones: `spec.replicaOf` and `spec.bootstrap.clone`. */
-import { beginsAsCopy, beginsOutside, beginsWithData, beginsWithSql } from "../../api/kinds/bootstrap";
 import {
-  farName,
-  isFar,
-  isOutsideName,
-  movesIn,
-  outsideName,
-  type NamedSource,
+  bootstrapsFromCluster,
+  bootstrapsFromExternalServer,
+  bootstrapsWithData,
+  bootstrapsWithSql,
+} from "../../api/kinds/bootstrap";
+import {
+  formatRemoteSourceName,
+  replicatesFromRemoteCluster,
+  isExternalSourceName,
+  replicatesFromExternalServer,
+  formatExternalSourceName,
+  type ReplicationSourceSpec,
 } from "../../api/kinds/outside";
-import { plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
-import type { Change } from "./rule";
+import {
+  createPlanEntry,
+  rejectField,
+  type FieldPath,
+  type ValidationProblem,
+} from "../../api/kinds/problem";
+import type { ClusterAdmissionChange } from "./rule";
 
-const AT = ["spec", "replicaOf"] as const;
+const REPLICA_OF = ["spec", "replicaOf"] as const;
 const CLONE = ["spec", "bootstrap", "clone"] as const;
-const ADDRESS = /^[\d.]+$|:/;
+const IP_ADDRESS = /^[\d.]+$|:/;
 
-const idle = (at: Path, fields: Readonly<Record<string, unknown>>, why: string): Problem[] =>
+const rejectIfSet = (
+  at: FieldPath,
+  fields: Readonly<Record<string, unknown>>,
+  why: string,
+): ValidationProblem[] =>
   Object.entries(fields).flatMap(([name, value]) =>
-    value === undefined ? [] : [refuse([...at, name], why, { remedy: "Remove it." })],
+    value === undefined ? [] : [rejectField([...at, name], why, { remedy: "Remove it." })],
   );
 
-const twoBeginnings = (at: Path): Problem =>
-  refuse(at, "conflicts with another source of initial data", {
+const rejectSecondDataSource = (at: FieldPath): ValidationProblem =>
+  rejectField(at, "conflicts with another source of initial data", {
     remedy: "Remove the other source from spec.bootstrap or spec.storage.dataSource.",
   });
 
-export function validateOutside(change: Change): Problem[] {
+export function validateReplicationSource(change: ClusterAdmissionChange): ValidationProblem[] {
   const { spec } = change.next;
   if (spec.replicaOf === undefined) return [];
-  return movesIn(spec) ? ofServer(change, spec.replicaOf) : ofCluster(change, spec.replicaOf);
+  return replicatesFromExternalServer(spec)
+    ? validateExternalServer(change, spec.replicaOf)
+    : validateSourceCluster(change, spec.replicaOf);
 }
 
-type ReplicaOf = NonNullable<Change["next"]["spec"]["replicaOf"]>;
+type ReplicaOf = NonNullable<ClusterAdmissionChange["next"]["spec"]["replicaOf"]>;
 
 /** Returns undefined for a new cluster. */
-const hasMovedIn = ({ previous }: Change): boolean | undefined =>
-  previous && (movesIn(previous.spec) || isOutsideName(previous.status?.replicaOf?.source));
+const hadExternalSource = ({ previous }: ClusterAdmissionChange): boolean | undefined =>
+  previous &&
+  (replicatesFromExternalServer(previous.spec) || isExternalSourceName(previous.status?.replicaOf?.source));
 
-function ofServer(change: Change, source: ReplicaOf): Problem[] {
+function validateExternalServer(change: ClusterAdmissionChange, source: ReplicaOf): ValidationProblem[] {
   const { next, previous } = change;
-  const path = [...AT, "endpoints"];
-  if (hasMovedIn(change) === false)
+  const path = [...REPLICA_OF, "endpoints"];
+  if (hadExternalSource(change) === false)
     return [
-      refuse(path, "only a new cluster can replicate from an external server", {
+      rejectField(path, "only a new cluster can replicate from an external server", {
         remedy: "Remove it, or create a new cluster.",
       }),
     ];
-  const isFilled = previous === undefined && beginsWithData({ ...next.spec, replicaOf: undefined });
+  const hasOtherSource = previous === undefined && bootstrapsWithData({ ...next.spec, replicaOf: undefined });
   const before = previous?.spec.replicaOf;
   const changed = (["databases", "users"] as const).filter(
     (field) => before && previous.status?.term && String(before[field]) !== String(source[field]),
   );
   return [
-    ...(isFilled ? [twoBeginnings(path)] : []),
+    ...(hasOtherSource ? [rejectSecondDataSource(path)] : []),
     ...changed.map((field) =>
-      refuse([...AT, field], "cannot be changed after the initial data copy", {
+      rejectField([...REPLICA_OF, field], "cannot be changed after the initial data copy", {
         remedy: "Revert the change.",
       }),
     ),
-    ...idle(AT, { store: source.store }, "applies only when the source is a MySQLCluster"),
-    ...validateTrust(AT, source),
+    ...rejectIfSet(REPLICA_OF, { store: source.store }, "applies only when the source is a MySQLCluster"),
+    ...validateTlsVerification(REPLICA_OF, source),
   ];
 }
 
-function ofCluster(change: Change, source: ReplicaOf): Problem[] {
+function validateSourceCluster(change: ClusterAdmissionChange, source: ReplicaOf): ValidationProblem[] {
   const { next, previous } = change;
   const { endpoints, secretName, tls, databases, users } = source;
-  const path = [...AT, isFar(next.spec) ? "clusterId" : "cluster"];
-  const isFilled =
-    previous === undefined && (beginsWithSql(next.spec) || next.spec.bootstrap?.clone !== undefined);
+  const path = [...REPLICA_OF, replicatesFromRemoteCluster(next.spec) ? "clusterId" : "cluster"];
+  const hasOtherSource =
+    previous === undefined && (bootstrapsWithSql(next.spec) || next.spec.bootstrap?.clone !== undefined);
   return [
-    ...(endpoints ? [] : idle(AT, { secretName, tls }, "applies only together with endpoints")),
-    ...idle(AT, { databases, users }, "applies only when the source is an external server"),
-    ...(hasMovedIn(change)
+    ...(endpoints
+      ? []
+      : rejectIfSet(REPLICA_OF, { secretName, tls }, "applies only together with endpoints")),
+    ...rejectIfSet(REPLICA_OF, { databases, users }, "applies only when the source is an external server"),
+    ...(hadExternalSource(change)
       ? [
-          refuse(path, "cannot be set while this cluster is migrating from an external server", {
+          rejectField(path, "cannot be set while this cluster is migrating from an external server", {
             remedy: "Promote this cluster first.",
           }),
         ]
       : []),
-    ...(isFilled ? [twoBeginnings(path)] : []),
-    ...(isFar(next.spec) ? ofFar(change, source) : []),
+    ...(hasOtherSource ? [rejectSecondDataSource(path)] : []),
+    ...(replicatesFromRemoteCluster(next.spec) ? validateRemoteCluster(change, source) : []),
   ];
 }
 
-function ofFar({ next }: Change, { clusterId, endpoints, secretName, store, tls }: ReplicaOf): Problem[] {
-  const path = [...AT, "clusterId"];
+function validateRemoteCluster(
+  { next }: ClusterAdmissionChange,
+  { clusterId, endpoints, secretName, store, tls }: ReplicaOf,
+): ValidationProblem[] {
+  const path = [...REPLICA_OF, "clusterId"];
   if (clusterId === next.status?.clusterId)
     return [
-      refuse(path, "is this cluster's own ID", { remedy: "Use status.clusterId of the source cluster." }),
+      rejectField(path, "is this cluster's own ID", {
+        remedy: "Use status.clusterId of the source cluster.",
+      }),
     ];
   if (endpoints === undefined)
     return store === undefined
-      ? [refuse(path, "requires endpoints or store", { remedy: "Set one of them." })]
+      ? [rejectField(path, "requires endpoints or store", { remedy: "Set one of them." })]
       : [];
   if (endpoints.length > 1)
     return [
-      refuse([...AT, "endpoints"], "must have exactly one entry when the source is a cluster", {
+      rejectField([...REPLICA_OF, "endpoints"], "must have exactly one entry when the source is a cluster", {
         remedy: "Use the address of the source's primary.",
       }),
     ];
   if (tls?.verify === "none")
     return [
-      refuse([...AT, "tls", "verify"], "the certificate of a source cluster must be verified", {
+      rejectField([...REPLICA_OF, "tls", "verify"], "the certificate of a source cluster must be verified", {
         got: "none",
         remedy: "Use ca.",
       }),
     ];
-  return validateTrust(AT, { endpoints, tls: { caSecretName: secretName, ...tls } });
+  return validateTlsVerification(REPLICA_OF, { endpoints, tls: { caSecretName: secretName, ...tls } });
 }
 
-export function validateClone({ next, previous }: Change): Problem[] {
+export function validateCloneSource({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const { clone } = next.spec.bootstrap ?? {};
   if (clone === undefined || previous !== undefined) return [];
   const { endpoints, secretName, tls, databases, users, method = "auto" } = clone;
   const [fits, of] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
   return [
     ...(endpoints
-      ? validateTrust(CLONE, clone)
-      : idle(CLONE, { secretName, tls, databases, users }, "applies only together with endpoints")),
+      ? validateTlsVerification(CLONE, clone)
+      : rejectIfSet(CLONE, { secretName, tls, databases, users }, "applies only together with endpoints")),
     ...(method === "auto" || method === fits
       ? []
       : [
-          refuse([...CLONE, "method"], `${of} can be copied only with method ${fits}`, {
+          rejectField([...CLONE, "method"], `${of} can be copied only with method ${fits}`, {
             got: method,
             remedy: "Remove it.",
           }),
         ]),
-    ...(next.spec.storage?.dataSource ? [twoBeginnings(CLONE)] : []),
+    ...(next.spec.storage?.dataSource ? [rejectSecondDataSource(CLONE)] : []),
   ];
 }
 
-function validateTrust(at: Path, { endpoints = [], tls = {} }: NamedSource): Problem[] {
+function validateTlsVerification(
+  at: FieldPath,
+  { endpoints = [], tls = {} }: ReplicationSourceSpec,
+): ValidationProblem[] {
   const { verify = "identity", caSecretName } = tls;
   const path = [...at, "tls", "verify"];
   // Otherwise any server with a certificate from a public CA could obtain the password.
   if (verify === "ca" && caSecretName === undefined)
     return [
-      refuse(path, "requires caSecretName", {
+      rejectField(path, "requires caSecretName", {
         got: verify,
         remedy: "Set it to a Secret that contains ca.crt.",
       }),
     ];
-  const address = endpoints.find(({ host }) => ADDRESS.test(host));
+  const address = endpoints.find(({ host }) => IP_ADDRESS.test(host));
   return verify === "identity" && address
     ? [
-        refuse(path, "identity verification requires a host name instead of an IP address", {
+        rejectField(path, "identity verification requires a host name instead of an IP address", {
           got: address.host,
           remedy: "Use the host name, or set verify: ca.",
         }),
@@ -153,16 +180,19 @@ function validateTrust(at: Path, { endpoints = [], tls = {} }: NamedSource): Pro
     : [];
 }
 
-export function planOutside({ next: { metadata, spec }, previous }: Change): Problem[] {
+export function describeInitialCopy({
+  next: { metadata, spec },
+  previous,
+}: ClusterAdmissionChange): ValidationProblem[] {
   if (previous !== undefined) return [];
   const source = spec.replicaOf ?? spec.bootstrap?.clone ?? {};
-  const [at, follows] = spec.replicaOf ? [AT, " and then replicates from it"] : [CLONE, ""];
-  if (beginsOutside(spec)) {
-    const what = `${metadata.name} copies the databases of ${outsideName(source)}${follows}`;
-    return [plan([...at, "endpoints"], `${what}; writes on the source are briefly blocked once`)];
+  const [at, follows] = spec.replicaOf ? [REPLICA_OF, " and then replicates from it"] : [CLONE, ""];
+  if (bootstrapsFromExternalServer(spec)) {
+    const what = `${metadata.name} copies the databases of ${formatExternalSourceName(source)}${follows}`;
+    return [createPlanEntry([...at, "endpoints"], `${what}; writes on the source are briefly blocked once`)];
   }
-  if (!beginsAsCopy(spec)) return [];
-  const name = isFar(spec) ? farName(spec) : source.cluster;
+  if (!bootstrapsFromCluster(spec)) return [];
+  const name = replicatesFromRemoteCluster(spec) ? formatRemoteSourceName(spec) : source.cluster;
   const what = spec.replicaOf?.store === undefined ? "a copy" : "the newest backup";
-  return [plan(at, `${metadata.name} is initialised from ${what} of ${name}${follows}`)];
+  return [createPlanEntry(at, `${metadata.name} is initialised from ${what} of ${name}${follows}`)];
 }

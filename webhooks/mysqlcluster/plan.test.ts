@@ -2,18 +2,20 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
-import { SWITCHOVER_GAP_MS } from "../../api/plan/plan";
-import { formatWarnings } from "../../api/kinds/problem";
-import { planChange } from "./plan";
-import { shop } from "./sample";
-import { reviewChange } from "./validate";
+import { SWITCHOVER_DOWNTIME_MS } from "../../api/plan/plan";
+import { formatAdmissionWarnings } from "../../api/kinds/problem";
+import { describeClusterChange } from "./plan";
+import { buildShopCluster } from "./sample";
+import { reviewClusterChange } from "./validate";
 
-const GAP = "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s";
+const DOWNTIME = "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s";
 
 describe("change plan", () => {
   const status = { primary: "shop-1" };
   const changed = (before: MySQLClusterSpec, after: MySQLClusterSpec): string[] =>
-    formatWarnings(reviewChange(shop(after, { status }), shop(before, { status })));
+    formatAdmissionWarnings(
+      reviewClusterChange(buildShopCluster(after, { status }), buildShopCluster(before, { status })),
+    );
 
   test.each<[string, MySQLClusterSpec, MySQLClusterSpec, string[]]>([
     ["an unchanged spec", { instances: 3 }, {}, ["plan: nothing changes"]],
@@ -42,7 +44,7 @@ describe("change plan", () => {
       "a static option",
       {},
       { config: { innodb_page_cleaners: 2 } },
-      ["plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", GAP],
+      ["plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", DOWNTIME],
     ],
     [
       "a removed option",
@@ -66,7 +68,7 @@ describe("change plan", () => {
       "more memory",
       {},
       { resources: { requests: { memory: "2Gi" } } },
-      ["plan: restart: shop-2, shop-0, switchover, shop-1 (resources.requests.memory)", GAP],
+      ["plan: restart: shop-2, shop-0, switchover, shop-1 (resources.requests.memory)", DOWNTIME],
     ],
     [
       "a new heartbeat interval",
@@ -88,7 +90,7 @@ describe("change plan", () => {
       [
         "plan: remove: shop-1, shop-2; their volumes are kept; voters 3 -> 1",
         "plan: switchover: the primary is being removed, so another instance is promoted first",
-        GAP,
+        DOWNTIME,
       ],
     ],
     [
@@ -141,7 +143,7 @@ describe("change plan", () => {
         resources: { requests: { memory: "2Gi" } },
         readReplicas: [{ name: "reports", resources: { requests: { memory: "4Gi" } } }],
       },
-      ["plan: restart: shop-0, switchover, shop-1 (resources.requests.memory)", GAP],
+      ["plan: restart: shop-0, switchover, shop-1 (resources.requests.memory)", DOWNTIME],
     ],
     [
       "a static option that restarts pools but not the witness",
@@ -152,7 +154,7 @@ describe("change plan", () => {
         readReplicas: [{ name: "reports" }],
         config: { innodb_page_cleaners: 2 },
       },
-      ["plan: restart: shop-reports-0, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", GAP],
+      ["plan: restart: shop-reports-0, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", DOWNTIME],
     ],
     [
       "a change to the witness's pod",
@@ -164,7 +166,7 @@ describe("change plan", () => {
       "a manual restart",
       { update: { strategy: "onDelete" } },
       { update: { strategy: "onDelete" }, image: "x" },
-      ["plan: manual restart: shop-2, shop-0, switchover, shop-1 (image)", GAP],
+      ["plan: manual restart: shop-2, shop-0, switchover, shop-1 (image)", DOWNTIME],
     ],
     [
       "a canary, a settle time and a manual switchover",
@@ -175,7 +177,7 @@ describe("change plan", () => {
         "plan: canary: 1 instance; the others restart when you set update.canary: 0",
         "plan: settle: each instance must be ready for 5m before the next one restarts",
         "plan: manual switchover: the primary restarts only after you switch over",
-        GAP,
+        DOWNTIME,
       ],
     ],
     [
@@ -185,7 +187,7 @@ describe("change plan", () => {
       [
         "plan: restart: shop-2, shop-0, switchover, shop-1 (image)",
         "plan: irreversible: version 9.7.3 -> 9.7.4; rolling back requires restoring a backup of 9.7.3",
-        GAP,
+        DOWNTIME,
       ],
     ],
     [
@@ -201,7 +203,7 @@ describe("change plan", () => {
       [
         "plan: online: update.agent lazy -> now",
         "plan: agent update: older agents are replaced one at a time without restarting MySQL; one switchover",
-        GAP,
+        DOWNTIME,
       ],
     ],
     [
@@ -220,21 +222,23 @@ describe("change plan", () => {
       [
         "plan: online: update.agent lazy -> now",
         "plan: restart: shop-2, shop-0, switchover, shop-1 (image)",
-        GAP,
+        DOWNTIME,
       ],
     ],
     [
       "a toleration",
       {},
       { pod: { tolerations: [{ key: "db" }] } },
-      ["plan: restart: shop-2, shop-0, switchover, shop-1 (pod.tolerations)", GAP],
+      ["plan: restart: shop-2, shop-0, switchover, shop-1 (pod.tolerations)", DOWNTIME],
     ],
   ])("describes %s", (_, before, after, lines) => expect(changed(before, after)).toEqual(lines));
 
   test("reports write downtime when a single instance restarts", () => {
-    const next = shop({ instances: 1, image: "x" });
+    const next = buildShopCluster({ instances: 1, image: "x" });
     expect(
-      formatWarnings(reviewChange(next, shop({ instances: 1 }, { status: { primary: "shop-0" } }))),
+      formatAdmissionWarnings(
+        reviewClusterChange(next, buildShopCluster({ instances: 1 }, { status: { primary: "shop-0" } })),
+      ),
     ).toEqual([
       "plan: restart: shop-0 (image)",
       "plan: write downtime: until the only instance has restarted",
@@ -242,21 +246,28 @@ describe("change plan", () => {
   });
 
   test("restarts the primary last even if it cannot be predicted", () => {
-    expect(formatWarnings(reviewChange(shop({ image: "x" }), shop()))).toEqual([
+    expect(
+      formatAdmissionWarnings(reviewClusterChange(buildShopCluster({ image: "x" }), buildShopCluster())),
+    ).toEqual([
       "plan: restart: shop-2, shop-1, shop-0, with the primary moved to last, after a switchover (image)",
-      GAP,
+      DOWNTIME,
     ]);
     expect(changed({ instances: 4 }, { instances: 4, image: "x" })).toContain(
       "plan: restart: shop-3, shop-2, shop-0, switchover, shop-1 (image)",
     );
     const leaves = { status: { primary: "shop-3" } };
     expect(
-      formatWarnings(reviewChange(shop({ image: "x" }, leaves), shop({ instances: 4 }, leaves))),
+      formatAdmissionWarnings(
+        reviewClusterChange(
+          buildShopCluster({ image: "x" }, leaves),
+          buildShopCluster({ instances: 4 }, leaves),
+        ),
+      ),
     ).toEqual([
       "plan: remove: shop-3; its volume is kept; voters 4 -> 3",
       "plan: switchover: the primary is being removed, so another instance is promoted first",
       "plan: restart: shop-2, shop-1, shop-0, with the primary moved to last, after a switchover (image)",
-      GAP,
+      DOWNTIME,
     ]);
   });
 
@@ -264,15 +275,17 @@ describe("change plan", () => {
     expect(changed({ instances: 2 }, { instances: 2, image: "x" })).toEqual([
       "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
       "plan: restart: shop-0, switchover, shop-1 (image)",
-      GAP,
+      DOWNTIME,
       "plan: write downtime: with two voters and no witness, writes block while either instance restarts",
     ]);
   });
 
   test("treats naming the default image as no change", () => {
     const facts = { mysqlImage: "registry.example/mysql" };
-    const next = shop({ image: "registry.example/mysql:9.7" });
-    expect(formatWarnings(planChange({ next, previous: shop(), facts }))).toEqual(["plan: nothing changes"]);
+    const next = buildShopCluster({ image: "registry.example/mysql:9.7" });
+    expect(
+      formatAdmissionWarnings(describeClusterChange({ next, previous: buildShopCluster(), facts })),
+    ).toEqual(["plan: nothing changes"]);
   });
 
   test("estimates the size and duration of clones", () => {
@@ -285,7 +298,9 @@ describe("change plan", () => {
       };
     };
     const lines = (state: MySQLClusterStatus, after: MySQLClusterSpec) =>
-      formatWarnings(reviewChange(shop(after), shop({}, { status: state }))).slice(1);
+      formatAdmissionWarnings(
+        reviewClusterChange(buildShopCluster(after), buildShopCluster({}, { status: state })),
+      ).slice(1);
     expect(lines(status("4096Mi", "10240Mi"), { instances: 5 })).toEqual([
       "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s; a retained volume only needs to catch up",
     ]);
@@ -318,7 +333,13 @@ describe("change plan", () => {
       stopped,
     });
     const lines = (before: MySQLClusterSpec, after: MySQLClusterSpec) =>
-      formatWarnings(planChange({ next: shop(after), previous: shop(before, { status }), facts: {} }));
+      formatAdmissionWarnings(
+        describeClusterChange({
+          next: buildShopCluster(after),
+          previous: buildShopCluster(before, { status }),
+          facts: {},
+        }),
+      );
     expect(lines(spec(false), spec(true))).toEqual([
       "plan: stop: shop-reports-0, then shop-0, shop-2, then shop-1; volumes are kept; MySQL is unavailable",
     ]);
@@ -335,27 +356,31 @@ describe("change plan", () => {
       "advice: shop is stopped, so this request is postponed until you set spec.stopped: false.",
       "plan: remove: shop-1, shop-2; their volumes are kept; voters 3 -> 1",
       "plan: switchover: the primary is being removed, so another instance is promoted first",
-      GAP,
+      DOWNTIME,
     ]);
   });
 
   test("reports restarts that are pending from an earlier change", () => {
     const rolling = { status: { primary: "shop-1", rollout: { revision: "a", updated: 1, total: 3 } } };
-    expect(formatWarnings(reviewChange(shop({}, rolling), shop({}, rolling)))).toEqual([
-      "plan: pending: an earlier change still has to restart 2 pods",
-    ]);
+    expect(
+      formatAdmissionWarnings(
+        reviewClusterChange(buildShopCluster({}, rolling), buildShopCluster({}, rolling)),
+      ),
+    ).toEqual(["plan: pending: an earlier change still has to restart 2 pods"]);
   });
 
   test("wraps a long restart order without truncating or dropping members", () => {
     const name = "a-cluster-with-a-name-of-32-chars";
     const pools = ["one", "two", "three"].map((pool) => ({ name: `reports-${pool}`, instances: 5 }));
     const spec = { instances: 9, readReplicas: pools };
-    const of = (more: MySQLClusterSpec) => shop({ ...spec, ...more }, { metadata: { name } });
+    const of = (more: MySQLClusterSpec) => buildShopCluster({ ...spec, ...more }, { metadata: { name } });
     const previous = { ...of({}), status: { primary: `${name}-3` } };
-    const lines = formatWarnings(planChange({ next: of({ image: "x" }), previous, facts: {} }));
+    const lines = formatAdmissionWarnings(
+      describeClusterChange({ next: of({ image: "x" }), previous, facts: {} }),
+    );
     expect(lines.every((line) => line.length <= 120 && !line.includes("…"))).toBe(true);
-    const told = lines.join("\n").match(/a-cluster-with-a-name-of-32-chars-[\w-]*\d/g);
-    expect(told).toHaveLength(24);
+    const listedMembers = lines.join("\n").match(/a-cluster-with-a-name-of-32-chars-[\w-]*\d/g);
+    expect(listedMembers).toHaveLength(24);
     expect(lines.at(-2)).toMatch(/^plan: then: .*switchover, a-cluster-with-a-name-of-32-chars-3 \(image\)$/);
   });
 
@@ -369,14 +394,14 @@ describe("change plan", () => {
     expect(changed({}, { config: { ...online, ...more } })).toEqual([
       "plan: online: 10 options are applied without a restart",
       "plan: restart: shop-2, shop-0, switchover, shop-1 (config.back_log)",
-      GAP,
+      DOWNTIME,
     ]);
   });
 
   test("describes a creation only in a dry run", () => {
-    const next = shop({ readReplicas: [{ name: "reports" }] });
-    expect(formatWarnings(reviewChange(next))).toEqual([]);
-    expect(formatWarnings(reviewChange(next, undefined, { isDryRun: true }))).toEqual([
+    const next = buildShopCluster({ readReplicas: [{ name: "reports" }] });
+    expect(formatAdmissionWarnings(reviewClusterChange(next))).toEqual([]);
+    expect(formatAdmissionWarnings(reviewClusterChange(next, undefined, { isDryRun: true }))).toEqual([
       "plan: add: shop-0, shop-1, shop-2; voters 0 -> 3",
       "plan: add: shop-reports-0 (non-voting read replica)",
       "plan: service: shop-reports is created",
@@ -390,13 +415,22 @@ describe("change plan", () => {
     };
     const measured = rows.find(({ row }) => row === "switchover");
     // Results vary between machines and runs, so a factor of two is allowed either way.
-    const ratios = [SWITCHOVER_GAP_MS.usual / measured!.p50, SWITCHOVER_GAP_MS.seldomOver / measured!.p99];
+    const ratios = [
+      SWITCHOVER_DOWNTIME_MS.usual / measured!.p50,
+      SWITCHOVER_DOWNTIME_MS.seldomOver / measured!.p99,
+    ];
     for (const ratio of ratios) expect(Math.abs(Math.log2(ratio)), file).toBeLessThanOrEqual(1);
   });
 
   test("is omitted for a rejected change and with the quiet annotation", () => {
-    expect(reviewChange(shop({ version: "9.8" }), shop()).map(({ severity }) => severity)).toEqual(["error"]);
+    expect(
+      reviewClusterChange(buildShopCluster({ version: "9.8" }), buildShopCluster()).map(
+        ({ severity }) => severity,
+      ),
+    ).toEqual(["error"]);
     const quiet = { annotations: { "porpoise.dev/quiet": "" } };
-    expect(reviewChange(shop({ image: "x" }, { metadata: quiet }), shop())).toEqual([]);
+    expect(
+      reviewClusterChange(buildShopCluster({ image: "x" }, { metadata: quiet }), buildShopCluster()),
+    ).toEqual([]);
   });
 });

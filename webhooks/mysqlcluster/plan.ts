@@ -4,99 +4,117 @@
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import {
-  withDefaults,
+  applyClusterDefaults,
   type DefaultedMySQLClusterSpec,
   type MySQLCluster,
 } from "../../api/kinds/mysqlcluster";
-import { planOf, type Step, type StepOf } from "../../api/plan/plan";
-import { advise, plan, type Problem } from "../../api/kinds/problem";
-import { shrinkable, withVolumes } from "../../api/plan/growth";
-import { changeOf, creationOf, type SpecChange } from "../../api/plan/state";
-import { sourceOf, takenImage } from "../../api/mysql/catalog";
-import { imageOf } from "../../api/mysql/images";
-import { isAllowed } from "../../api/kinds/waivers";
+import { computeChangePlan, type ChangePlanStep, type PlanStepOfKind } from "../../api/plan/plan";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
+import { allowVolumeShrink, withActualVolumes } from "../../api/plan/growth";
+import { buildUpdatePlanInput, buildCreationPlanInput, type SpecChange } from "../../api/plan/state";
+import { getImageSource, getCurrentAdoptedImage } from "../../api/mysql/catalog";
+import { resolveComponentImage } from "../../api/mysql/images";
+import { hasWaiver } from "../../api/kinds/waivers";
 import { formatCount } from "../../lib/formatCount";
-import { recopyLines } from "./emptyDir";
-import { planGaps } from "./gaps";
-import { exchangeLines, growthLines } from "./growth";
-import { planMembers } from "./members";
-import { paceLines } from "./pace";
-import { resizeLines } from "./resizes";
-import { fieldsOf } from "./reasons";
-import { proxyLines } from "./proxy";
-import type { Change } from "./rule";
-import { settingLines } from "./settings";
-import { extraLines } from "./storageExtra";
-import { listed } from "./text";
-import { goesBack, versionBefore } from "./version";
+import { describeClonesAfterRestart } from "./emptyDir";
+import { describeWriteDowntime } from "./gaps";
+import { describeVolumeReplacements, describeVolumeExpansions } from "./growth";
+import { describeMembershipChanges } from "./members";
+import { describeRestartTiming } from "./pace";
+import { describeInPlaceResize } from "./resizes";
+import { listFieldsCausingStep } from "./reasons";
+import { describeProxyChange } from "./proxy";
+import type { ClusterAdmissionChange } from "./rule";
+import { describeOnlineChanges } from "./settings";
+import { describeExtraVolumeChanges } from "./storageExtra";
+import { formatPlanList } from "./text";
+import { isForbiddenDowngrade, resolvePreviousVersion } from "./version";
 
 type Spec = DefaultedMySQLClusterSpec;
 
 /** Returns the plan of an update or of a dry-run creation, unless the quiet annotation is set. */
-export function planChange({ next, previous, facts }: Change): Problem[] {
+export function describeClusterChange({
+  next,
+  previous,
+  facts,
+}: ClusterAdmissionChange): ValidationProblem[] {
   if (next.metadata.annotations?.[ANNOTATION.quiet] !== undefined) return [];
   const { metadata } = next;
   // Only the controller resolves a catalog's image, so a different catalog counts as a different image.
-  const setFor = (spec: Spec): string =>
-    takenImage({ metadata, spec }) ??
-    (spec.imageCatalog === undefined ? facts.mysqlImage : sourceOf(spec)) ??
+  const resolveImageSource = (spec: Spec): string =>
+    getCurrentAdoptedImage({ metadata, spec }) ??
+    (spec.imageCatalog === undefined ? facts.mysqlImage : getImageSource(spec)) ??
     "";
-  const engine = (spec: Spec): string => imageOf("engine", spec, { engine: setFor(spec) });
+  const engine = (spec: Spec): string =>
+    resolveComponentImage("engine", spec, { engine: resolveImageSource(spec) });
   const { name } = next.metadata;
-  const after = withDefaults(next.spec);
-  if (previous === undefined) return facts.isDryRun === true ? planCreation(name, after, engine) : [];
-  const specs = { before: withDefaults(previous.spec), after };
+  const after = applyClusterDefaults(next.spec);
+  if (previous === undefined) return facts.isDryRun === true ? describeCreation(name, after, engine) : [];
+  const specs = { before: applyClusterDefaults(previous.spec), after };
   const status = previous.status ?? next.status;
-  const { found, wanted: asked } = changeOf(name, specs, engine, facts.kubernetesMinor);
-  const wanted = isAllowed(next, "shrink") ? shrinkable(asked) : asked;
-  const steps = planOf({ found: withVolumes(found, status), wanted, primary: status?.primary });
+  const { found, wanted: requested } = buildUpdatePlanInput(name, specs, engine, facts.kubernetesMinor);
+  const wanted = hasWaiver(next, "shrink") ? allowVolumeShrink(requested) : requested;
+  const steps = computeChangePlan({
+    found: withActualVolumes(found, status),
+    wanted,
+    primary: status?.primary,
+  });
   const version = String(after.version);
   const lines = [
-    ...steps.flatMap((step) => stateLines(step, name)),
-    ...settingLines(steps, specs),
-    ...proxyLines(name, specs),
-    ...growthLines(steps),
-    ...extraLines(specs),
-    ...steps.flatMap((step) => waitLine(step, "stopped", name)),
-    ...planMembers(steps, { ...specs, status }),
-    ...steps.flatMap((step) => (step.do === "resize" ? resizeLines(step, specs) : [])),
-    ...steps.flatMap((step) => (step.do === "restart" ? restartLines(step, specs) : [])),
-    ...recopyLines(steps, { after, ...(status && { status }) }),
-    ...paceLines(steps, after, facts.now),
-    ...steps.flatMap((step) => (step.do === "renew" ? [renewLine(step)] : [])),
-    ...exchangeLines(steps, { after, ...(status && { status }) }),
-    ...versionLine(versionBefore(previous, version), version, isAllowed(next, "downgrade")),
-    ...planGaps(steps, after),
+    ...steps.flatMap((step) => describeLifecycleStep(step, name)),
+    ...describeOnlineChanges(steps, specs),
+    ...describeProxyChange(name, specs),
+    ...describeVolumeExpansions(steps),
+    ...describeExtraVolumeChanges(specs),
+    ...steps.flatMap((step) => warnPostponed(step, "stopped", name)),
+    ...describeMembershipChanges(steps, { ...specs, status }),
+    ...steps.flatMap((step) => (step.do === "resize" ? describeInPlaceResize(step, specs) : [])),
+    ...steps.flatMap((step) => (step.do === "restart" ? describeRestarts(step, specs) : [])),
+    ...describeClonesAfterRestart(steps, { after, ...(status && { status }) }),
+    ...describeRestartTiming(steps, after, facts.now),
+    ...steps.flatMap((step) => (step.do === "renew" ? [describeAgentUpdate(step)] : [])),
+    ...describeVolumeReplacements(steps, { after, ...(status && { status }) }),
+    ...describeIrreversibleUpgrade(
+      resolvePreviousVersion(previous, version),
+      version,
+      hasWaiver(next, "downgrade"),
+    ),
+    ...describeWriteDowntime(steps, after),
     ...describePendingRestarts(after, status),
   ];
-  return lines.length === 0 ? [plan([], "nothing changes")] : lines;
+  return lines.length === 0 ? [createPlanEntry([], "nothing changes")] : lines;
 }
 
-function planCreation(name: string, after: Spec, engine: (spec: Spec) => string): Problem[] {
-  const steps = planOf(creationOf(name, after, engine));
+function describeCreation(name: string, after: Spec, engine: (spec: Spec) => string): ValidationProblem[] {
+  const steps = computeChangePlan(buildCreationPlanInput(name, after, engine));
   return [
-    ...steps.flatMap((step) => (step.do === "wait" ? waitLine(step, step.field, name) : [])),
-    ...planMembers(steps, { after }),
+    ...steps.flatMap((step) => (step.do === "wait" ? warnPostponed(step, step.field, name) : [])),
+    ...describeMembershipChanges(steps, { after }),
   ];
 }
 
 /** Describes pausing, resuming, stopping and starting the cluster. */
-function stateLines(step: Step, cluster: string): Problem[] {
+function describeLifecycleStep(step: ChangePlanStep, cluster: string): ValidationProblem[] {
   switch (step.do) {
     case "wait":
-      return waitLine(step, "paused", cluster);
+      return warnPostponed(step, "paused", cluster);
     case "pause":
       return [
-        plan(
+        createPlanEntry(
           ["spec", "paused"],
           `pause: the controller stops reconciling ${cluster}; automatic failover still works`,
         ),
       ];
     case "resume":
-      return [plan(["spec", "paused"], "resume: changes made while the cluster was paused are now applied")];
+      return [
+        createPlanEntry(
+          ["spec", "paused"],
+          "resume: changes made while the cluster was paused are now applied",
+        ),
+      ];
     case "start":
       return [
-        plan(
+        createPlanEntry(
           ["spec", "stopped"],
           `start: ${formatCount(step.members.length, "pod")} on the existing volumes`,
         ),
@@ -104,8 +122,8 @@ function stateLines(step: Step, cluster: string): Problem[] {
     case "stop": {
       const waves = step.waves.map((wave) => wave.join(", "));
       const tail = "; volumes are kept; MySQL is unavailable";
-      return listed({ head: "stop", items: waves, glue: ", then ", tail }).map((line) =>
-        plan(["spec", "stopped"], line),
+      return formatPlanList({ head: "stop", items: waves, glue: ", then ", tail }).map((line) =>
+        createPlanEntry(["spec", "stopped"], line),
       );
     }
     default:
@@ -114,10 +132,14 @@ function stateLines(step: Step, cluster: string): Problem[] {
 }
 
 /** Warns that the following lines of the plan are postponed. */
-function waitLine(step: Step, field: StepOf<"wait">["field"], cluster: string): Problem[] {
+function warnPostponed(
+  step: ChangePlanStep,
+  field: PlanStepOfKind<"wait">["field"],
+  cluster: string,
+): ValidationProblem[] {
   if (step.do !== "wait" || step.field !== field) return [];
   return [
-    advise(
+    createAdvice(
       ["spec", field],
       `${cluster} is ${field}, so this request is postponed until you set spec.${field}: false.`,
     ),
@@ -125,47 +147,51 @@ function waitLine(step: Step, field: StepOf<"wait">["field"], cluster: string): 
 }
 
 /** Longer lists of reasons are abbreviated, so that they fit next to the member names. */
-const REASONS_MAX = 50;
+const MAX_REASONS_LENGTH = 50;
 
 /** Lists the restarts in order. With the onDelete strategy, the user performs them. */
-function restartLines(step: StepOf<"restart">, specs: SpecChange): Problem[] {
+function describeRestarts(step: PlanStepOfKind<"restart">, specs: SpecChange): ValidationProblem[] {
   const { steps, byHand, leaderUnknown } = step;
-  const why = fieldsOf(step, specs);
+  const reasons = listFieldsCausingStep(step, specs);
   const items = steps.map((step) => (step.do === "switchover" ? "switchover" : step.name));
   if (leaderUnknown) items.push("with the primary moved to last, after a switchover");
-  return listed({
+  return formatPlanList({
     head: byHand ? "manual restart" : "restart",
     items,
     glue: ", ",
-    tail: why.length === 0 ? "" : ` (${shortened(why)})`,
-  }).map((line) => plan(["spec"], line));
+    tail: reasons.length === 0 ? "" : ` (${summarizeReasons(reasons)})`,
+  }).map((line) => createPlanEntry(["spec"], line));
 }
 
 /** An older version cannot open data that a newer version has upgraded. */
-function versionLine(before: string, after: string, downgradeAllowed: boolean): Problem[] {
-  if (!goesBack(after, before, downgradeAllowed)) return [];
+function describeIrreversibleUpgrade(
+  before: string,
+  after: string,
+  downgradeAllowed: boolean,
+): ValidationProblem[] {
+  if (!isForbiddenDowngrade(after, before, downgradeAllowed)) return [];
   const text = `irreversible: version ${before} -> ${after}; rolling back requires restoring a backup of ${before}`;
-  return [plan(["spec", "version"], text)];
+  return [createPlanEntry(["spec", "version"], text)];
 }
 
 /** Names no members, because the specs do not show which agents are outdated. */
-function renewLine({ steps, leaderUnknown }: StepOf<"renew">): Problem {
-  const handsOver = leaderUnknown || steps.some((step) => step.do === "switchover");
-  const tail = handsOver ? "; one switchover" : "";
-  return plan(
+function describeAgentUpdate({ steps, leaderUnknown }: PlanStepOfKind<"renew">): ValidationProblem {
+  const switchesOver = leaderUnknown || steps.some((step) => step.do === "switchover");
+  const tail = switchesOver ? "; one switchover" : "";
+  return createPlanEntry(
     ["spec", "update", "agent"],
     `agent update: older agents are replaced one at a time without restarting MySQL${tail}`,
   );
 }
 
-function shortened(why: readonly string[]): string {
-  const text = why.join(", ");
-  if (text.length <= REASONS_MAX || why.length === 1) return text;
-  return `${why[0] ?? ""} and ${why.length - 1} more`;
+function summarizeReasons(reasons: readonly string[]): string {
+  const text = reasons.join(", ");
+  if (text.length <= MAX_REASONS_LENGTH || reasons.length === 1) return text;
+  return `${reasons[0] ?? ""} and ${reasons.length - 1} more`;
 }
 
 /** Restarts that are outstanding from an earlier change happen in addition to this plan. */
-function describePendingRestarts({ update }: Spec, status: MySQLCluster["status"]): Problem[] {
+function describePendingRestarts({ update }: Spec, status: MySQLCluster["status"]): ValidationProblem[] {
   const { updated = 0, total = 0 } = status?.rollout ?? {};
   if (updated >= total) return [];
   const pods = formatCount(total - updated, "pod");
@@ -173,5 +199,5 @@ function describePendingRestarts({ update }: Spec, status: MySQLCluster["status"
     update.strategy === "onDelete"
       ? `pending: you still have to delete ${pods} to apply an earlier change`
       : `pending: an earlier change still has to restart ${pods}`;
-  return [plan(["spec"], message)];
+  return [createPlanEntry(["spec"], message)];
 }

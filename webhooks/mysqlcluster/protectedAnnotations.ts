@@ -1,22 +1,25 @@
 /** Annotations of a MySQLCluster that users cannot write. The controller's updates bypass the webhooks. */
-import type { Approval } from "../../api/kinds/access";
-import { addedSources } from "../../api/kinds/clusterSources";
+import type { AccessApproval } from "../../api/kinds/access";
+import { listAddedClusterSources } from "../../api/kinds/clusterSources";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { refuse, type Problem } from "../../api/kinds/problem";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { signApprovals } from "../../api/wire/signedApprovals";
-import type { Reader, UserInfo } from "../common/reader";
+import type { AdmissionReader, UserInfo } from "../common/reader";
 
 /** These decide which of two clusters may write. */
 const SITE_ROLE = [ANNOTATION.deposed, ANNOTATION.tookOver, ANNOTATION.writerEpoch];
 
 /** A new object may carry them: a deposed cluster that is restored from a backup of its object stays deposed. */
-export function validateSiteRole(next: MySQLCluster, previous: MySQLCluster | undefined): Problem[] {
+export function validateWriterRoleAnnotations(
+  next: MySQLCluster,
+  previous: MySQLCluster | undefined,
+): ValidationProblem[] {
   if (previous === undefined) return [];
   return SITE_ROLE.filter(
     (key) => next.metadata.annotations?.[key] !== previous.metadata.annotations?.[key],
   ).map((key) =>
-    refuse(["metadata", "annotations", key], "only the controller may change it", {
+    rejectField(["metadata", "annotations", key], "only the controller may change it", {
       remedy: "Leave it out, and use a promote operation to change the writer.",
     }),
   );
@@ -30,7 +33,7 @@ export async function protectAnnotations(
   next: MySQLCluster,
   previous: MySQLCluster | undefined,
   user: UserInfo,
-  reader: Reader,
+  reader: AdmissionReader,
 ): Promise<Record<string, string>> {
   const annotations: Record<string, string> = { ...next.metadata.annotations };
   delete annotations[ANNOTATION.approval];
@@ -40,8 +43,8 @@ export async function protectAnnotations(
   }
   // Only the author of a reference can approve it: an administrator who edits a label has approved nothing.
   // The schema has not been checked yet, so the spec may be missing.
-  const approvals: Approval[] = [];
-  for (const { action, cluster, namespace, name } of addedSources(
+  const approvals: AccessApproval[] = [];
+  for (const { action, cluster, namespace, name } of listAddedClusterSources(
     { ...next, spec: { ...next.spec } },
     previous,
   ))

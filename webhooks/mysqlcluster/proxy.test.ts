@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem, formatWarnings } from "../../api/kinds/problem";
+import { formatValidationProblem, formatAdmissionWarnings } from "../../api/kinds/problem";
 import { validateProxy } from "./proxy";
-import { shop } from "./sample";
+import { buildShopCluster } from "./sample";
 import { validateServices } from "./services";
-import { reviewChange } from "./validate";
+import { reviewClusterChange } from "./validate";
 
 const changed = (before: MySQLClusterSpec, after: MySQLClusterSpec): string[] =>
-  formatWarnings(reviewChange(shop(after), shop(before)));
+  formatAdmissionWarnings(reviewClusterChange(buildShopCluster(after), buildShopCluster(before)));
 const haproxy: MySQLClusterSpec = { proxy: { type: "haproxy" } };
 
 test("enabling a proxy describes the new route and warns about client addresses", () => {
@@ -36,8 +36,8 @@ test("warns about the accounts that ProxySQL accepts, and rejects health check s
   expect(changed(haproxy, { proxy: { type: "proxysql" } })).toContain(
     "advice: ProxySQL accepts only MySQLUsers and the account in Secret shop-app. Other accounts must use shop-primary.",
   );
-  const next = shop({ proxy: { type: "proxysql", check: { fall: 2 } } });
-  expect(validateProxy({ next, facts: {} }).map(formatProblem)).toEqual([
+  const next = buildShopCluster({ proxy: { type: "proxysql", check: { fall: 2 } } });
+  expect(validateProxy({ next, facts: {} }).map(formatValidationProblem)).toEqual([
     'spec.proxy.check: is not used by ProxySQL; got {"fall":2}. Remove it, because ProxySQL gets member health from the agents.',
   ]);
 });
@@ -49,8 +49,8 @@ test("other proxy changes do not restart MySQL", () => {
 });
 
 test("rejects a primary port that the proxy already uses", () => {
-  const next = shop({ ...haproxy, services: { primary: { port: 3307 } } });
-  expect(validateServices({ next, facts: {} }).map(formatProblem)).toEqual([
+  const next = buildShopCluster({ ...haproxy, services: { primary: { port: 3307 } } });
+  expect(validateServices({ next, facts: {} }).map(formatValidationProblem)).toEqual([
     "spec.services.primary.port: is already in use on the proxy's Service; got 3307. Choose a different value.",
   ]);
 });

@@ -1,44 +1,53 @@
 /** Describes how adding, removing or replacing a proxy affects clients. */
-import { names } from "../../api/kinds/names";
-import { advise, plan, refuse, type Problem } from "../../api/kinds/problem";
+import { resourceNames } from "../../api/kinds/names";
+import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { hasProxy } from "../../api/plan/services";
 import type { SpecChange } from "../../api/plan/state";
-import type { Change } from "./rule";
+import type { ClusterAdmissionChange } from "./rule";
 
 /** Rejects settings that the proxy type does not use. */
-export function validateProxy({ next }: Change): Problem[] {
+export function validateProxy({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const { type, check } = next.spec.proxy ?? {};
   if (type !== "proxysql" || check === undefined) return [];
   const remedy = "Remove it, because ProxySQL gets member health from the agents.";
-  return [refuse(["spec", "proxy", "check"], "is not used by ProxySQL", { got: check, remedy })];
+  return [rejectField(["spec", "proxy", "check"], "is not used by ProxySQL", { got: check, remedy })];
 }
 
-export function proxyLines(c: string, { before, after }: SpecChange): Problem[] {
-  const [was, is] = [hasProxy(before), hasProxy(after)];
+export function describeProxyChange(clusterName: string, { before, after }: SpecChange): ValidationProblem[] {
+  const [hadProxy, willHaveProxy] = [hasProxy(before), hasProxy(after)];
   const path = ["spec", "proxy", "type"];
-  const knows = [before, after].map(({ proxy }) => proxy?.type === "proxysql");
+  const isProxySql = [before, after].map(({ proxy }) => proxy?.type === "proxysql");
   const accounts =
-    knows[1] && !knows[0]
+    isProxySql[1] && !isProxySql[0]
       ? [
-          advise(
+          createAdvice(
             path,
-            `ProxySQL accepts only MySQLUsers and the account in Secret ${names.appSecret(c)}. Other accounts must use ${names.primaryService(c)}.`,
+            `ProxySQL accepts only MySQLUsers and the account in Secret ${resourceNames.appSecret(clusterName)}. Other accounts must use ${resourceNames.primaryService(clusterName)}.`,
           ),
         ]
       : [];
-  if (was && is && before.proxy?.type !== after.proxy?.type)
-    return [plan(path, `proxy: the pods of ${names.proxy(c)} are replaced one at a time`), ...accounts];
-  if (was === is) return [];
-  if (!is)
+  if (hadProxy && willHaveProxy && before.proxy?.type !== after.proxy?.type)
     return [
-      plan(
+      createPlanEntry(
         path,
-        `proxy: Service ${c} routes to the primary immediately; the proxy pods are deleted two minutes later`,
+        `proxy: the pods of ${resourceNames.proxy(clusterName)} are replaced one at a time`,
+      ),
+      ...accounts,
+    ];
+  if (hadProxy === willHaveProxy) return [];
+  if (!willHaveProxy)
+    return [
+      createPlanEntry(
+        path,
+        `proxy: Service ${clusterName} routes to the primary immediately; the proxy pods are deleted two minutes later`,
       ),
     ];
   return [
-    plan(path, `proxy: Service ${c} routes to ${names.proxy(c)} as soon as a proxy pod is ready`),
-    advise(
+    createPlanEntry(
+      path,
+      `proxy: Service ${clusterName} routes to ${resourceNames.proxy(clusterName)} as soon as a proxy pod is ready`,
+    ),
+    createAdvice(
       path,
       "MySQL sees the proxy's address as the client host, so accounts limited to other hosts cannot log in.",
     ),

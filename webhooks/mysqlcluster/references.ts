@@ -1,16 +1,21 @@
 /** Lists the objects that a MySQLCluster refers to, and checks that they exist and are accessible. */
-import { accessDenial } from "../../api/kinds/access";
-import { addedSources } from "../../api/kinds/clusterSources";
+import { findAccessDenial } from "../../api/kinds/access";
+import { listAddedClusterSources } from "../../api/kinds/clusterSources";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
-import { waitsFor } from "../common/cluster";
-import type { Change } from "./rule";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { warnMissingObject } from "../common/cluster";
+import type { ClusterAdmissionChange } from "./rule";
 
-export type ReferenceKind = "Issuer" | "StorageClass" | "MySQLCluster" | "MySQLBackup" | "MySQLBackupStore";
+export type ReferencedObjectKind =
+  | "Issuer"
+  | "StorageClass"
+  | "MySQLCluster"
+  | "MySQLBackup"
+  | "MySQLBackupStore";
 
-export interface Reference {
-  readonly kind: ReferenceKind;
-  readonly path: Path;
+export interface SpecObjectReference {
+  readonly kind: ReferencedObjectKind;
+  readonly path: FieldPath;
   readonly name: string;
   /** Absent for the cluster's own namespace and for cluster-scoped objects. */
   readonly namespace?: string;
@@ -23,23 +28,28 @@ type Spec = MySQLClusterSpec;
  * excluded, because permission to look one up is permission to read them all. The controller reports a
  * missing Secret in the status.
  */
-export function referencesOf({ spec }: Pick<MySQLCluster, "spec">): readonly Reference[] {
-  return [...ofStorage(spec), ...ofTls(spec), ...ofSources(spec), ...ofStores(spec)].filter(isNamed);
+export function listReferencedObjects({ spec }: Pick<MySQLCluster, "spec">): readonly SpecObjectReference[] {
+  return [
+    ...listStorageReferences(spec),
+    ...listIssuerReferences(spec),
+    ...listSourceReferences(spec),
+    ...listStoreReferences(spec),
+  ].filter(isNamed);
 }
 
 /** A missing object is not an error, because objects may be created in any order. */
-export function adviseMissing({ next, facts }: Change): Problem[] {
-  return referencesOf(next)
-    .filter((one) => facts.missing?.some((other) => isSame(one, other)))
+export function warnMissingReferences({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
+  return listReferencedObjects(next)
+    .filter((one) => facts.missing?.some((other) => isSameObjectReference(one, other)))
     .map(({ kind, path, name, namespace }) => {
       const shown = namespace === undefined ? name : `${namespace}/${name}`;
       const what = kind === "MySQLCluster" ? "cluster" : kind;
-      return waitsFor(path, `${what} ${shown}`);
+      return warnMissingObject(path, `${what} ${shown}`);
     });
 }
 
 /** Stores are defined in the same spec, but may also be added later. */
-export function adviseStores({ next }: Change): Problem[] {
+export function warnUndefinedStores({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const { backup, bootstrap } = next.spec;
   const stores = backup?.stores ?? [];
   return [
@@ -52,17 +62,17 @@ export function adviseStores({ next }: Change): Problem[] {
   ].flatMap(({ path, name }) =>
     name === undefined || stores.some((store) => store.name === name)
       ? []
-      : [waitsFor(path, `store ${name}`)],
+      : [warnMissingObject(path, `store ${name}`)],
   );
 }
 
 /** A cluster that replicated from itself would never accept writes. */
-export function validateSources({ next }: Change): Problem[] {
+export function rejectSelfAsSource({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const { name, namespace } = next.metadata;
-  return sourcesOf(next.spec).flatMap(({ source, path }) =>
+  return listSources(next.spec).flatMap(({ source, path }) =>
     source.cluster === name && (source.namespace ?? namespace) === namespace
       ? [
-          refuse([...path, "cluster"], "a cluster cannot be its own source", {
+          rejectField([...path, "cluster"], "a cluster cannot be its own source", {
             got: name,
             remedy: "Choose a different cluster.",
           }),
@@ -72,43 +82,48 @@ export function validateSources({ next }: Change): Problem[] {
 }
 
 /** Only new references are checked, so a cluster stays editable after its source has withdrawn access. */
-export function validateAdmitted({ next, previous, facts }: Change): Problem[] {
+export function validateSourceClusterAccess({
+  next,
+  previous,
+  facts,
+}: ClusterAdmissionChange): ValidationProblem[] {
   const approvals = [...(facts.approvals ?? []), ...(previous?.status?.access?.approvals ?? [])];
   const requester = { metadata: next.metadata, status: { access: { approvals } } };
-  return addedSources(next, previous).flatMap(({ action, cluster, path }) => {
+  return listAddedClusterSources(next, previous).flatMap(({ action, cluster, path }) => {
     const target = facts.targets?.[`MySQLCluster ${cluster}`];
-    const denial = target && accessDenial(requester, action, target);
+    const denial = target && findAccessDenial(requester, action, target);
     if (!denial) return [];
     const alternative =
       denial.reason === "NotTrusted" ? ` Or apply this as a user who may edit ${cluster}.` : "";
-    return [refuse([...path, "namespace"], denial.cause, { remedy: denial.remedy + alternative })];
+    return [rejectField([...path, "namespace"], denial.cause, { remedy: denial.remedy + alternative })];
   });
 }
 
 /** A MySQLBackupStore shares its credentials only with the namespaces that it allows. */
-export function validateStoresAdmitted({ next, facts }: Change): Problem[] {
-  return ofStores(next.spec).flatMap(({ path, name, namespace }) => {
+export function validateBackupStoreAccess({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
+  return listStoreReferences(next.spec).flatMap(({ path, name, namespace }) => {
     const store = facts.targets?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
-    const denial = store && accessDenial(next, "useStore", store);
-    return denial ? [refuse(path, `${STORE} ${denial.cause}`, { remedy: denial.remedy })] : [];
+    const denial = store && findAccessDenial(next, "useStore", store);
+    return denial ? [rejectField(path, `${STORE} ${denial.cause}`, { remedy: denial.remedy })] : [];
   });
 }
 
 interface NamedSource {
   readonly source: NonNullable<Spec["replicaOf"]>;
-  readonly path: Path;
+  readonly path: FieldPath;
 }
 
-function sourcesOf({ bootstrap, replicaOf }: Spec): NamedSource[] {
+function listSources({ bootstrap, replicaOf }: Spec): NamedSource[] {
   return [
     ...(bootstrap?.clone ? [{ source: bootstrap.clone, path: ["spec", "bootstrap", "clone"] }] : []),
     ...(replicaOf ? [{ source: replicaOf, path: ["spec", "replicaOf"] }] : []),
   ];
 }
 
-type MaybeReference = Omit<Reference, "name"> & { readonly name: string | undefined };
+type MaybeReference = Omit<SpecObjectReference, "name"> & { readonly name: string | undefined };
 
-const isNamed = (one: MaybeReference): one is Reference => one.name !== undefined && one.name !== "";
+const isNamed = (one: MaybeReference): one is SpecObjectReference =>
+  one.name !== undefined && one.name !== "";
 
 interface ObjectName {
   readonly kind: string;
@@ -116,11 +131,11 @@ interface ObjectName {
   readonly namespace?: string;
 }
 
-export function isSame(a: ObjectName, b: ObjectName): boolean {
+export function isSameObjectReference(a: ObjectName, b: ObjectName): boolean {
   return a.kind === b.kind && a.name === b.name && a.namespace === b.namespace;
 }
 
-function ofStorage({ storage, readReplicas = [] }: Spec): MaybeReference[] {
+function listStorageReferences({ storage, readReplicas = [] }: Spec): MaybeReference[] {
   const kind = "StorageClass";
   return [
     { kind, path: ["spec", "storage", "storageClass"], name: storage?.storageClass },
@@ -132,13 +147,13 @@ function ofStorage({ storage, readReplicas = [] }: Spec): MaybeReference[] {
   ];
 }
 
-function ofTls({ tls }: Spec): MaybeReference[] {
+function listIssuerReferences({ tls }: Spec): MaybeReference[] {
   return [{ kind: "Issuer", path: ["spec", "tls", "issuer", "name"], name: tls?.issuer?.name }];
 }
 
 const STORE = "MySQLBackupStore";
 
-function ofStores({ backup }: Spec): MaybeReference[] {
+function listStoreReferences({ backup }: Spec): MaybeReference[] {
   return (backup?.stores ?? []).flatMap(({ ref }, i) =>
     ref === undefined
       ? []
@@ -153,14 +168,14 @@ function ofStores({ backup }: Spec): MaybeReference[] {
   );
 }
 
-function ofSources(spec: Spec): MaybeReference[] {
+function listSourceReferences(spec: Spec): MaybeReference[] {
   return [
     {
       kind: "MySQLBackup",
       path: ["spec", "bootstrap", "restore", "backup"],
       name: spec.bootstrap?.restore?.backup,
     },
-    ...sourcesOf(spec).map(({ source, path }): MaybeReference => ({
+    ...listSources(spec).map(({ source, path }): MaybeReference => ({
       kind: "MySQLCluster",
       path: [...path, "cluster"],
       name: source.cluster,

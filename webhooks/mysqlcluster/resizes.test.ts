@@ -1,16 +1,19 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatWarnings } from "../../api/kinds/problem";
-import { planChange } from "./plan";
-import { shop } from "./sample";
+import { formatAdmissionWarnings } from "../../api/kinds/problem";
+import { describeClusterChange } from "./plan";
+import { buildShopCluster } from "./sample";
 
 const status = { primary: "shop-1" };
 
 test("plans an in-place resize if the Kubernetes version supports it", () => {
   const [before, after] = ["1Gi", "2Gi"].map((memory) => ({ resources: { requests: { memory } } }));
   const lines = (kubernetesMinor: number, next: MySQLClusterSpec | undefined = after) => {
-    const change = { next: shop(next, { status }), previous: shop(before, { status }) };
-    return formatWarnings(planChange({ ...change, facts: { kubernetesMinor } }));
+    const change = {
+      next: buildShopCluster(next, { status }),
+      previous: buildShopCluster(before, { status }),
+    };
+    return formatAdmissionWarnings(describeClusterChange({ ...change, facts: { kubernetesMinor } }));
   };
   expect(lines(34)).toEqual([
     "plan: online: resources.requests.memory 1Gi -> 2Gi on 3 instances, in place; the buffer pool is resized too",

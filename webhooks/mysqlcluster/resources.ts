@@ -1,22 +1,22 @@
 /** Validates CPU and memory settings. */
-import { groupSpec } from "../../api/plan/groups";
-import { VOTERS } from "../../api/kinds/members";
-import { withDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
-import { exactQuantity } from "../../api/kinds/quantity";
-import type { Change } from "./rule";
+import { resolveGroupSpec } from "../../api/plan/groups";
+import { INSTANCES_GROUP } from "../../api/kinds/members";
+import { applyClusterDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { parseQuantityNanos } from "../../api/kinds/quantity";
+import type { ClusterAdmissionChange } from "./rule";
 
 /** The API server would reject a pod whose limit is below its request. This reports the problem earlier. */
-export function validateResources({ next }: Change): Problem[] {
-  const spec = withDefaults(next.spec);
+export function validateCpuAndMemory({ next }: ClusterAdmissionChange): ValidationProblem[] {
+  const spec = applyClusterDefaults(next.spec);
   const pools = (spec.readReplicas ?? []).flatMap(({ name, resources }, i) =>
-    resources === undefined ? [] : validateOne(groupSpec(spec, name), ["spec", "readReplicas", i]),
+    resources === undefined ? [] : validateLimits(resolveGroupSpec(spec, name), ["spec", "readReplicas", i]),
   );
-  return [...validateOne(spec, ["spec"]), ...pools, ...validateOverrides(spec)];
+  return [...validateLimits(spec, ["spec"]), ...pools, ...validateOverrides(spec)];
 }
 
 /** Validates each override's resources, and that no instance has two overrides. */
-function validateOverrides(spec: DefaultedMySQLClusterSpec): Problem[] {
+function validateOverrides(spec: DefaultedMySQLClusterSpec): ValidationProblem[] {
   const { overrides = [] } = spec;
   return overrides.flatMap(({ ordinals, resources }, i) => {
     const at = ["spec", "overrides", i];
@@ -25,23 +25,30 @@ function validateOverrides(spec: DefaultedMySQLClusterSpec): Problem[] {
     return [
       ...(taken === undefined
         ? []
-        : [refuse([...at, "ordinals"], "an instance is listed in two overrides", { got: taken, remedy })]),
-      ...(resources === undefined ? [] : validateOne(groupSpec(spec, VOTERS, ordinals[0]), at)),
+        : [
+            rejectField([...at, "ordinals"], "an instance is listed in two overrides", {
+              got: taken,
+              remedy,
+            }),
+          ]),
+      ...(resources === undefined
+        ? []
+        : validateLimits(resolveGroupSpec(spec, INSTANCES_GROUP, ordinals[0]), at)),
     ];
   });
 }
 
-function validateOne({ resources }: DefaultedMySQLClusterSpec, at: Path): Problem[] {
+function validateLimits({ resources }: DefaultedMySQLClusterSpec, at: FieldPath): ValidationProblem[] {
   const { requests, limits = {} } = resources;
-  return (["cpu", "memory"] as const).flatMap((name): Problem[] => {
+  return (["cpu", "memory"] as const).flatMap((name): ValidationProblem[] => {
     const [limit, request] = [limits[name], requests[name]];
     if (limit === undefined || !isBelow(limit, request)) return [];
     const path = [...at, "resources", "limits", name];
     const remedy = `Set ${String(request)} or more, or lower the request.`;
-    return [refuse(path, `is below the request of ${String(request)}`, { got: String(limit), remedy })];
+    return [rejectField(path, `is below the request of ${String(request)}`, { got: String(limit), remedy })];
   });
 }
 
 /** Other rules reject invalid quantities. */
 const isBelow = (a: string | number, b: string | number): boolean =>
-  (exactQuantity(a) ?? 0n) < (exactQuantity(b) ?? 0n);
+  (parseQuantityNanos(a) ?? 0n) < (parseQuantityNanos(b) ?? 0n);

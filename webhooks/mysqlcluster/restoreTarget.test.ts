@@ -1,13 +1,17 @@
 import { expect, test } from "vitest";
-import type { KnownBackup } from "../../api/plan/firstData";
+import type { BackupResourceView } from "../../api/plan/firstData";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { planFirstData, validateFixedRestore, validateRestoreTarget } from "./restoreTarget";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import {
+  describeBootstrapRestore,
+  validateBootstrapRestoreChange,
+  validateRestoreTarget,
+} from "./restoreTarget";
+import { buildShopCluster } from "./sample";
 
 const NOW = new Date("2026-11-21T10:00:00Z");
 const ONE = "3e11fa47-71ca-11e1-9e33-c80aa9429562:23";
-const NIGHTLY: KnownBackup = {
+const NIGHTLY: BackupResourceView = {
   metadata: { name: "nightly", namespace: "retail" },
   spec: { cluster: "shop" },
   status: { phase: "Succeeded", endTime: "2026-11-20T02:30:00Z", path: "5e0c/base/x" },
@@ -47,8 +51,10 @@ const CASES: readonly (readonly [name: string, restore: Restore, says: readonly 
 ];
 
 test.each(CASES)("%s", (_, restore, says) => {
-  const next = shop({ bootstrap: { restore: { backup: "nightly", ...restore } } });
-  const said = validateRestoreTarget({ next, facts: { now: NOW, backups: [NIGHTLY] } }).map(formatProblem);
+  const next = buildShopCluster({ bootstrap: { restore: { backup: "nightly", ...restore } } });
+  const said = validateRestoreTarget({ next, facts: { now: NOW, backups: [NIGHTLY] } }).map(
+    formatValidationProblem,
+  );
   expect(said).toHaveLength(says.length);
   says.forEach((text, at) => expect(said[at]).toContain(`spec.bootstrap.restore.${text}`));
   // When the controller revalidates, it must not reject what admission accepted.
@@ -56,29 +62,29 @@ test.each(CASES)("%s", (_, restore, says) => {
 });
 
 test("the plan names the backup, its date and any newer backup", () => {
-  const next = shop({ bootstrap: { restore: { backup: "nightly" } } });
+  const next = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
   const newer = {
     ...NIGHTLY,
     metadata: { name: "nightly-12", namespace: "retail" },
     status: { ...NIGHTLY.status, endTime: "2026-11-21T02:30:00Z" },
   };
-  const said = (backups: readonly KnownBackup[]) =>
-    planFirstData({ next, facts: { backups } }).map(formatProblem);
+  const said = (backups: readonly BackupResourceView[]) =>
+    describeBootstrapRestore({ next, facts: { backups } }).map(formatValidationProblem);
   const begins =
     "plan: shop is restored from backup nightly from 2026-11-20T02:30:00Z, unless it has retained volumes";
   expect(said([NIGHTLY])).toEqual([begins]);
   expect(said([NIGHTLY, newer])).toEqual([
     `${begins}; a newer backup exists: nightly-12 from 2026-11-21T02:30:00Z`,
   ]);
-  expect(planFirstData({ next, previous: next, facts: {} })).toEqual([]);
+  expect(describeBootstrapRestore({ next, previous: next, facts: {} })).toEqual([]);
 });
 
 test("allows changing bootstrap.restore only after initialisation, with a warning", () => {
   const metadata = { annotations: { "porpoise.dev/initialised": "true" } };
   const made = (backup?: string) =>
-    shop(backup === undefined ? {} : { bootstrap: { restore: { backup } } }, { metadata });
+    buildShopCluster(backup === undefined ? {} : { bootstrap: { restore: { backup } } }, { metadata });
   const said = (previous: MySQLCluster, next: MySQLCluster) =>
-    validateFixedRestore({ next, previous, facts: {} }).map(formatProblem);
+    validateBootstrapRestoreChange({ next, previous, facts: {} }).map(formatValidationProblem);
   expect(said(made("nightly"), made())).toEqual([
     "advice: shop keeps its current data. If it is recreated without its volumes, it will start empty.",
   ]);
@@ -87,8 +93,8 @@ test("allows changing bootstrap.restore only after initialisation, with a warnin
       "advice: shop keeps its current data. spec.bootstrap.restore applies only if the cluster is recreated.",
     ]);
   expect(said(made("nightly"), made("nightly"))).toEqual([]);
-  const begun = shop({ bootstrap: { restore: { backup: "nightly" } } });
-  expect(said(begun, shop())).toEqual([
+  const begun = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
+  expect(said(begun, buildShopCluster())).toEqual([
     "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   ]);
 });

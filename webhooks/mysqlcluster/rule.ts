@@ -1,11 +1,11 @@
 /** The input and output of MySQLCluster rules. Rules are pure functions, and facts are read beforehand. */
-import type { Approval, Target } from "../../api/kinds/access";
-import type { KnownBackup } from "../../api/plan/firstData";
+import type { AccessApproval, AccessTarget } from "../../api/kinds/access";
+import type { BackupResourceView } from "../../api/plan/firstData";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Problem } from "../../api/kinds/problem";
+import type { ValidationProblem } from "../../api/kinds/problem";
 
 /** Information from Kubernetes. A fact that could not be read is absent and never causes a rejection. */
-export interface Facts {
+export interface ClusterAdmissionFacts {
   /** The StorageClass of the volumes, if they may grow. */
   readonly storageClass?: { readonly name: string; readonly expandable: boolean };
   /** Referenced objects that are known not to exist. */
@@ -18,11 +18,11 @@ export interface Facts {
   /** Clusters in the same namespace whose Services could collide with a new Service. */
   readonly neighbours?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
   /** The clusters and stores that this one names with a namespace, by "kind namespace/name". */
-  readonly targets?: Readonly<Record<string, Target>>;
+  readonly targets?: Readonly<Record<string, AccessTarget>>;
   /** What the author of this request has approved. */
-  readonly approvals?: readonly Approval[];
+  readonly approvals?: readonly AccessApproval[];
   /** For a new cluster that is restored, the selected backup and others that may be newer. */
-  readonly backups?: readonly KnownBackup[];
+  readonly backups?: readonly BackupResourceView[];
   /** The time of the request. */
   readonly now?: Date;
   /** The request is a server-side dry run. */
@@ -37,10 +37,10 @@ export interface Facts {
  * The input of a rule. `previous` is absent on creation. When the controller revalidates, it describes the
  * cluster as it actually exists.
  */
-export interface Change {
+export interface ClusterAdmissionChange {
   readonly next: MySQLCluster;
   readonly previous?: MySQLCluster;
-  readonly facts: Facts;
+  readonly facts: ClusterAdmissionFacts;
 }
 
-export type Rule = (change: Change) => readonly Problem[];
+export type ClusterAdmissionRule = (change: ClusterAdmissionChange) => readonly ValidationProblem[];

@@ -1,26 +1,33 @@
 /** Tests the rules for fields that depend on other fields or other objects. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
+import { formatValidationProblem } from "../../api/kinds/problem";
 import {
-  adviseMissing,
-  adviseStores,
-  referencesOf,
-  validateAdmitted,
-  validateSources,
-  validateStoresAdmitted,
+  warnMissingReferences,
+  warnUndefinedStores,
+  listReferencedObjects,
+  validateSourceClusterAccess,
+  rejectSelfAsSource,
+  validateBackupStoreAccess,
 } from "./references";
-import type { Facts, Rule } from "./rule";
-import { shop } from "./sample";
+import type { ClusterAdmissionFacts, ClusterAdmissionRule } from "./rule";
+import { buildShopCluster } from "./sample";
 import { validateServices } from "./services";
 import { validateExtraStorage } from "./storageExtra";
-import { adviseNames, validateTls } from "./tls";
+import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";
 
 /** Returns a function that runs the rule and formats its messages. */
-const by =
-  (rule: Rule) =>
-  (spec: MySQLClusterSpec, { facts = {}, previous }: { facts?: Facts; previous?: MySQLClusterSpec } = {}) =>
-    rule({ next: shop(spec), ...(previous && { previous: shop(previous) }), facts }).map(formatProblem);
+const runRule =
+  (rule: ClusterAdmissionRule) =>
+  (
+    spec: MySQLClusterSpec,
+    { facts = {}, previous }: { facts?: ClusterAdmissionFacts; previous?: MySQLClusterSpec } = {},
+  ) =>
+    rule({
+      next: buildShopCluster(spec),
+      ...(previous && { previous: buildShopCluster(previous) }),
+      facts,
+    }).map(formatValidationProblem);
 
 type Table = [name: string, spec: MySQLClusterSpec, says: string[]][];
 
@@ -72,52 +79,56 @@ test.each<Table[number]>([
       "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: is reserved; got porpoise.dev/cluster. Choose a different value.",
     ],
   ],
-])("Services: %s", (_, spec, says) => expect(by(validateServices)(spec)).toEqual(says));
+])("Services: %s", (_, spec, says) => expect(runRule(validateServices)(spec)).toEqual(says));
 
 test("rejects changing the primary IP family of a Service", () => {
   const of = (...ipFamilies: ("IPv4" | "IPv6")[]) => ({
     services: { primary: { ipFamilyPolicy: "PreferDualStack" as const, ipFamilies } },
   });
-  expect(by(validateServices)(of("IPv6", "IPv4"), { previous: of("IPv4") })).toEqual([
+  expect(runRule(validateServices)(of("IPv6", "IPv4"), { previous: of("IPv4") })).toEqual([
     "spec.services.primary.ipFamilies: the primary IP family (IPv4) cannot be changed; got IPv6, IPv4. List IPv4 first.",
   ]);
-  expect(by(validateServices)(of("IPv4", "IPv6"), { previous: of("IPv4") })).toEqual([]);
+  expect(runRule(validateServices)(of("IPv4", "IPv6"), { previous: of("IPv4") })).toEqual([]);
 });
 
 test("rejects changing the class of an existing load balancer", () => {
   const of = (loadBalancerClass: string, type: "LoadBalancer" | "ClusterIP" = "LoadBalancer") => ({
     services: { primary: { type, loadBalancerClass } },
   });
-  expect(by(validateServices)(of("b"), { previous: of("a") })).toEqual([
+  expect(runRule(validateServices)(of("b"), { previous: of("a") })).toEqual([
     "spec.services.primary.loadBalancerClass: cannot be changed while the load balancer exists; got a -> b. Set type: ClusterIP first, then switch back with the new class.",
   ]);
-  expect(by(validateServices)(of("b"), { previous: { services: { primary: {} } } })).toEqual([]);
+  expect(runRule(validateServices)(of("b"), { previous: { services: { primary: {} } } })).toEqual([]);
 });
 
 test("requires renewBefore to be shorter than the certificate's duration", () => {
-  expect(by(validateTls)({})).toEqual([]);
-  expect(by(validateTls)({ tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
+  expect(runRule(validateCertificateRenewal)({})).toEqual([]);
+  expect(runRule(validateCertificateRenewal)({ tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
     "spec.tls.renewBefore: must be shorter than duration 48h; got 2d. Use about a third of the duration.",
   ]);
 });
 
 test("warns if an external certificate omits the host in the application Secret", () => {
   const spec = (...sans: string[]) => ({ tls: { secretName: "corp", sans } });
-  const said = by(adviseNames)(spec("db.example.com"));
+  const said = runRule(warnMissingCertificateHost)(spec("db.example.com"));
   expect(said).toEqual([
     expect.stringMatching(/^advice: tls\.sans does not include shop\.\w+\.svc, the host in Secret shop-app/),
   ]);
-  expect(by(adviseNames)(spec("db.example.com"), { previous: spec("db.example.com") })).toEqual([]);
+  expect(
+    runRule(warnMissingCertificateHost)(spec("db.example.com"), { previous: spec("db.example.com") }),
+  ).toEqual([]);
   for (const service of ["shop", "shop-primary"])
-    expect(by(adviseNames)(spec("db.example.com", `${service}.retail.svc.cluster.local`))).toEqual([]);
-  expect(by(adviseNames)({ tls: { sans: ["db.example.com"] } })).toEqual([]);
-  expect(by(adviseNames)({ tls: { secretName: "corp" } })).toEqual([]);
+    expect(
+      runRule(warnMissingCertificateHost)(spec("db.example.com", `${service}.retail.svc.cluster.local`)),
+    ).toEqual([]);
+  expect(runRule(warnMissingCertificateHost)({ tls: { sans: ["db.example.com"] } })).toEqual([]);
+  expect(runRule(warnMissingCertificateHost)({ tls: { secretName: "corp" } })).toEqual([]);
 });
 
 test("rejects shrinking an extra volume", () => {
   const extra = (size: string) => ({ storage: { extra: [{ name: "logs", size, mountPath: "/logs" }] } });
-  expect(by(validateExtraStorage)(extra("2Gi"), { previous: extra("1Gi") })).toEqual([]);
-  expect(by(validateExtraStorage)(extra("1Gi"), { previous: extra("2Gi") })).toEqual([
+  expect(runRule(validateExtraStorage)(extra("2Gi"), { previous: extra("1Gi") })).toEqual([]);
+  expect(runRule(validateExtraStorage)(extra("1Gi"), { previous: extra("2Gi") })).toEqual([
     "spec.storage.extra[0].size: cannot shrink; got 2Gi -> 1Gi. Revert the change, or add a volume with a different name.",
   ]);
 });
@@ -145,7 +156,7 @@ describe("referenced objects", () => {
       encryption: { secretName: "lock" },
     },
   };
-  const names = referencesOf(shop(everything));
+  const names = listReferencedObjects(buildShopCluster(everything));
 
   test("lists every reference except Secrets, which admission does not read", () => {
     expect(names.map(({ kind, name }) => `${kind} ${name}`)).toEqual([
@@ -159,8 +170,8 @@ describe("referenced objects", () => {
 
   test("warns about missing objects, but not about unreadable ones", () => {
     const facts = { missing: names };
-    expect(by(adviseMissing)(everything)).toEqual([]);
-    expect(by(adviseMissing)(everything, { facts })).toEqual([
+    expect(runRule(warnMissingReferences)(everything)).toEqual([]);
+    expect(runRule(warnMissingReferences)(everything, { facts })).toEqual([
       "advice: StorageClass fast does not exist. Porpoise will wait until it is created.",
       "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
       "advice: Issuer corp does not exist. Porpoise will wait until it is created.",
@@ -170,8 +181,10 @@ describe("referenced objects", () => {
   });
 
   test("warns about a store that the spec does not define", () => {
-    expect(by(adviseStores)({ backup: { stores: [{ name: "a" }], archive: { store: "a" } } })).toEqual([]);
-    expect(by(adviseStores)({ backup: { archive: { store: "b" } } })).toEqual([
+    expect(
+      runRule(warnUndefinedStores)({ backup: { stores: [{ name: "a" }], archive: { store: "a" } } }),
+    ).toEqual([]);
+    expect(runRule(warnUndefinedStores)({ backup: { archive: { store: "b" } } })).toEqual([
       "advice: store b does not exist. Porpoise will wait until it is created.",
     ]);
   });
@@ -194,22 +207,22 @@ describe("referenced objects", () => {
       spec: { allowedNamespaces: allowed },
     };
     const facts = allowed && { targets: { "MySQLBackupStore platform/shared": store } };
-    expect(by(validateStoresAdmitted)(spec, { ...(facts && { facts }) })).toEqual(says);
+    expect(runRule(validateBackupStoreAccess)(spec, { ...(facts && { facts }) })).toEqual(says);
   });
 
   test("rejects a cluster that replicates from itself", () => {
-    expect(by(validateSources)({ replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
-    expect(by(validateSources)({ replicaOf: { cluster: "shop" } })).toEqual([
+    expect(runRule(rejectSelfAsSource)({ replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
+    expect(runRule(rejectSelfAsSource)({ replicaOf: { cluster: "shop" } })).toEqual([
       "spec.replicaOf.cluster: a cluster cannot be its own source; got shop. Choose a different cluster.",
     ]);
   });
 
-  const source = (spec: object): Facts => ({
+  const source = (spec: object): ClusterAdmissionFacts => ({
     targets: { "MySQLCluster platform/main": { metadata: { name: "main", namespace: "platform" }, spec } },
   });
   const approvals = [{ action: "replicate", cluster: "platform/main" }] as const;
 
-  test.each<[string, Facts, string[]]>([
+  test.each<[string, ClusterAdmissionFacts, string[]]>([
     ["not known", {}, []],
     ["trusted", source({ trustedNamespaces: ["retail"] }), []],
     ["allowed and approved", { ...source({ allowedNamespaces: ["*"] }), approvals }, []],
@@ -229,7 +242,10 @@ describe("referenced objects", () => {
     ],
   ])("checks access to a source cluster in another namespace: %s", (_, facts, says) =>
     expect(
-      by(validateAdmitted)({ replicaOf: { cluster: "main", namespace: "platform" } }, { facts }),
+      runRule(validateSourceClusterAccess)(
+        { replicaOf: { cluster: "main", namespace: "platform" } },
+        { facts },
+      ),
     ).toEqual(says),
   );
 });

@@ -4,16 +4,19 @@ import type {
   MySQLCluster,
   MySQLClusterSpec,
   MySQLClusterStatus,
-  ObjectMeta,
+  NamespacedMetadata,
 } from "../../api/kinds/mysqlcluster";
 
 interface Sample {
-  readonly metadata?: Partial<ObjectMeta>;
+  readonly metadata?: Partial<NamespacedMetadata>;
   readonly status?: MySQLClusterStatus;
 }
 
 /** Builds cluster shop in namespace retail. */
-export function shop(spec: MySQLClusterSpec = {}, { metadata, status }: Sample = {}): MySQLCluster {
+export function buildShopCluster(
+  spec: MySQLClusterSpec = {},
+  { metadata, status }: Sample = {},
+): MySQLCluster {
   return {
     apiVersion: API_VERSION,
     kind: "MySQLCluster",

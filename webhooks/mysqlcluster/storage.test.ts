@@ -1,32 +1,32 @@
 /** Tests the validation of storage changes against the actual volumes. */
 import { expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import type { Facts } from "./rule";
-import { shop } from "./sample";
-import { reviewChange, validateCluster } from "./validate";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import type { ClusterAdmissionFacts } from "./rule";
+import { buildShopCluster } from "./sample";
+import { reviewClusterChange, validateCluster } from "./validate";
 
 interface Row {
   readonly name: string;
   readonly next: MySQLCluster;
   readonly previous?: MySQLCluster;
-  readonly facts?: Facts;
+  readonly facts?: ClusterAdmissionFacts;
   readonly says: string[];
 }
 const allow = (spec: MySQLClusterSpec, waiver: string) =>
-  shop(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
-const fixedClass: Facts = { storageClass: { name: "fast", expandable: false } };
+  buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
+const fixedClass: ClusterAdmissionFacts = { storageClass: { name: "fast", expandable: false } };
 const size = (text: string, storageClass?: string): MySQLCluster =>
-  shop({ storage: { size: text, ...(storageClass && { storageClass }) } });
+  buildShopCluster({ storage: { size: text, ...(storageClass && { storageClass }) } });
 
-const having = (cluster: MySQLCluster, ...sizes: readonly string[]): MySQLCluster => ({
+const withVolumeSizes = (cluster: MySQLCluster, ...sizes: readonly string[]): MySQLCluster => ({
   ...cluster,
   status: {
     volumes: sizes.map((has, i) => ({ name: `data-shop-${i}-0`, instance: `shop-${i}`, wanted: has, has })),
   },
 });
 
-const holding = (cluster: MySQLCluster, free: string): MySQLCluster => ({
+const withFreeSpaceOnPrimary = (cluster: MySQLCluster, free: string): MySQLCluster => ({
   ...cluster,
   status: {
     ...cluster.status,
@@ -51,7 +51,7 @@ const rows: Row[] = [
   },
   {
     name: "rejects shrinking a single instance even with the override",
-    previous: shop({ instances: 1, storage: { size: "200Gi" } }),
+    previous: buildShopCluster({ instances: 1, storage: { size: "200Gi" } }),
     next: allow({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
     says: [
       "spec.storage.size: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got 200Gi -> 100Gi. Set spec.instances: 3 first, or create a new cluster.",
@@ -59,29 +59,29 @@ const rows: Row[] = [
   },
   {
     name: "rejects a size that is too small for the data even with the override",
-    previous: holding(having(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
+    previous: withFreeSpaceOnPrimary(withVolumeSizes(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
     says: ["spec.storage.size: is too small for 90Gi of data; got 200Gi -> 100Gi. Set 120Gi or more."],
   },
   {
     name: "rejects an instance with a smaller volume than the others",
-    next: shop({ overrides: [{ ordinals: [2], storage: { size: "5Gi" } }] }),
+    next: buildShopCluster({ overrides: [{ ordinals: [2], storage: { size: "5Gi" } }] }),
     says: [
       "spec.overrides[0].storage.size: must not be below spec.storage.size, because every instance holds all the data; got 5Gi. Set 10Gi or more.",
     ],
   },
   {
     name: "rejects removing a size override if the volume would shrink",
-    previous: shop({ overrides: [{ ordinals: [2], storage: { size: "20Gi" } }] }),
-    next: shop({}),
+    previous: buildShopCluster({ overrides: [{ ordinals: [2], storage: { size: "20Gi" } }] }),
+    next: buildShopCluster({}),
     says: [
       "spec.overrides: volumes cannot shrink; got shop-2 20Gi -> 10Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
   {
     name: "accepts a different StorageClass for one instance",
-    previous: shop({}),
-    next: shop({ overrides: [{ ordinals: [2], storage: { storageClass: "fast" } }] }),
+    previous: buildShopCluster({}),
+    next: buildShopCluster({ overrides: [{ ordinals: [2], storage: { storageClass: "fast" } }] }),
     says: [],
   },
   {
@@ -101,20 +101,20 @@ const rows: Row[] = [
   },
   {
     name: "accepts reverting an expansion that did not happen",
-    previous: having(size("300Gi"), "200Gi", "200Gi", "200Gi"),
+    previous: withVolumeSizes(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
     facts: fixedClass,
     says: [],
   },
   {
     name: "accepts reverting a partial expansion",
-    previous: having(size("300Gi"), "300Gi", "200Gi", "200Gi"),
+    previous: withVolumeSizes(size("300Gi"), "300Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
     says: [],
   },
   {
     name: "rejects a size below the actual volumes",
-    previous: having(size("300Gi"), "200Gi", "200Gi", "200Gi"),
+    previous: withVolumeSizes(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("150Gi"),
     says: [
       "spec.storage.size: volumes cannot shrink (their actual size is 200Gi); got 300Gi -> 150Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
@@ -122,19 +122,19 @@ const rows: Row[] = [
   },
   {
     name: "accepts the size of manually expanded volumes on a non-expandable class",
-    previous: having(size("200Gi", "fast"), "300Gi", "300Gi", "300Gi"),
+    previous: withVolumeSizes(size("200Gi", "fast"), "300Gi", "300Gi", "300Gi"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
     says: [],
   },
   {
     name: "rejects an autoGrow limit below the size",
-    next: shop({ storage: { size: "20Gi", autoGrow: { max: "10Gi" } } }),
+    next: buildShopCluster({ storage: { size: "20Gi", autoGrow: { max: "10Gi" } } }),
     says: ["spec.storage.autoGrow.max: is below the volume size of 20Gi; got 10Gi. Set 20Gi or more."],
   },
   {
     name: "warns about autoGrow on a non-expandable class",
-    next: shop({ storage: { autoGrow: { max: "20Gi" } } }),
+    next: buildShopCluster({ storage: { autoGrow: { max: "20Gi" } } }),
     facts: fixedClass,
     says: ["advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect."],
   },
@@ -160,20 +160,20 @@ const rows: Row[] = [
   {
     name: "accepts naming the class that the only instance already uses",
     previous: {
-      ...shop({ instances: 1 }),
+      ...buildShopCluster({ instances: 1 }),
       status: {
         volumes: [
           { name: "data-shop-0-0", instance: "shop-0", has: "10Gi", wanted: "10Gi", storageClass: "fast" },
         ],
       },
     },
-    next: shop({ instances: 1, storage: { storageClass: "fast" } }),
+    next: buildShopCluster({ instances: 1, storage: { storageClass: "fast" } }),
     says: [],
   },
   {
     name: "rejects changing the StorageClass of a single instance",
-    previous: shop({ instances: 1, storage: { storageClass: "slow" } }),
-    next: shop({ instances: 1, storage: { storageClass: "fast" } }),
+    previous: buildShopCluster({ instances: 1, storage: { storageClass: "slow" } }),
+    next: buildShopCluster({ instances: 1, storage: { storageClass: "fast" } }),
     says: [
       "spec.storage.storageClass: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got slow -> fast. Set spec.instances: 3 first, or create a new cluster.",
     ],
@@ -188,29 +188,29 @@ const rows: Row[] = [
 ];
 
 test.each(rows)("$name", ({ next, previous, facts, says }) => {
-  expect(validateCluster(next, previous, facts).map(formatProblem)).toEqual(says);
+  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(says);
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
   ["all volumes", size("10Gi"), size("20Gi"), ["plan: expand: 3 volumes 10Gi -> 20Gi, online"]],
   [
     "volumes of different sizes",
-    having(size("10Gi"), "10Gi", "12Gi", "50Gi"),
+    withVolumeSizes(size("10Gi"), "10Gi", "12Gi", "50Gi"),
     size("20Gi"),
     ["plan: expand: 1 volume 10Gi -> 20Gi, online", "plan: expand: 1 volume 12Gi -> 20Gi, online"],
   ],
   [
     "none if they are already large enough",
-    having(size("10Gi"), "20Gi", "20Gi", "20Gi"),
+    withVolumeSizes(size("10Gi"), "20Gi", "20Gi", "20Gi"),
     size("20Gi"),
     ["plan: nothing changes"],
   ],
   [
     "the volumes of a pool",
-    shop({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
-    shop({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
+    buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
+    buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
     ["plan: expand: 1 volume 10Gi -> 30Gi, online"],
   ],
 ])("the plan names the volumes that expand: %s", (_, before, after, lines) => {
-  expect(reviewChange(after, before).map(formatProblem)).toEqual(lines);
+  expect(reviewClusterChange(after, before).map(formatValidationProblem)).toEqual(lines);
 });

@@ -1,19 +1,21 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { planChange } from "./plan";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { describeClusterChange } from "./plan";
+import { buildShopCluster } from "./sample";
 import { validateExtraStorage } from "./storageExtra";
 
 type Extra = NonNullable<NonNullable<MySQLClusterSpec["storage"]>["extra"]>[number];
 
 const LOGS: Extra = { name: "logs", size: "20Gi", mountPath: "/logs" };
 const withExtra = (extra: readonly Extra[], more: MySQLClusterSpec = {}) =>
-  shop({ ...more, storage: { extra: [...extra] } });
-const said = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
-  validateExtraStorage({ next: shop(next), facts: {}, ...(previous && { previous: shop(previous) }) }).map(
-    formatProblem,
-  );
+  buildShopCluster({ ...more, storage: { extra: [...extra] } });
+const validate = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
+  validateExtraStorage({
+    next: buildShopCluster(next),
+    facts: {},
+    ...(previous && { previous: buildShopCluster(previous) }),
+  }).map(formatValidationProblem);
 
 describe("rejects an extra volume with", () => {
   test.each<[string, Partial<Extra>, string]>([
@@ -50,13 +52,15 @@ describe("rejects an extra volume with", () => {
   ])("%s", (_, changed, says) => {
     const own = { volumes: [{ name: "own" }], volumeMounts: [{ name: "own", mountPath: "/own" }] };
     const previous = { storage: { extra: [LOGS] } };
-    expect(said({ pod: own, storage: { extra: [{ ...LOGS, ...changed }] } }, previous)).toEqual([says]);
+    expect(validate({ pod: own, storage: { extra: [{ ...LOGS, ...changed }] } }, previous)).toEqual([says]);
   });
 });
 
 describe("plan for extra volumes", () => {
   const planned = (before: readonly Extra[], after: readonly Extra[]): string[] =>
-    planChange({ next: withExtra(after), previous: withExtra(before), facts: {} }).map(formatProblem);
+    describeClusterChange({ next: withExtra(after), previous: withExtra(before), facts: {} }).map(
+      formatValidationProblem,
+    );
 
   test("lists a new volume and the restarts that mount it", () => {
     expect(planned([], [LOGS])).toEqual([

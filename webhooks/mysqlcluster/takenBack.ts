@@ -4,24 +4,28 @@
  * against a spec that was never applied.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { formatPath, type Problem } from "../../api/kinds/problem";
-import { refusedWith } from "../../api/kinds/acceptedSpec";
+import { formatFieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { getSpecRejection } from "../../api/kinds/acceptedSpec";
 
 /**
  * Drops the errors that arise only from changing a field that the controller rejected. The controller checks
  * such fields again, against the actual cluster. `always` returns the problems that do not depend on the
  * previous spec.
  */
-export function withoutTakenBack(
-  problems: readonly Problem[],
-  { previous, always }: { readonly previous?: MySQLCluster; readonly always: () => readonly Problem[] },
-): Problem[] {
-  const refused = previous && refusedWith(previous)?.split("\n");
+export function dropErrorsForRevertedFields(
+  problems: readonly ValidationProblem[],
+  {
+    previous,
+    always,
+  }: { readonly previous?: MySQLCluster; readonly always: () => readonly ValidationProblem[] },
+): ValidationProblem[] {
+  const refused = previous && getSpecRejection(previous)?.split("\n");
   if (refused === undefined) return [...problems];
-  const isRefused = ({ path }: Problem) => refused.some((line) => line.startsWith(`${formatPath(path)}: `));
-  const standing = new Set(always().map(({ path }) => formatPath(path)));
+  const isRefused = ({ path }: ValidationProblem) =>
+    refused.some((line) => line.startsWith(`${formatFieldPath(path)}: `));
+  const standing = new Set(always().map(({ path }) => formatFieldPath(path)));
   return problems.filter(
     (problem) =>
-      problem.severity !== "error" || !isRefused(problem) || standing.has(formatPath(problem.path)),
+      problem.severity !== "error" || !isRefused(problem) || standing.has(formatFieldPath(problem.path)),
   );
 }

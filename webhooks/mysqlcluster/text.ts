@@ -1,9 +1,9 @@
 /** Formatting helpers for the lines of a change plan. */
 
 /** The space left after "plan: ". api/kinds/problem.ts wraps warnings at 120 characters. */
-const ROOM = 114;
+const MAX_PLAN_LINE_LENGTH = 114;
 
-export interface List {
+export interface PlanListParts {
   /** The label, for example "restart". */
   readonly head: string;
   readonly items: readonly string[];
@@ -13,14 +13,14 @@ export interface List {
 }
 
 /** Formats "restart: a, b, c (reason)". A long list continues on lines that start with "then:". */
-export function listed({ head, items, glue, tail }: List): string[] {
+export function formatPlanList({ head, items, glue, tail }: PlanListParts): string[] {
   const lines: string[] = [];
   let line = `${head}: `;
   items.forEach((item, at) => {
     const isLast = at === items.length - 1;
     const text = `${item}${isLast ? tail : ""}`;
     const isFirst = line.endsWith(": ");
-    if (!isFirst && line.length + glue.length + text.length + (isLast ? 0 : 1) > ROOM) {
+    if (!isFirst && line.length + glue.length + text.length + (isLast ? 0 : 1) > MAX_PLAN_LINE_LENGTH) {
       lines.push(`${line},`);
       line = `then: ${text}`;
     } else line += isFirst ? text : `${glue}${text}`;
@@ -28,7 +28,7 @@ export function listed({ head, items, glue, tail }: List): string[] {
   return [...lines, line];
 }
 
-export function shown(value: unknown): string {
+export function formatFieldValue(value: unknown): string {
   if (value === undefined) return "default";
   return typeof value === "string" ? value : JSON.stringify(value);
 }

@@ -2,20 +2,22 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { hasChanged } from "../../api/plan/diff";
+import { hasSpecValueChanged } from "../../api/plan/diff";
 import { MySQLClusterDefaults } from "../../api/generated/mysqlcluster";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { schemaOf, type Crd, type Schema } from "../../scripts/generate/schema";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
+import { buildShopCluster } from "./sample";
 import { rejectUnsupportedFields } from "./unsupported";
 
 const ROOT = path.join(__dirname, "../..");
-const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as Crd;
-const schema = schemaOf(crd).properties?.["spec"] ?? {};
+const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
+const schema = getCrdSchema(crd).properties?.["spec"] ?? {};
 
-const said = (spec: unknown): string[] =>
-  rejectUnsupportedFields({ next: shop(spec as MySQLClusterSpec), facts: {} }).map(formatProblem);
+const validate = (spec: unknown): string[] =>
+  rejectUnsupportedFields({ next: buildShopCluster(spec as MySQLClusterSpec), facts: {} }).map(
+    formatValidationProblem,
+  );
 
 /**
  * Maps each implemented field to the file that reads it and to a snippet of that file. A path covers its
@@ -35,7 +37,7 @@ const sourceAt = (at: string): Record<string, readonly [string, string]> => ({
   [`${at}.databases`]: ["backup/outside/otherDatabases.ts", "databases?.includes"],
   [`${at}.users`]: ["backup/outside/accounts.ts", "destination.users"],
 });
-const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
+const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: string]>> = {
   instances: ["api/kinds/members.ts", "instances"],
   skipOrdinals: ["api/kinds/mysqlcluster.ts", "skipOrdinals"],
   serverIdBase: ["api/mysql/serverId.ts", "serverIdBase"],
@@ -272,7 +274,7 @@ const serviceFields = (service: string, without: readonly string[] = []) =>
     .filter(([field]) => !without.includes(field))
     .map(([field, word]) => [`${service}.${field}`, [SERVICE, word] as const] as const);
 const readBy: Readonly<Record<string, readonly [string, string]>> = {
-  ...READ,
+  ...FIELD_READERS,
   "services.instances.enabled": ["api/plan/services.ts", "instances.enabled"],
   ...Object.fromEntries([
     ...["services.primary", "services.replicas", "readReplicas[].service"].flatMap((service) =>
@@ -290,22 +292,22 @@ const readBy: Readonly<Record<string, readonly [string, string]>> = {
 
 interface Leaf {
   readonly path: string;
-  readonly schema: Schema;
+  readonly schema: CrdSchema;
 }
 
 /** Lists the leaves of the schema. A free-form map or an embedded Kubernetes object counts as one leaf. */
-function leaves(at: Schema, here: string): Leaf[] {
+function listLeaves(at: CrdSchema, here: string): Leaf[] {
   return Object.entries(at.properties ?? {}).flatMap(([name, property]): Leaf[] => {
     const below = here === "" ? name : `${here}.${name}`;
-    if (property.properties !== undefined) return leaves(property, below);
-    if (property.items?.properties !== undefined) return leaves(property.items, `${below}[]`);
+    if (property.properties !== undefined) return listLeaves(property, below);
+    if (property.items?.properties !== undefined) return listLeaves(property.items, `${below}[]`);
     return [{ path: below, schema: property }];
   });
 }
 
 const isAtOrBelow = (leaf: string, entry: string): boolean =>
   leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
-const all = leaves(schema, "");
+const allLeaves = listLeaves(schema, "");
 const isRefused = (leaf: string) => isAtOrBelow(leaf, "logs.resources");
 
 /** Builds the smallest spec with this value at this path. */
@@ -319,37 +321,37 @@ function specWith(leaf: string, value: unknown): unknown {
 }
 
 test("every schema field is either implemented or rejected", () => {
-  const wrong = all.filter(({ path: leaf }) => {
+  const wrong = allLeaves.filter(({ path: leaf }) => {
     const isRead = Object.keys(readBy).some((entry) => isAtOrBelow(leaf, entry));
     return isRead === isRefused(leaf);
   });
   expect(wrong.map(({ path: leaf }) => leaf)).toEqual([]);
-  expect(all.length).toBeGreaterThan(400);
+  expect(allLeaves.length).toBeGreaterThan(400);
 });
 
 test("rejects a value in every unimplemented field", () => {
-  const unimplemented = all.map(({ path: leaf }) => leaf).filter(isRefused);
+  const unimplemented = allLeaves.map(({ path: leaf }) => leaf).filter(isRefused);
   expect(unimplemented).not.toEqual([]);
-  expect(unimplemented.filter((leaf) => said(specWith(leaf, "1")).length !== 1)).toEqual([]);
+  expect(unimplemented.filter((leaf) => validate(specWith(leaf, "1")).length !== 1)).toEqual([]);
 });
 
 test("every quantity field treats an equivalent notation as unchanged", () => {
-  const sized = all.filter(({ path: leaf }) => /(^|\.)(size|cpu|memory|ephemeral-storage)$/.test(leaf));
+  const sized = allLeaves.filter(({ path: leaf }) => /(^|\.)(size|cpu|memory|ephemeral-storage)$/.test(leaf));
   const read = sized.filter(({ path: leaf }) => !isRefused(leaf));
   const changed = read.filter(({ path: leaf }) =>
-    hasChanged(specWith(leaf, "1Gi"), specWith(leaf, "1024Mi")),
+    hasSpecValueChanged(specWith(leaf, "1Gi"), specWith(leaf, "1024Mi")),
   );
   expect(changed.map(({ path: leaf }) => leaf)).toEqual([]);
   expect(read.length).toBeGreaterThan(12);
 });
 
 test("no implemented field is validated by a bare regular expression, which offers no remedy", () => {
-  const bare = all.filter(({ path: leaf, schema: one }) => "pattern" in one && !isRefused(leaf));
+  const bare = allLeaves.filter(({ path: leaf, schema: one }) => "pattern" in one && !isRefused(leaf));
   expect(bare.map(({ path: leaf }) => leaf)).toEqual([]);
 });
 
 test.each(Object.entries(readBy))("%s is read in the listed file", (leaf, [file, word]) => {
-  expect(all.some((one) => isAtOrBelow(one.path, leaf))).toBe(true);
+  expect(allLeaves.some((one) => isAtOrBelow(one.path, leaf))).toBe(true);
   expect(readFileSync(path.join(ROOT, file), "utf8")).toContain(word);
 });
 
@@ -379,5 +381,5 @@ describe("unsupported field check", () => {
         'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
       ],
     ],
-  ])("%s", (_, spec, says) => expect(said(spec)).toEqual(says));
+  ])("%s", (_, spec, says) => expect(validate(spec)).toEqual(says));
 });

@@ -3,44 +3,44 @@ import path from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { membersOf, votersOf } from "../../api/kinds/members";
-import { electionQuorum } from "../../api/plan/quorum";
-import { formatProblem, type Problem } from "../../api/kinds/problem";
-import { schemaOf, type Crd, type Schema } from "../../scripts/generate/schema";
-import { validateDeletion } from "./deletion";
-import type { Facts } from "./rule";
-import { shop } from "./sample";
-import { reviewChange, validateCluster } from "./validate";
+import { listDeclaredMembers, listDeclaredVoters } from "../../api/kinds/members";
+import { computeElectionQuorum } from "../../api/plan/quorum";
+import { formatValidationProblem, type ValidationProblem } from "../../api/kinds/problem";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
+import { reviewClusterDeletion } from "./deletion";
+import type { ClusterAdmissionFacts } from "./rule";
+import { buildShopCluster } from "./sample";
+import { reviewClusterChange, validateCluster } from "./validate";
 
 interface Row {
   readonly name: string;
   readonly next: MySQLCluster;
   readonly previous?: MySQLCluster;
-  readonly facts?: Facts;
+  readonly facts?: ClusterAdmissionFacts;
   readonly says: string[];
 }
 const allow = (spec: MySQLClusterSpec, waiver: string) =>
-  shop(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
+  buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
 
-const OWN = "corp/mysql:9";
+const CUSTOM_IMAGE = "corp/mysql:9";
 /** Builds a cluster whose primary reports this version. */
-const running = (spec: MySQLClusterSpec, version: string) => shop(spec, { status: { version } });
+const running = (spec: MySQLClusterSpec, version: string) => buildShopCluster(spec, { status: { version } });
 
-function living(spec: MySQLClusterSpec, ...silent: string[]): MySQLCluster {
-  const all = membersOf(shop(spec));
-  const voters = votersOf(shop(spec)).length;
+function withUnreachableMembers(spec: MySQLClusterSpec, ...unreachable: string[]): MySQLCluster {
+  const all = listDeclaredMembers(buildShopCluster(spec));
+  const voters = listDeclaredVoters(buildShopCluster(spec)).length;
   const members = all.map(({ name }) =>
-    silent.includes(name)
+    unreachable.includes(name)
       ? { name, role: "unknown" as const, ready: false }
       : { name, role: "replica" as const, ready: true },
   );
-  const quorum = { voters, needed: electionQuorum(voters), alive: voters - silent.length };
-  return shop(spec, { status: { members, quorum } });
+  const quorum = { voters, needed: computeElectionQuorum(voters), alive: voters - unreachable.length };
+  return buildShopCluster(spec, { status: { members, quorum } });
 }
 
 /** Builds a cluster in which these members' volumes were deleted while in use. */
-function losing(...names: string[]): MySQLCluster {
-  const { status, ...rest } = living({});
+function withDeletedVolumes(...names: string[]): MySQLCluster {
+  const { status, ...rest } = withUnreachableMembers({});
   const members = status?.members?.map((one) =>
     names.includes(one.name) ? { ...one, volumeDeleted: true } : one,
   );
@@ -48,15 +48,15 @@ function losing(...names: string[]): MySQLCluster {
 }
 
 const rows: Row[] = [
-  { name: "accepts an empty spec", next: shop(), says: [] },
+  { name: "accepts an empty spec", next: buildShopCluster(), says: [] },
   {
     name: "warns that Group Replication needs primary keys",
-    next: shop({ topology: "group" }),
+    next: buildShopCluster({ topology: "group" }),
     says: ["advice: Group Replication rejects writes to tables without a primary key."],
   },
   {
     name: "reports every problem of a restored two-member group on an unsupported series",
-    next: shop({
+    next: buildShopCluster({
       topology: "group",
       instances: 2,
       version: "8.4",
@@ -71,7 +71,7 @@ const rows: Row[] = [
   },
   {
     name: "rejects writers: all in single-primary mode",
-    next: shop({ topology: "group", group: { writers: "all" } }),
+    next: buildShopCluster({ topology: "group", group: { writers: "all" } }),
     says: [
       "advice: Group Replication rejects writes to tables without a primary key.",
       "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
@@ -79,7 +79,11 @@ const rows: Row[] = [
   },
   {
     name: "rejects auto-increment settings in multi-primary mode",
-    next: shop({ topology: "group", group: { multiPrimary: true }, config: { auto_increment_offset: 2 } }),
+    next: buildShopCluster({
+      topology: "group",
+      group: { multiPrimary: true },
+      config: { auto_increment_offset: 2 },
+    }),
     says: [
       "advice: Group Replication rejects writes to tables without a primary key.",
       "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
@@ -88,7 +92,7 @@ const rows: Row[] = [
   },
   {
     name: "accepts Group Replication in a replica cluster",
-    next: shop({ topology: "group", replicaOf: { cluster: "west" } }),
+    next: buildShopCluster({ topology: "group", replicaOf: { cluster: "west" } }),
     says: [
       "advice: Group Replication rejects writes to tables without a primary key.",
       "plan: shop is initialised from a copy of west and then replicates from it",
@@ -96,43 +100,47 @@ const rows: Row[] = [
   },
   {
     name: "warns about data loss with asynchronous replication",
-    next: shop({ topology: "async" }),
+    next: buildShopCluster({ topology: "async" }),
     says: ["advice: with topology async, a failover can lose the most recent commits."],
   },
   {
     name: "warns about two instances",
-    next: shop({ instances: 2 }),
+    next: buildShopCluster({ instances: 2 }),
     says: ["advice: 2 instances without a witness cannot fail over automatically. Add witness: {}."],
   },
   {
     name: "warns about four instances",
-    next: shop({ instances: 4 }),
+    next: buildShopCluster({ instances: 4 }),
     says: ["advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness."],
   },
   {
     name: "warns about six instances",
-    next: shop({ instances: 6 }),
+    next: buildShopCluster({ instances: 6 }),
     says: ["advice: 6 voters tolerate only 2 failures, the same as 5. Use 5, 7, or a witness."],
   },
   {
     name: "rejects an unknown series",
-    next: shop({ version: "9.8" }),
+    next: buildShopCluster({ version: "9.8" }),
     says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
   },
-  { name: "accepts the patch release that Porpoise ships", next: shop({ version: "9.7.4" }), says: [] },
+  {
+    name: "accepts the patch release that Porpoise ships",
+    next: buildShopCluster({ version: "9.7.4" }),
+    says: [],
+  },
   {
     name: "rejects a patch release that is not shipped",
-    next: shop({ version: "9.7.99" }),
+    next: buildShopCluster({ version: "9.7.99" }),
     says: ["spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4."],
   },
   {
     name: "accepts any patch release with a custom image",
-    next: shop({ version: "9.7.99", image: OWN }),
+    next: buildShopCluster({ version: "9.7.99", image: CUSTOM_IMAGE }),
     says: [],
   },
   {
     name: "rejects an unknown series even with a custom image",
-    next: shop({ version: "9.8", image: OWN }),
+    next: buildShopCluster({ version: "9.8", image: CUSTOM_IMAGE }),
     says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
   },
   {
@@ -143,43 +151,43 @@ const rows: Row[] = [
   },
   {
     name: "rejects a running patch release if its custom image is removed",
-    previous: running({ image: OWN }, "9.7.3"),
+    previous: running({ image: CUSTOM_IMAGE }, "9.7.3"),
     next: running({ version: "9.7.3" }, "9.7.3"),
     says: ["spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4."],
   },
   {
     name: "rejects a malformed version",
-    next: shop({ version: "latest" }),
+    next: buildShopCluster({ version: "latest" }),
     says: ["spec.version: is not a supported MySQL version; got latest. Supported versions: 8.0, 8.4, 9.7."],
   },
   {
     name: "rejects a series downgrade",
-    previous: shop(),
-    next: shop({ version: "8.4" }),
+    previous: buildShopCluster(),
+    next: buildShopCluster({ version: "8.4" }),
     says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a series downgrade even with the override",
-    previous: shop(),
+    previous: buildShopCluster(),
     next: allow({ version: "8.4" }, "downgrade"),
     says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a patch downgrade",
-    previous: shop({ version: "9.7.4", image: OWN }),
-    next: shop({ version: "9.7.3", image: OWN }),
+    previous: buildShopCluster({ version: "9.7.4", image: CUSTOM_IMAGE }),
+    next: buildShopCluster({ version: "9.7.3", image: CUSTOM_IMAGE }),
     says: ["spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
   },
   {
     name: "accepts a patch downgrade with the override",
-    previous: shop({ version: "9.7.4", image: OWN }),
-    next: allow({ version: "9.7.3", image: OWN }, "x, downgrade"),
+    previous: buildShopCluster({ version: "9.7.4", image: CUSTOM_IMAGE }),
+    next: allow({ version: "9.7.3", image: CUSTOM_IMAGE }, "x, downgrade"),
     says: [],
   },
   {
     name: "rejects pinning an unshipped patch release older than the running one",
     previous: running({}, "9.7.4-2"),
-    next: shop({ version: "9.7.3" }),
+    next: buildShopCluster({ version: "9.7.3" }),
     says: [
       "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
       "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
@@ -193,7 +201,7 @@ const rows: Row[] = [
   },
   {
     name: "rejects a limit below the request",
-    next: shop({ resources: { limits: { memory: "512Mi", cpu: "250m" } } }),
+    next: buildShopCluster({ resources: { limits: { memory: "512Mi", cpu: "250m" } } }),
     says: [
       "spec.resources.limits.cpu: is below the request of 500m; got 250m. Set 500m or more, or lower the request.",
       "spec.resources.limits.memory: is below the request of 1Gi; got 512Mi. Set 1Gi or more, or lower the request.",
@@ -201,13 +209,13 @@ const rows: Row[] = [
   },
   {
     name: "accepts two instances and a witness without advice",
-    next: shop({ instances: 2, witness: {} }),
+    next: buildShopCluster({ instances: 2, witness: {} }),
     says: [],
   },
   {
     name: "validates a pool's limits, variables and storage",
-    previous: shop({ readReplicas: [{ name: "reports" }] }),
-    next: shop({
+    previous: buildShopCluster({ readReplicas: [{ name: "reports" }] }),
+    next: buildShopCluster({
       readReplicas: [
         {
           name: "reports",
@@ -224,58 +232,58 @@ const rows: Row[] = [
   },
   {
     name: "rejects scaling in while the quorum needs every reachable voter",
-    previous: living({ instances: 5 }, "shop-0", "shop-1"),
-    next: shop({ instances: 3 }),
+    previous: withUnreachableMembers({ instances: 5 }, "shop-0", "shop-1"),
+    next: buildShopCluster({ instances: 3 }),
     says: [
       "spec.instances: 3 of 5 voters are reachable, and the quorum needs all of them; got 5 -> 3. Repair shop-0, shop-1 first.",
     ],
   },
   {
     name: "rejects a stop that would lose deleted volumes",
-    previous: losing("shop-0", "shop-2"),
-    next: shop({ stopped: true }),
+    previous: withDeletedVolumes("shop-0", "shop-2"),
+    next: buildShopCluster({ stopped: true }),
     says: [
       "spec.stopped: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-2-0; got true. Wait until StorageHealthy is True.",
     ],
   },
   {
     name: "rejects scaling in while a volume is deleted",
-    previous: losing("shop-0"),
-    next: shop({ instances: 1 }),
+    previous: withDeletedVolumes("shop-0"),
+    next: buildShopCluster({ instances: 1 }),
     says: [
       "spec.instances: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got 3 -> 1. Wait until StorageHealthy is True.",
     ],
   },
   {
     name: "accepts scaling out while a volume is deleted",
-    previous: losing("shop-0"),
-    next: shop({ instances: 5 }),
+    previous: withDeletedVolumes("shop-0"),
+    next: buildShopCluster({ instances: 5 }),
     says: [],
   },
   {
     name: "accepts a scale-in that risks the quorum with the override",
-    previous: living({ instances: 5 }, "shop-0", "shop-1"),
+    previous: withUnreachableMembers({ instances: 5 }, "shop-0", "shop-1"),
     next: allow({ instances: 3 }, "quorum-loss"),
     says: [],
   },
   {
     name: "accepts scaling in if the remaining voters have a quorum despite a failure",
-    previous: living({ instances: 5 }, "shop-0"),
-    next: shop({ instances: 3 }),
+    previous: withUnreachableMembers({ instances: 5 }, "shop-0"),
+    next: buildShopCluster({ instances: 3 }),
     says: [],
   },
   {
     name: "rejects scaling in to a single unreachable instance",
-    previous: living({ instances: 5 }, "shop-0"),
-    next: shop({ instances: 1 }),
+    previous: withUnreachableMembers({ instances: 5 }, "shop-0"),
+    next: buildShopCluster({ instances: 1 }),
     says: [
       "spec.instances: the remaining voters would have no quorum, because shop-0 is unreachable; got 5 -> 1. Repair shop-0 first.",
     ],
   },
   {
     name: "rejects removing a witness that the quorum needs",
-    previous: living({ instances: 2, witness: {} }, "shop-1"),
-    next: shop({ instances: 2 }),
+    previous: withUnreachableMembers({ instances: 2, witness: {} }, "shop-1"),
+    next: buildShopCluster({ instances: 2 }),
     says: [
       "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
       "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
@@ -283,20 +291,20 @@ const rows: Row[] = [
   },
   {
     name: "accepts removing read replicas while a voter is down",
-    previous: living({ readReplicas: [{ name: "reports" }] }, "shop-0"),
-    next: shop(),
+    previous: withUnreachableMembers({ readReplicas: [{ name: "reports" }] }, "shop-0"),
+    next: buildShopCluster(),
     says: [],
   },
   {
     name: "rejects a reserved label",
-    next: shop({ pod: { labels: { "porpoise.dev/role": "primary", team: "shop" } } }),
+    next: buildShopCluster({ pod: { labels: { "porpoise.dev/role": "primary", team: "shop" } } }),
     says: [
       "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
     ],
   },
   {
     name: "rejects reserved environment variables",
-    next: shop({
+    next: buildShopCluster({
       pod: {
         env: [
           { name: "TZ", value: "UTC" },
@@ -313,7 +321,7 @@ const rows: Row[] = [
   },
   {
     name: "reports several errors together",
-    next: shop({ version: "9.8", config: { log_bin: false } }),
+    next: buildShopCluster({ version: "9.8", config: { log_bin: false } }),
     says: [
       "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
       "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
@@ -322,21 +330,20 @@ const rows: Row[] = [
 ];
 
 test.each(rows)("$name", ({ next, previous, facts, says }) => {
-  expect(validateCluster(next, previous, facts).map(formatProblem)).toEqual(says);
+  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(says);
 });
 
 describe("every reported path exists in the CRD", () => {
-  const crd = load(readFileSync(path.join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
+  const crd = load(readFileSync(path.join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
   const problems = rows.flatMap(({ next, previous, facts }) => validateCluster(next, previous, facts));
-  test.each(problems.map((problem): [string, Problem] => [formatProblem(problem), problem]))(
-    "%s",
-    (_, problem) => {
-      expect(problem.path.reduce(below, schemaOf(crd))).toBeDefined();
-    },
-  );
+  test.each(
+    problems.map((problem): [string, ValidationProblem] => [formatValidationProblem(problem), problem]),
+  )("%s", (_, problem) => {
+    expect(problem.path.reduce(getChildSchema, getCrdSchema(crd))).toBeDefined();
+  });
 });
 
-function below(schema: Schema | undefined, part: string | number): Schema | undefined {
+function getChildSchema(schema: CrdSchema | undefined, part: string | number): CrdSchema | undefined {
   return typeof part === "number"
     ? schema?.items
     : (schema?.properties?.[part] ?? schema?.additionalProperties);
@@ -345,27 +352,33 @@ function below(schema: Schema | undefined, part: string | number): Schema | unde
 describe("an existing invalid cluster", () => {
   const bad = { config: { log_bin: false } };
   test("accepts an edit that leaves the spec unchanged", () => {
-    const labelled = shop(bad, { metadata: { labels: { team: "a" } } });
-    expect(reviewChange(labelled, shop(bad)).map(formatProblem)).toEqual(["plan: nothing changes"]);
+    const labelled = buildShopCluster(bad, { metadata: { labels: { team: "a" } } });
+    expect(reviewClusterChange(labelled, buildShopCluster(bad)).map(formatValidationProblem)).toEqual([
+      "plan: nothing changes",
+    ]);
   });
   test("is validated when an empty witness block is added or removed", () => {
-    const before = living({ instances: 2, witness: {} }, "shop-1");
-    const says = reviewChange(shop({ instances: 2 }), before).map(formatProblem);
+    const before = withUnreachableMembers({ instances: 2, witness: {} }, "shop-1");
+    const says = reviewClusterChange(buildShopCluster({ instances: 2 }), before).map(formatValidationProblem);
     expect(says).toContain(
       "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
     );
-    expect(reviewChange(shop({ ...bad, witness: {} }), shop(bad)).map(formatProblem)).toContain(
-      "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
-    );
+    expect(
+      reviewClusterChange(buildShopCluster({ ...bad, witness: {} }), buildShopCluster(bad)).map(
+        formatValidationProblem,
+      ),
+    ).toContain("spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.");
   });
   test("can have its finalizer removed during deletion", () => {
-    const deleting = shop(bad, { metadata: { deletionTimestamp: "2026-11-21T10:00:00Z" } });
-    expect(reviewChange(deleting, shop())).toEqual([]);
+    const deleting = buildShopCluster(bad, { metadata: { deletionTimestamp: "2026-11-21T10:00:00Z" } });
+    expect(reviewClusterChange(deleting, buildShopCluster())).toEqual([]);
   });
   test("can have its deletion protection removed during deletion", () => {
     const metadata = { deletionTimestamp: "2026-11-21T10:00:00Z" };
-    const held = shop({ ...bad, deletion: { protect: true } }, { metadata });
-    expect(reviewChange(shop({ ...bad, deletion: { protect: false } }, { metadata }), held)).toEqual([]);
+    const held = buildShopCluster({ ...bad, deletion: { protect: true } }, { metadata });
+    expect(
+      reviewClusterChange(buildShopCluster({ ...bad, deletion: { protect: false } }, { metadata }), held),
+    ).toEqual([]);
   });
 });
 
@@ -382,5 +395,5 @@ test.each<[string, MySQLClusterSpec, string]>([
     "plan: delete: 1 instance and its volume",
   ],
 ])("deletion: %s", (_, spec, text) =>
-  expect(validateDeletion(shop(spec)).map(formatProblem)).toEqual([text]),
+  expect(reviewClusterDeletion(buildShopCluster(spec)).map(formatValidationProblem)).toEqual([text]),
 );

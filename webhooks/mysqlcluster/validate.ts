@@ -1,102 +1,106 @@
 /** Lists every MySQLCluster rule, in the order in which their messages are shown. */
-import { hasChanged } from "../../api/plan/diff";
-import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { Problem } from "../../api/kinds/problem";
-import { adviseArchive } from "./archive";
-import { validateCatalog, validateMaintenance } from "./catalog";
-import { validateCollisions } from "./collisions";
-import { validateConfig } from "./config";
-import { validateContainers } from "./containers";
+import { hasSpecValueChanged } from "../../api/plan/diff";
+import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { reviewArchiveChange } from "./archive";
+import { validateImageCatalog, validateMaintenanceWindows } from "./catalog";
+import { validateServiceNameCollisions } from "./collisions";
+import { validateMysqlConfig } from "./config";
+import { validateContainersAndVolumes } from "./containers";
 import { validateFinalBackup } from "./deletion";
-import { adviseEmptyDir, validateEmptyDir } from "./emptyDir";
-import { adviseClearBackups, adviseEncryption, validateEncryption } from "./encryption";
-import { validateGroup } from "./group";
-import { adviseLogs, validateLogs } from "./logs";
+import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
+import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
+import { validateGroupReplication } from "./group";
+import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
 import { validateMonitoring } from "./monitoring";
-import { planChange } from "./plan";
-import { adviseGracePeriod, validatePod } from "./pod";
-import { validateQuorum } from "./quorum";
+import { describeClusterChange } from "./plan";
+import { warnShortGracePeriod, validatePodSettings } from "./pod";
+import { validateScaleInQuorum } from "./quorum";
 import {
-  adviseMissing,
-  adviseStores,
-  validateAdmitted,
-  validateSources,
-  validateStoresAdmitted,
+  warnMissingReferences,
+  warnUndefinedStores,
+  validateSourceClusterAccess,
+  rejectSelfAsSource,
+  validateBackupStoreAccess,
 } from "./references";
-import { validateResources } from "./resources";
-import { validateFirstDatabase } from "./firstDatabase";
-import { planDataSource, validateDataSource } from "./dataSource";
-import { planOutside, validateClone, validateOutside } from "./outside";
-import { planFirstData, validateFixedRestore, validateRestoreTarget } from "./restoreTarget";
-import type { Facts, Rule } from "./rule";
+import { validateCpuAndMemory } from "./resources";
+import { validateInitialDatabase } from "./firstDatabase";
+import { describeSnapshotBootstrap, validateSnapshotSource } from "./dataSource";
+import { describeInitialCopy, validateCloneSource, validateReplicationSource } from "./outside";
+import {
+  describeBootstrapRestore,
+  validateBootstrapRestoreChange,
+  validateRestoreTarget,
+} from "./restoreTarget";
+import type { ClusterAdmissionFacts, ClusterAdmissionRule } from "./rule";
 import { validateServices } from "./services";
 import {
-  validateAutoGrow,
+  validateVolumeAutoGrow,
   validateDeletedVolumes,
   validatePoolStorage,
   validateStorageClass,
   validateStorageSize,
 } from "./storage";
 import { validateExtraStorage } from "./storageExtra";
-import { validateOverriddenStorage } from "./storageOverrides";
-import { adviseNames, validateTls } from "./tls";
-import { adviseAsync, adviseVoters } from "./topology";
+import { validateStorageOverrides } from "./storageOverrides";
+import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";
+import { warnAsyncDataLoss, warnEvenVoterCount } from "./topology";
 import { validateProxy } from "./proxy";
-import { withoutTakenBack } from "./takenBack";
+import { dropErrorsForRevertedFields } from "./takenBack";
 import { rejectUnsupportedFields } from "./unsupported";
-import { validateVersion } from "./version";
-import { validateWritten } from "./written";
+import { validateMysqlVersion } from "./version";
+import { validateUntypedScalarFields } from "./written";
 
-const RULES: readonly Rule[] = [
-  adviseAsync,
-  validateGroup,
-  adviseVoters,
-  adviseGracePeriod,
-  validateCollisions,
-  validateQuorum,
+const RULES: readonly ClusterAdmissionRule[] = [
+  warnAsyncDataLoss,
+  validateGroupReplication,
+  warnEvenVoterCount,
+  warnShortGracePeriod,
+  validateServiceNameCollisions,
+  validateScaleInQuorum,
   validateDeletedVolumes,
-  validateWritten,
-  validateVersion,
-  validateCatalog,
-  validateMaintenance,
-  validateResources,
+  validateUntypedScalarFields,
+  validateMysqlVersion,
+  validateImageCatalog,
+  validateMaintenanceWindows,
+  validateCpuAndMemory,
   validateStorageSize,
   validateStorageClass,
   validatePoolStorage,
-  validateOverriddenStorage,
-  validateAutoGrow,
+  validateStorageOverrides,
+  validateVolumeAutoGrow,
   validateExtraStorage,
   validateEmptyDir,
-  adviseEmptyDir,
-  validateConfig,
-  validateLogs,
-  adviseLogs,
+  warnEphemeralStorage,
+  validateMysqlConfig,
+  validateLogOptionConflicts,
+  warnStatementLogging,
   validateMonitoring,
-  adviseEncryption,
-  adviseClearBackups,
-  validateEncryption,
+  warnEncryptionKeyLoss,
+  warnUnencryptedBackups,
+  validateEncryptionOptions,
   validateServices,
   validateProxy,
-  validatePod,
-  validateContainers,
-  validateTls,
-  adviseNames,
-  validateSources,
-  validateAdmitted,
-  validateStoresAdmitted,
-  adviseMissing,
-  adviseStores,
+  validatePodSettings,
+  validateContainersAndVolumes,
+  validateCertificateRenewal,
+  warnMissingCertificateHost,
+  rejectSelfAsSource,
+  validateSourceClusterAccess,
+  validateBackupStoreAccess,
+  warnMissingReferences,
+  warnUndefinedStores,
   validateFinalBackup,
-  adviseArchive,
+  reviewArchiveChange,
   validateRestoreTarget,
-  validateFixedRestore,
-  planFirstData,
-  validateDataSource,
-  planDataSource,
-  validateOutside,
-  validateClone,
-  planOutside,
-  validateFirstDatabase,
+  validateBootstrapRestoreChange,
+  describeBootstrapRestore,
+  validateSnapshotSource,
+  describeSnapshotBootstrap,
+  validateReplicationSource,
+  validateCloneSource,
+  describeInitialCopy,
+  validateInitialDatabase,
   rejectUnsupportedFields,
 ];
 
@@ -104,7 +108,11 @@ const RULES: readonly Rule[] = [
  * Returns all errors and advice. On creation there is no `previous`, and the rules about changes do not
  * apply. The controller also calls this, in case the webhook was down, with the actual cluster as `previous`.
  */
-export function validateCluster(next: MySQLCluster, previous?: MySQLCluster, facts: Facts = {}): Problem[] {
+export function validateCluster(
+  next: MySQLCluster,
+  previous?: MySQLCluster,
+  facts: ClusterAdmissionFacts = {},
+): ValidationProblem[] {
   return RULES.flatMap((rule) => rule({ next, previous, facts }));
 }
 
@@ -113,13 +121,18 @@ export function validateCluster(next: MySQLCluster, previous?: MySQLCluster, fac
  * never rejected, and neither is an edit that leaves the spec unchanged (a label or the finalizer). Otherwise
  * a rule from a later release could lock an existing object.
  */
-export function reviewChange(next: MySQLCluster, previous?: MySQLCluster, facts: Facts = {}): Problem[] {
+export function reviewClusterChange(
+  next: MySQLCluster,
+  previous?: MySQLCluster,
+  facts: ClusterAdmissionFacts = {},
+): ValidationProblem[] {
   if (next.metadata.deletionTimestamp !== undefined) return [];
   const specChanged =
-    previous === undefined || hasChanged(withDefaults(previous.spec), withDefaults(next.spec));
+    previous === undefined ||
+    hasSpecValueChanged(applyClusterDefaults(previous.spec), applyClusterDefaults(next.spec));
   const found = specChanged ? validateCluster(next, previous, facts) : [];
   const always = () => validateCluster(next, undefined, facts);
-  const problems = withoutTakenBack(found, { always, ...(previous && { previous }) });
+  const problems = dropErrorsForRevertedFields(found, { always, ...(previous && { previous }) });
   if (problems.some(({ severity }) => severity === "error")) return problems;
-  return [...problems, ...planChange({ next, previous, facts })];
+  return [...problems, ...describeClusterChange({ next, previous, facts })];
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { formatProblem } from "../../api/kinds/problem";
-import { shop } from "./sample";
-import { validateVersion } from "./version";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { buildShopCluster } from "./sample";
+import { validateMysqlVersion } from "./version";
 
 test.each<[string, string | undefined, string, readonly string[]]>([
   ["accepts a new 8.0 cluster", undefined, "8.0", []],
@@ -33,8 +33,10 @@ test.each<[string, string | undefined, string, readonly string[]]>([
     ["spec.version: is not a supported MySQL version; got 8.0.46. Supported versions: 8.0."],
   ],
 ])("%s: %s to %s", (_, before, version, says) => {
-  const previous = before === undefined ? {} : { previous: shop({ version: before }) };
-  expect(validateVersion({ next: shop({ version }), ...previous, facts: {} }).map(formatProblem)).toEqual(
-    says,
-  );
+  const previous = before === undefined ? {} : { previous: buildShopCluster({ version: before }) };
+  expect(
+    validateMysqlVersion({ next: buildShopCluster({ version }), ...previous, facts: {} }).map(
+      formatValidationProblem,
+    ),
+  ).toEqual(says);
 });

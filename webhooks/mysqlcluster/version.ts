@@ -1,17 +1,17 @@
 /** Validates MySQL versions and upgrade paths. */
-import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { refuse, type Problem } from "../../api/kinds/problem";
-import { seriesBetween } from "../../api/mysql/series";
+import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { listIntermediateSeries } from "../../api/mysql/series";
 import {
-  KNOWN_SERIES,
+  SUPPORTED_MYSQL_SERIES,
   compareSeries,
-  parseVersion,
-  patchOf,
-  seriesOf,
-  shippedPatch,
+  parseMysqlVersion,
+  extractPatchVersion,
+  getMysqlSeriesName,
+  getShippedPatchVersion,
 } from "../../api/mysql/versions";
-import { isAllowed } from "../../api/kinds/waivers";
-import type { Change } from "./rule";
+import { hasWaiver } from "../../api/kinds/waivers";
+import type { ClusterAdmissionChange } from "./rule";
 
 const PATH = ["spec", "version"];
 
@@ -20,35 +20,41 @@ const PATH = ["spec", "version"];
  * cannot open newer data (MySQL 9.7 Reference Manual, "Downgrading MySQL"). `porpoise.dev/allow: downgrade`
  * permits a downgrade within an LTS series.
  */
-export function validateVersion(change: Change): Problem[] {
+export function validateMysqlVersion(change: ClusterAdmissionChange): ValidationProblem[] {
   const { next, previous } = change;
-  const version = String(withDefaults(next.spec).version);
-  const before = previous && versionBefore(previous, version);
-  const wrong = before === undefined ? [] : validateStep(before, version, isAllowed(next, "downgrade"));
-  const series = seriesOf(version);
-  if (!KNOWN_SERIES.includes(series)) return wrong.length > 0 ? wrong : [unknown(version, KNOWN_SERIES)];
-  const known = [series, shippedPatch(series) ?? []].flat();
-  return hasImage(change, version) ? wrong : [...wrong, unknown(version, known)];
+  const version = String(applyClusterDefaults(next.spec).version);
+  const before = previous && resolvePreviousVersion(previous, version);
+  const errors =
+    before === undefined ? [] : validateUpgradePath(before, version, hasWaiver(next, "downgrade"));
+  const series = getMysqlSeriesName(version);
+  if (!SUPPORTED_MYSQL_SERIES.includes(series))
+    return errors.length > 0 ? errors : [rejectUnknownVersion(version, SUPPORTED_MYSQL_SERIES)];
+  const known = [series, getShippedPatchVersion(series) ?? []].flat();
+  return hasImage(change, version) ? errors : [...errors, rejectUnknownVersion(version, known)];
 }
 
-function validateStep(before: string, version: string, downgradeAllowed: boolean): Problem[] {
+function validateUpgradePath(
+  before: string,
+  version: string,
+  downgradeAllowed: boolean,
+): ValidationProblem[] {
   const got = `${before} -> ${version}`;
-  if (goesBack(before, version, downgradeAllowed)) {
+  if (isForbiddenDowngrade(before, version, downgradeAllowed)) {
     const remedy = `Restore ${article(version)} ${version} backup.`;
-    return [refuse(PATH, "cannot be downgraded", { got, remedy })];
+    return [rejectField(PATH, "cannot be downgraded", { got, remedy })];
   }
-  const between = seriesBetween(seriesOf(before), seriesOf(version));
+  const between = listIntermediateSeries(getMysqlSeriesName(before), getMysqlSeriesName(version));
   if (between.length === 0) return [];
   const remedy = `Upgrade to ${between.join(", then to ")} first.`;
-  return [refuse(PATH, `an upgrade cannot skip ${between.join(", ")}`, { got, remedy })];
+  return [rejectField(PATH, `an upgrade cannot skip ${between.join(", ")}`, { got, remedy })];
 }
 
 /** YAML parses an unquoted 8.0 as 8, which gets its own remedy. */
-function unknown(got: string, known: readonly string[]): Problem {
+function rejectUnknownVersion(got: string, known: readonly string[]): ValidationProblem {
   const meant = known.find((series) => series === `${got}.0`);
   const remedy =
     meant === undefined ? `Supported versions: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
-  return refuse(PATH, "is not a supported MySQL version", { got, remedy });
+  return rejectField(PATH, "is not a supported MySQL version", { got, remedy });
 }
 
 /**
@@ -56,15 +62,15 @@ function unknown(got: string, known: readonly string[]): Problem {
  * catalog. The running version also counts, so that an operator upgrade does not lock a cluster that pins a
  * patch release.
  */
-function hasImage({ next, previous }: Change, version: string): boolean {
-  const { series = "", patch } = parseVersion(version) ?? {};
+function hasImage({ next, previous }: ClusterAdmissionChange, version: string): boolean {
+  const { series = "", patch } = parseMysqlVersion(version) ?? {};
   if (
     patch === undefined ||
     (next.spec.image ?? next.spec.imageCatalog) !== undefined ||
-    version === shippedPatch(series)
+    version === getShippedPatchVersion(series)
   )
     return true;
-  return previous?.spec.image === undefined && version === patchOf(next.status?.version);
+  return previous?.spec.image === undefined && version === extractPatchVersion(next.status?.version);
 }
 
 /**
@@ -72,17 +78,21 @@ function hasImage({ next, previous }: Change, version: string): boolean {
  * the patch release comes from the status. The primary is upgraded last, so while it runs an older version
  * than the spec, the data is still in that version and the upgrade can be rolled back.
  */
-export function versionBefore({ spec, status }: Pick<MySQLCluster, "spec" | "status">, next: string): string {
-  const version = String(withDefaults(spec).version);
-  const runs = patchOf(status?.version);
-  if (runs !== undefined && goesBack(version, runs, false)) return runs;
-  const isNamed = parseVersion(version)?.patch !== undefined || parseVersion(next)?.patch === undefined;
+export function resolvePreviousVersion(
+  { spec, status }: Pick<MySQLCluster, "spec" | "status">,
+  next: string,
+): string {
+  const version = String(applyClusterDefaults(spec).version);
+  const runs = extractPatchVersion(status?.version);
+  if (runs !== undefined && isForbiddenDowngrade(version, runs, false)) return runs;
+  const isNamed =
+    parseMysqlVersion(version)?.patch !== undefined || parseMysqlVersion(next)?.patch === undefined;
   return !isNamed && runs?.startsWith(`${version}.`) ? runs : version;
 }
 
 /** `downgradeAllowed` permits a downgrade only within a series. */
-export function goesBack(before: string, version: string, downgradeAllowed: boolean): boolean {
-  const [old, wanted] = [parseVersion(before), parseVersion(version)];
+export function isForbiddenDowngrade(before: string, version: string, downgradeAllowed: boolean): boolean {
+  const [old, wanted] = [parseMysqlVersion(before), parseMysqlVersion(version)];
   if (old === undefined || wanted === undefined) return false;
   const order = compareSeries(wanted.series, old.series);
   if (order !== 0) return order < 0;

@@ -3,17 +3,17 @@
  * server's part.
  */
 import { expect, test } from "vitest";
-import { effective } from "../../api/plan/effectiveOptions";
+import { computeEffectiveOptions } from "../../api/plan/effectiveOptions";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatProblem } from "../../api/kinds/problem";
-import { shop } from "./sample";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { buildShopCluster } from "./sample";
 import { validateCluster } from "./validate";
 
 const GIB = 2 ** 30;
-const said = (spec: object): string[] =>
-  validateCluster(shop(spec as MySQLClusterSpec))
+const validate = (spec: object): string[] =>
+  validateCluster(buildShopCluster(spec as MySQLClusterSpec))
     .filter(({ path }) => path[0] === "spec")
-    .map(formatProblem);
+    .map(formatValidationProblem);
 const config = (options: object) => ({ config: options });
 
 test.each([
@@ -23,7 +23,7 @@ test.each([
   { readReplicas: [{ name: "late", delay: "1h30m" }] },
   { readReplicas: [{ name: "late", delay: 0 }] },
   config({ innodb_buffer_pool_size: "512Mi", max_allowed_packet: "0.5G", wait_timeout: 600 }),
-])("accepts %j", (spec) => expect(said(spec)).toEqual([]));
+])("accepts %j", (spec) => expect(validate(spec)).toEqual([]));
 
 test.each([
   [
@@ -54,7 +54,7 @@ test.each([
     config({ wait_timeout: "10m" }),
     "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
   ],
-])("reports exactly one problem for %j", (spec, sentence) => expect(said(spec)).toEqual([sentence]));
+])("reports exactly one problem for %j", (spec, sentence) => expect(validate(spec)).toEqual([sentence]));
 
 test("converts sizes to mysqld's notation and leaves strings unchanged", () => {
   const written = {
@@ -63,7 +63,7 @@ test("converts sizes to mysqld's notation and leaves strings unchanged", () => {
     sort_buffer_size: "2M",
     init_connect: "SET @a = '5 Gi'",
   };
-  expect(effective(written, 4 * GIB)).toMatchObject({
+  expect(computeEffectiveOptions(written, 4 * GIB)).toMatchObject({
     innodb_buffer_pool_size: "512M",
     max_allowed_packet: "2621440",
     sort_buffer_size: "2M",

@@ -3,58 +3,68 @@
  * schema has no such type, so these fields are untyped in crds/mysqlcluster.yaml.
  */
 import { parseDurationMs } from "../../api/kinds/duration";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
-import { exactQuantity } from "../../api/kinds/quantity";
-import type { Change } from "./rule";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { parseQuantityNanos } from "../../api/kinds/quantity";
+import type { ClusterAdmissionChange } from "./rule";
 
-interface Form {
+interface ScalarFormat {
   readonly must: string;
   readonly example: string;
   fits(value: string | number): boolean;
 }
 
-const CORES: Form = {
+const CORES: ScalarFormat = {
   must: "must be a number of cores",
   example: "4 or 500m",
-  fits: (value) => exactQuantity(value) !== undefined,
+  fits: (value) => parseQuantityNanos(value) !== undefined,
 };
-const VERSION: Form = { must: "must be a version", example: "9.7", fits: () => true };
+const VERSION: ScalarFormat = { must: "must be a version", example: "9.7", fits: () => true };
 /** MySQL's own limit is 68 years. */
-const DELAY_MAX_MS = 9_999 * 86_400_000;
-const DELAY: Form = {
+const MAX_DELAY_MS = 9_999 * 86_400_000;
+const DELAY: ScalarFormat = {
   must: "must be a whole number of s, m, h or d",
   example: "1h",
-  fits: (value) => !/ms/.test(String(value)) && durationOf(value) <= DELAY_MAX_MS,
+  fits: (value) => !/ms/.test(String(value)) && parseDurationOrInfinity(value) <= MAX_DELAY_MS,
 };
 
-export function validateWritten({ next: { spec } }: Change): Problem[] {
-  const pools = (spec.readReplicas ?? []).flatMap(({ resources, delay }, i): Problem[] => {
+export function validateUntypedScalarFields({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
+  const pools = (spec.readReplicas ?? []).flatMap(({ resources, delay }, i): ValidationProblem[] => {
     const at = ["spec", "readReplicas", i];
-    return [...inCores([...at, "resources"], resources), ...inForm([...at, "delay"], delay, DELAY)];
+    return [
+      ...validateCpu([...at, "resources"], resources),
+      ...validateFormat([...at, "delay"], delay, DELAY),
+    ];
   });
   return [
-    ...inForm(["spec", "version"], spec.version, VERSION),
-    ...inCores(["spec", "resources"], spec.resources),
+    ...validateFormat(["spec", "version"], spec.version, VERSION),
+    ...validateCpu(["spec", "resources"], spec.resources),
     ...pools,
-    ...inForm(["spec", "replicaOf", "delay"], spec.replicaOf?.delay, DELAY),
+    ...validateFormat(["spec", "replicaOf", "delay"], spec.replicaOf?.delay, DELAY),
   ];
 }
 
 type Amounts = { readonly cpu?: string | number } | undefined;
 
-const inCores = (at: Path, resources: { readonly requests?: Amounts; readonly limits?: Amounts } = {}) =>
+const validateCpu = (
+  at: FieldPath,
+  resources: { readonly requests?: Amounts; readonly limits?: Amounts } = {},
+) =>
   (["requests", "limits"] as const).flatMap((which) =>
-    inForm([...at, which, "cpu"], resources[which]?.cpu, CORES),
+    validateFormat([...at, which, "cpu"], resources[which]?.cpu, CORES),
   );
 
 /** The API server accepts any value in these fields, regardless of the TypeScript type. */
-function inForm(path: Path, value: unknown, { must, example, fits }: Form): Problem[] {
+function validateFormat(
+  path: FieldPath,
+  value: unknown,
+  { must, example, fits }: ScalarFormat,
+): ValidationProblem[] {
   if (value === undefined || value === null) return [];
   if ((typeof value === "string" || typeof value === "number") && fits(value)) return [];
-  return [refuse(path, must, { got: value, remedy: `Use a value such as ${example}.` })];
+  return [rejectField(path, must, { got: value, remedy: `Use a value such as ${example}.` })];
 }
 
-function durationOf(value: string | number): number {
+function parseDurationOrInfinity(value: string | number): number {
   try {
     return parseDurationMs(value);
   } catch {

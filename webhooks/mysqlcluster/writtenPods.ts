@@ -1,57 +1,70 @@
 /** Lists every block of pod settings in a spec, with its effective values. */
-import { VOTERS, WITNESS, type GroupName } from "../../api/kinds/members";
-import { withDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import type { Path } from "../../api/kinds/problem";
+import { INSTANCES_GROUP, WITNESS_GROUP, type MemberGroupName } from "../../api/kinds/members";
+import { applyClusterDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import type { FieldPath } from "../../api/kinds/problem";
 
 /** These types declare only the Kubernetes fields that the rules read. */
-export interface Container {
+export interface UserContainer {
   readonly name: string;
   readonly image?: unknown;
   readonly restartPolicy?: unknown;
   readonly readinessProbe?: unknown;
   readonly ports?: readonly { readonly containerPort?: number }[] | null;
-  readonly volumeMounts?: readonly Mount[] | null;
+  readonly volumeMounts?: readonly UserVolumeMount[] | null;
 }
-export interface Mount {
+export interface UserVolumeMount {
   readonly name?: string;
   readonly mountPath?: string;
   readonly readOnly?: boolean;
 }
-export interface Volume {
+export interface UserVolume {
   readonly name: string;
   readonly hostPath?: { readonly path?: string } | null;
   readonly persistentVolumeClaim?: { readonly claimName?: string } | null;
 }
 
-export type Pod = NonNullable<MySQLClusterSpec["pod"]>;
+export type UserPodSettings = NonNullable<MySQLClusterSpec["pod"]>;
 
-export interface WrittenPod {
+export interface PodSettingsBlock {
   /** The member group. Absent for a Job. */
-  readonly group?: GroupName;
-  readonly at: Path;
+  readonly group?: MemberGroupName;
+  readonly at: FieldPath;
   /** The settings in this block. */
-  readonly own: Pod;
+  readonly own: UserPodSettings;
   /** The effective settings, including those inherited from `spec.pod`. */
-  readonly whole: Pod;
+  readonly whole: UserPodSettings;
   /** The block configures a Job, which runs to completion and serves no clients. */
   readonly isJob: boolean;
   /** Names of the volumes from `spec.storage.extra`. */
   readonly extra: readonly string[];
 }
 
-export function writtenPods(written: MySQLClusterSpec): readonly WrittenPod[] {
-  const { pod, witness, readReplicas = [], overrides = [], backup, storage } = withDefaults(written);
+export function listPodSettingsBlocks(spec: MySQLClusterSpec): readonly PodSettingsBlock[] {
+  const { pod, witness, readReplicas = [], overrides = [], backup, storage } = applyClusterDefaults(spec);
   const all = (storage.extra ?? []).map(({ name }) => name);
-  const member = (group: GroupName, own: Pod | undefined, at: Path): WrittenPod[] =>
+  const member = (
+    group: MemberGroupName,
+    own: UserPodSettings | undefined,
+    at: FieldPath,
+  ): PodSettingsBlock[] =>
     own === undefined
       ? []
-      : [{ group, at, own, whole: { ...pod, ...own }, isJob: false, extra: group === WITNESS ? [] : all }];
+      : [
+          {
+            group,
+            at,
+            own,
+            whole: { ...pod, ...own },
+            isJob: false,
+            extra: group === WITNESS_GROUP ? [] : all,
+          },
+        ];
   const job = backup?.job?.pod;
   return [
-    ...member(VOTERS, pod, ["spec", "pod"]),
-    ...member(WITNESS, witness?.pod, ["spec", "witness", "pod"]),
+    ...member(INSTANCES_GROUP, pod, ["spec", "pod"]),
+    ...member(WITNESS_GROUP, witness?.pod, ["spec", "witness", "pod"]),
     ...readReplicas.flatMap((pool, i) => member(pool.name, pool.pod, ["spec", "readReplicas", i, "pod"])),
-    ...overrides.flatMap((one, i) => member(VOTERS, one.pod, ["spec", "overrides", i, "pod"])),
+    ...overrides.flatMap((one, i) => member(INSTANCES_GROUP, one.pod, ["spec", "overrides", i, "pod"])),
     ...(job ? [{ at: ["spec", "backup", "job", "pod"], own: job, whole: job, isJob: true, extra: [] }] : []),
   ];
 }

@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
 import type { MySQLDatabaseSpec } from "../../api/kinds/mysqldatabase";
-import { said, saidToDeletion, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
+import {
+  getAdmissionMessages,
+  getDeletionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { databaseAdmission } from "./admission";
 
 const database = (spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, name = "orders") =>
-  sample({ kind: "MySQLDatabase", spec: { cluster: "shop", ...spec }, metadata: { name } });
+  buildSampleResource({ kind: "MySQLDatabase", spec: { cluster: "shop", ...spec }, metadata: { name } });
 
 const AVOID = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
 
@@ -14,26 +20,33 @@ test.each([
   { name: "information_schema", says: `spec.name: the name is reserved; got information_schema. ${AVOID}` },
   { name: "porpoise_state", says: `spec.name: the name is reserved; got porpoise_state. ${AVOID}` },
 ])("$says", async ({ name, says }) => {
-  expect(await said(admission, database({ name }))).toEqual([says]);
+  expect(await getAdmissionMessages(databaseAdmission, database({ name }))).toEqual([says]);
 });
 
 test("accepts a name that only starts with a reserved name", async () => {
-  expect(await said(admission, database({ name: "mysql_shop" }))).toEqual([]);
+  expect(await getAdmissionMessages(databaseAdmission, database({ name: "mysql_shop" }))).toEqual([]);
 });
 
 test("rejects a second resource for the same database", async () => {
-  const reader = world(shopCluster(), database());
-  expect(await said(admission, database({ name: "orders" }, "mine"), { reader })).toEqual([
+  const reader = createFakeReader(buildRetailCluster(), database());
+  expect(
+    await getAdmissionMessages(databaseAdmission, database({ name: "orders" }, "mine"), { reader }),
+  ).toEqual([
     "spec.name: orders in cluster shop is already managed by MySQLDatabase retail/orders. Edit that resource instead.",
   ]);
-  expect(await said(admission, database({ readOnly: true }), { previous: database(), reader })).toEqual([]);
+  expect(
+    await getAdmissionMessages(databaseAdmission, database({ readOnly: true }), {
+      previous: database(),
+      reader,
+    }),
+  ).toEqual([]);
 });
 
 test("reports whether a deletion drops the database", async () => {
-  expect(await saidToDeletion(admission, database())).toEqual([
+  expect(await getDeletionMessages(databaseAdmission, database())).toEqual([
     "plan: delete: only this resource; database orders is kept in MySQL",
   ]);
-  expect(await saidToDeletion(admission, database({ deletionPolicy: "delete" }))).toEqual([
+  expect(await getDeletionMessages(databaseAdmission, database({ deletionPolicy: "delete" }))).toEqual([
     "plan: delete: database orders with all its tables",
   ]);
 });
@@ -41,16 +54,20 @@ test("reports whether a deletion drops the database", async () => {
 test("reports that ensure: absent drops the database", async () => {
   const next = database({ ensure: "absent" });
   const says = "plan: delete: database orders with all its tables";
-  expect(await said(admission, next, { previous: database() })).toEqual([says]);
-  expect(await said(admission, next, { previous: next })).toEqual([]);
+  expect(await getAdmissionMessages(databaseAdmission, next, { previous: database() })).toEqual([says]);
+  expect(await getAdmissionMessages(databaseAdmission, next, { previous: next })).toEqual([]);
   const failed = { ...database({ deletionPolicy: "delete" }), status: { phase: "Failed" } };
-  expect(await saidToDeletion(admission, failed)).toEqual([`${says}, if this resource created it`]);
+  expect(await getDeletionMessages(databaseAdmission, failed)).toEqual([
+    `${says}, if this resource created it`,
+  ]);
 });
 
 test("requires an encrypted cluster for an encrypted database", async () => {
-  expect(await said(admission, database({ encrypted: true }))).toEqual([
+  expect(await getAdmissionMessages(databaseAdmission, database({ encrypted: true }))).toEqual([
     "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",
   ]);
-  const reader = world(shopCluster({ encryption: { keyring: { secretName: "vault" } } }));
-  expect(await said(admission, database({ encrypted: true }), { reader })).toEqual([]);
+  const reader = createFakeReader(buildRetailCluster({ encryption: { keyring: { secretName: "vault" } } }));
+  expect(await getAdmissionMessages(databaseAdmission, database({ encrypted: true }), { reader })).toEqual(
+    [],
+  );
 });

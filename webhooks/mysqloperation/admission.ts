@@ -1,20 +1,22 @@
 /** Admission handlers for MySQLOperation. */
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { admissionOf, type KindRules } from "../common/admission";
-import { admittedOnly } from "../common/cluster";
-import { isNew, readFacts, type OperationFacts } from "./facts";
+import { createAdmissionHandlers, type AdmissionDefinition } from "../common/admission";
+import { restrictToAllowedNamespaces } from "../common/cluster";
+import { isNewOperation, readOperationAdmissionFacts, type OperationAdmissionFacts } from "./facts";
 import { reviewOperation } from "./validate";
 
-const own: KindRules<MySQLOperation, OperationFacts> = {
+const unrestricted: AdmissionDefinition<MySQLOperation, OperationAdmissionFacts> = {
   hasFinalizer: false,
   isAct: true,
   rules: [({ next, previous, facts }) => reviewOperation(next, previous, facts)],
-  readFacts,
+  readFacts: readOperationAdmissionFacts,
 };
-const ofGuests = admittedOnly(own);
+const restricted = restrictToAllowedNamespaces(unrestricted);
 
 /** An existing operation can be cancelled even if the cluster no longer allows its namespace. */
-export const admission = admissionOf<MySQLOperation, OperationFacts>({
-  ...ofGuests,
-  rules: [(change) => (isNew(change) ? ofGuests : own).rules.flatMap((rule) => rule(change))],
+export const operationAdmission = createAdmissionHandlers<MySQLOperation, OperationAdmissionFacts>({
+  ...restricted,
+  rules: [
+    (change) => (isNewOperation(change) ? restricted : unrestricted).rules.flatMap((rule) => rule(change)),
+  ],
 });

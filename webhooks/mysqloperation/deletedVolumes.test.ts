@@ -2,8 +2,13 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
-import { said, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
+import {
+  getAdmissionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { operationAdmission } from "./admission";
 
 type Member = NonNullable<MySQLClusterStatus["members"]>[number];
 
@@ -62,12 +67,14 @@ const rows: readonly Row[] = [
 
 test.each(rows)("$name", async ({ spec, members, says }) => {
   const primary = members.find(({ role }) => role === "primary")?.name;
-  const reader = world(shopCluster({ instances: members.length }, { primary, members: [...members] }));
-  const next = sample({
+  const reader = createFakeReader(
+    buildRetailCluster({ instances: members.length }, { primary, members: [...members] }),
+  );
+  const next = buildSampleResource({
     kind: "MySQLOperation",
     metadata: { name: "act" },
     spec: { cluster: "shop", ...spec },
   });
-  const answer = await said(admission, next, { reader });
+  const answer = await getAdmissionMessages(operationAdmission, next, { reader });
   expect(answer.filter((line) => line.startsWith("spec."))).toEqual(says);
 });

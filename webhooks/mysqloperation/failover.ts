@@ -1,22 +1,33 @@
-import { refuse, type Problem } from "../../api/kinds/problem";
-import { anyOf, knownOf, type KnownCluster, type OperationChange } from "./facts";
-import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import {
+  joinWithOr,
+  getClusterWithMembers,
+  type ClusterWithMembers,
+  type OperationAdmissionChange,
+} from "./facts";
+import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } from "./typeRules";
 
-export const failover: TypeRules = {
+export const failoverRules: OperationTypeRules = {
   /** A working primary can be switched over instead. A hung primary does not count as a primary. */
-  ofCluster: (cluster, act) =>
+  ofCluster: (cluster, operation) =>
     hasMajority(cluster.status) && cluster.status?.primary !== undefined
-      ? [refuseType(act, `${cluster.metadata.name} still has a primary and a quorum`, "Use switchover.")]
-      : refuseStopped(cluster, act),
-  ofBlock: refuseUnfit,
-  plan: ({ spec: { failover: asked } }, { status, cluster }) => {
-    const to = asked?.to ?? "";
+      ? [
+          rejectOperationType(
+            operation,
+            `${cluster.metadata.name} still has a primary and a quorum`,
+            "Use switchover.",
+          ),
+        ]
+      : rejectIfClusterStopped(cluster, operation),
+  ofBlock: validateTarget,
+  plan: ({ spec: { failover: request } }, { status, cluster }) => {
+    const to = request?.to ?? "";
     const { name } = cluster.metadata;
     if (hasMajority(status))
       return [
         `failover: the members of ${name} elect a primary; no data is lost, but they may not choose ${to}`,
       ];
-    return asked?.acceptDataLoss === true
+    return request?.acceptDataLoss === true
       ? [
           `failover: ${to} becomes the only member of a new cluster; the other members clone its data`,
           "irreversible: commits that exist only on the unreachable members are lost",
@@ -25,7 +36,7 @@ export const failover: TypeRules = {
   },
 };
 
-type Status = KnownCluster["status"] | undefined;
+type Status = ClusterWithMembers["status"] | undefined;
 
 function hasMajority(status: Status): boolean {
   const { alive = 0, needed = 1 } = status?.quorum ?? {};
@@ -33,13 +44,18 @@ function hasMajority(status: Status): boolean {
 }
 
 /** Only a voter that holds data can become the primary. */
-function refuseUnfit({ next, facts }: OperationChange): readonly Problem[] {
-  const known = knownOf(facts);
+function validateTarget({ next, facts }: OperationAdmissionChange): readonly ValidationProblem[] {
+  const known = getClusterWithMembers(facts);
   const { to } = next.spec.failover ?? {};
   if (!known || to === undefined) return [];
   const voters = known.wanted.filter(({ kind }) => kind === "voter").map(({ name }) => name);
-  const remedy = `Choose ${anyOf(voters)}.`;
+  const remedy = `Choose ${joinWithOr(voters)}.`;
   return voters.includes(to)
     ? []
-    : [refuse(["spec", "failover", "to"], "is not a voting instance that holds data", { got: to, remedy })];
+    : [
+        rejectField(["spec", "failover", "to"], "is not a voting instance that holds data", {
+          got: to,
+          remedy,
+        }),
+      ];
 }

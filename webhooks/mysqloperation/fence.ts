@@ -1,16 +1,21 @@
 /** Rules for the fence and unfence operations. */
-import { fencesOf } from "../../api/kinds/fences";
-import { refuse, type Problem } from "../../api/kinds/problem";
-import { knownOf, refuseStrangers, type KnownCluster, type OperationChange } from "./facts";
-import type { TypeRules } from "./typeRules";
+import { readFencedInstances } from "../../api/kinds/fences";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import {
+  getClusterWithMembers,
+  rejectUnknownInstances,
+  type ClusterWithMembers,
+  type OperationAdmissionChange,
+} from "./facts";
+import type { OperationTypeRules } from "./typeRules";
 
 const FENCE = ["spec", "fence", "instances"] as const;
 
-export const fence: TypeRules = {
+export const fenceRules: OperationTypeRules = {
   takesForce: true,
   ofBlock: (change) => [
-    ...refuseStrangers(change, change.next.spec.fence?.instances),
-    ...refuseNeeded(change),
+    ...rejectUnknownInstances(change, change.next.spec.fence?.instances),
+    ...validateFenceTargets(change),
   ],
   plan: ({ spec }) => [
     ...(spec.fence?.instances ?? []).map(
@@ -20,45 +25,50 @@ export const fence: TypeRules = {
   ],
 };
 
-function refuseNeeded({ next, facts }: OperationChange): readonly Problem[] {
-  const known = knownOf(facts);
+function validateFenceTargets({ next, facts }: OperationAdmissionChange): readonly ValidationProblem[] {
+  const known = getClusterWithMembers(facts);
   const names = next.spec.fence?.instances ?? [];
   if (!known) return [];
-  const alone = names.flatMap((name) => refuseOne(known, name));
-  return alone.length > 0 || next.spec.force === true ? alone : refuseMajority(known, names);
+  const errors = names.flatMap((name) => rejectPrimaryOrWitness(known, name));
+  return errors.length > 0 || next.spec.force === true ? errors : rejectQuorumLoss(known, names);
 }
 
-function refuseOne({ wanted, status }: KnownCluster, name: string): readonly Problem[] {
-  const refused = (what: string, remedy: string): Problem[] => [refuse(FENCE, what, { got: name, remedy })];
+function rejectPrimaryOrWitness(
+  { wanted, status }: ClusterWithMembers,
+  name: string,
+): readonly ValidationProblem[] {
+  const refused = (what: string, remedy: string): ValidationProblem[] => [
+    rejectField(FENCE, what, { got: name, remedy }),
+  ];
   if (status.primary === name) return refused("is the primary", "Switch over first.");
   const isWitness = wanted.some((one) => one.name === name && one.kind === "witness");
   return isWitness ? refused("is a witness, which runs no mysqld", "Delete its pod to restart it.") : [];
 }
 
 /** Checks the instances together, because fencing them one at a time has the same result. */
-function refuseMajority(
-  { wanted, members, status }: KnownCluster,
+function rejectQuorumLoss(
+  { wanted, members, status }: ClusterWithMembers,
   names: readonly string[],
-): readonly Problem[] {
+): readonly ValidationProblem[] {
   const { alive = 0, needed = 0, voters = 0 } = status.quorum ?? {};
   const voting = names.filter((name) => wanted.some((one) => one.name === name && one.kind === "voter"));
   const counted = voting.filter((name) => members.some((one) => one.name === name && one.role !== "unknown"));
   if (counted.length === 0 || alive - counted.length >= needed) return [];
   const what = `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`;
   const remedy = "Fence fewer instances, or set force: true if writes may stop.";
-  return [refuse(FENCE, what, { got: counted.join(", "), remedy })];
+  return [rejectField(FENCE, what, { got: counted.join(", "), remedy })];
 }
 
-export const unfence: TypeRules = {
+export const unfenceRules: OperationTypeRules = {
   ofBlock: ({ next, facts: { cluster } }) => {
     if (!cluster) return [];
-    const fenced = fencesOf(cluster);
+    const fenced = readFencedInstances(cluster);
     const names = Object.keys(fenced);
     const remedy =
       names.length === 0 ? "The cluster has no fenced instances." : `Choose ${names.join(" or ")}.`;
     return (next.spec.unfence?.instances ?? [])
       .filter((name) => fenced[name] === undefined)
-      .map((got) => refuse(["spec", "unfence", "instances"], "is not fenced", { got, remedy }));
+      .map((got) => rejectField(["spec", "unfence", "instances"], "is not fenced", { got, remedy }));
   },
   plan: ({ spec }) =>
     (spec.unfence?.instances ?? []).map((name) => `unfence: mysqld on ${name} starts and catches up`),

@@ -5,24 +5,27 @@
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { isInPods } from "../../api/kinds/podData";
-import type { Problem } from "../../api/kinds/problem";
-import { refuseType } from "./typeRules";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { rejectOperationType } from "./typeRules";
 
 /** With emptyDir storage, no member would be left to clone from. */
-export function refuseEnd(
-  act: MySQLOperation,
+export function rejectEphemeralDataLoss(
+  operation: MySQLOperation,
   { metadata, spec }: MySQLCluster,
   remedy: string,
-): readonly Problem[] {
-  if (!isInPods(spec)) return [];
+): readonly ValidationProblem[] {
+  if (!usesEphemeralStorage(spec)) return [];
   const what = `${metadata.name} uses storage.emptyDir, so this operation would lose its data`;
-  return [refuseType(act, what, remedy)];
+  return [rejectOperationType(operation, what, remedy)];
 }
 
 /** `lost` lists the deleted volumes of the pods that the operation would terminate. */
-export function refuseLoss(act: MySQLOperation, lost: readonly string[]): readonly Problem[] {
+export function rejectDeletedVolumeLoss(
+  operation: MySQLOperation,
+  lost: readonly string[],
+): readonly ValidationProblem[] {
   if (lost.length === 0) return [];
   const what = `PVCs that were deleted while in use would be lost with their pods: ${lost.join(", ")}`;
-  return [refuseType(act, what, "Wait until StorageHealthy is True.")];
+  return [rejectOperationType(operation, what, "Wait until StorageHealthy is True.")];
 }

@@ -1,19 +1,37 @@
 /** Tests admission of MySQLOperation. */
 import { describe, expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
-import type { Reader } from "../common/reader";
-import { deaf, platformCluster, said, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
-import { asked, HEADLESS, ILL, member, MEMBERS, OF_FOUR, POOLED, QUORUM, SIZED, type World } from "./sample";
+import type { AdmissionReader } from "../common/reader";
+import {
+  unavailableReader,
+  buildPlatformCluster,
+  getAdmissionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { operationAdmission } from "./admission";
+import {
+  getOperationMessages,
+  CLUSTER_WITHOUT_QUORUM,
+  ONE_REPLICA_DOWN,
+  buildMemberStatus,
+  HEALTHY_MEMBERS,
+  FOURTH_INSTANCE_DOWN,
+  CLUSTER_WITH_WITNESS_AND_POOL,
+  HEALTHY_QUORUM,
+  CLUSTER_WITH_DISK_USAGE,
+  type ClusterScenario,
+} from "./sample";
 
 const rebuild = (...instances: string[]) => ({ type: "rebuild", rebuild: { instances } }) as const;
 
 describe("rejects", () => {
-  test.each<[string, Omit<MySQLOperationSpec, "cluster">, World | undefined, string]>([
+  test.each<[string, Omit<MySQLOperationSpec, "cluster">, ClusterScenario | undefined, string]>([
     [
       "a switchover to an unhealthy replica",
       { type: "switchover", switchover: { to: "shop-3" } },
-      OF_FOUR,
+      FOURTH_INSTANCE_DOWN,
       "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
     ],
     [
@@ -25,13 +43,16 @@ describe("rejects", () => {
     [
       "a switchover to a read replica",
       { type: "switchover", switchover: { to: "shop-bi-0" } },
-      POOLED,
+      CLUSTER_WITH_WITNESS_AND_POOL,
       "spec.switchover.to: is not a healthy voting replica; got shop-bi-0. Choose shop-0.",
     ],
     [
       "a switchover with a single instance",
       { type: "switchover" },
-      { spec: { instances: 1 }, status: { members: [member("shop-0", "primary")], primary: "shop-0" } },
+      {
+        spec: { instances: 1 },
+        status: { members: [buildMemberStatus("shop-0", "primary")], primary: "shop-0" },
+      },
       "spec.type: shop has no healthy voting replica to switch over to; got switchover. Repair a replica of shop first.",
     ],
     [
@@ -43,13 +64,13 @@ describe("rejects", () => {
     [
       "rebuild of the last healthy instance",
       rebuild("shop-2"),
-      HEADLESS,
+      CLUSTER_WITHOUT_QUORUM,
       "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
     ],
     [
       "rebuild of a voter that the quorum needs",
       rebuild("shop-2"),
-      ILL,
+      ONE_REPLICA_DOWN,
       "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
     ],
     [
@@ -57,20 +78,28 @@ describe("rejects", () => {
       rebuild("shop-0"),
       {
         spec: { instances: 2 },
-        status: { members: MEMBERS.slice(0, 2), quorum: { voters: 2, needed: 2, alive: 2 } },
+        status: { members: HEALTHY_MEMBERS.slice(0, 2), quorum: { voters: 2, needed: 2, alive: 2 } },
       },
       "spec.rebuild.instances: 2 of 2 voters are reachable, and the quorum needs all of them; got shop-0. Set spec.instances: 3 first.",
     ],
     [
       "rebuild of a witness",
       rebuild("shop-witness"),
-      POOLED,
+      CLUSTER_WITH_WITNESS_AND_POOL,
       "spec.rebuild.instances: is a witness, which holds no data; got shop-witness. Remove it.",
     ],
     [
       "rebuild of an instance with errant transactions",
       rebuild("shop-2"),
-      { status: { members: [MEMBERS[0], MEMBERS[1], member("shop-2", "replica", { errant: "u:7" })] } },
+      {
+        status: {
+          members: [
+            HEALTHY_MEMBERS[0],
+            HEALTHY_MEMBERS[1],
+            buildMemberStatus("shop-2", "replica", { errant: "u:7" }),
+          ],
+        },
+      },
       "spec.rebuild.acceptLoss: shop-2 has errant transactions that a rebuild would discard (u:7); got false. Save them first, or set acceptLoss: true.",
     ],
     [
@@ -122,33 +151,43 @@ describe("rejects", () => {
       "spec.type: shop is not stopped; got start. Use restart to restart it.",
     ],
   ])("%s", async (_, spec, cluster, text) => {
-    expect(await asked(spec, cluster)).toEqual(text.split("\n"));
+    expect(await getOperationMessages(spec, cluster)).toEqual(text.split("\n"));
   });
 
   test("an operation from a disallowed namespace", async () => {
     const spec = { cluster: "shop", clusterNamespace: "platform", type: "restart" };
-    const next = sample({ kind: "MySQLOperation", spec });
+    const next = buildSampleResource({ kind: "MySQLOperation", spec });
     const refusal =
       "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.";
-    const reader = world({
-      ...platformCluster([]),
-      status: { primary: "shop-1", members: MEMBERS },
+    const reader = createFakeReader({
+      ...buildPlatformCluster([]),
+      status: { primary: "shop-1", members: HEALTHY_MEMBERS },
     });
-    expect(await said(admission, next, { reader })).toEqual([refusal]);
+    expect(await getAdmissionMessages(operationAdmission, next, { reader })).toEqual([refusal]);
     // The response must not reveal the cluster's members.
     const asking = { ...spec, type: "restart", restart: { instances: ["shop-7"] } };
-    expect(await said(admission, sample({ kind: "MySQLOperation", spec: asking }), { reader })).toEqual([
-      refusal,
-    ]);
+    expect(
+      await getAdmissionMessages(
+        operationAdmission,
+        buildSampleResource({ kind: "MySQLOperation", spec: asking }),
+        { reader },
+      ),
+    ).toEqual([refusal]);
   });
 });
 
 describe("accepts and describes", () => {
   const start = { spec: { stopped: true } };
   const withAllErrant = {
-    status: { members: [MEMBERS[0], MEMBERS[1], member("shop-2", "replica", { errant: "u:7" })] },
+    status: {
+      members: [
+        HEALTHY_MEMBERS[0],
+        HEALTHY_MEMBERS[1],
+        buildMemberStatus("shop-2", "replica", { errant: "u:7" }),
+      ],
+    },
   };
-  test.each<[string, Omit<MySQLOperationSpec, "cluster">, World | undefined, string[]]>([
+  test.each<[string, Omit<MySQLOperationSpec, "cluster">, ClusterScenario | undefined, string[]]>([
     [
       "switchover",
       { type: "switchover", switchover: { to: "shop-0" } },
@@ -197,7 +236,7 @@ describe("accepts and describes", () => {
     [
       "rebuild of two instances, with a clone estimate",
       rebuild("shop-2", "shop-0"),
-      SIZED,
+      CLUSTER_WITH_DISK_USAGE,
       [
         "plan: rebuild: shop-2 is wiped and cloned from a replica",
         "plan: rebuild: shop-0 is wiped and cloned from a replica",
@@ -209,7 +248,7 @@ describe("accepts and describes", () => {
     [
       "rebuild of a read replica",
       rebuild("shop-bi-0"),
-      POOLED,
+      CLUSTER_WITH_WITNESS_AND_POOL,
       [
         "plan: rebuild: shop-bi-0 is wiped and cloned from a replica",
         "plan: irreversible: data-shop-bi-0-0 is wiped and all its data is lost",
@@ -252,80 +291,89 @@ describe("accepts and describes", () => {
       [],
     ],
   ])("%s", async (_, spec, cluster, lines) => {
-    expect(await asked(spec, cluster)).toEqual(lines);
+    expect(await getOperationMessages(spec, cluster)).toEqual(lines);
   });
 
   test("an operation that is queued behind another", async () => {
-    const first = sample({
+    const first = buildSampleResource({
       kind: "MySQLOperation",
       metadata: { name: "first" },
       spec: { cluster: "shop", type: "stop" },
     });
     const done = { ...first, metadata: { ...first.metadata, name: "done" }, status: { phase: "Failed" } };
-    const shop = shopCluster({}, { primary: "shop-1", members: MEMBERS, quorum: QUORUM });
-    const next = sample({
+    const shop = buildRetailCluster(
+      {},
+      { primary: "shop-1", members: HEALTHY_MEMBERS, quorum: HEALTHY_QUORUM },
+    );
+    const next = buildSampleResource({
       kind: "MySQLOperation",
       metadata: { name: "act" },
       spec: { cluster: "shop", type: "stop" },
     });
-    expect(await said(admission, next, { reader: world(shop, first, done) })).toEqual([
+    expect(
+      await getAdmissionMessages(operationAdmission, next, { reader: createFakeReader(shop, first, done) }),
+    ).toEqual([
       "plan: queue: this operation waits for MySQLOperation first to finish",
       "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
     ]);
   });
 
   test("an operation on a cluster that does not exist yet", async () => {
-    const next = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
-    expect(await said(admission, next, { reader: world() })).toEqual([
+    const next = buildSampleResource({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
+    expect(await getAdmissionMessages(operationAdmission, next, { reader: createFakeReader() })).toEqual([
       "advice: cluster shop does not exist. Porpoise will wait until it is created.",
     ]);
   });
 
   test("a cancellation, regardless of the cluster's state", async () => {
-    const previous = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
+    const previous = buildSampleResource({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
     const next = { ...previous, spec: { ...previous.spec, cancel: true } };
-    const reader = world(shopCluster({ stopped: true }));
-    expect(await said(admission, next, { previous, reader })).toEqual([
+    const reader = createFakeReader(buildRetailCluster({ stopped: true }));
+    expect(await getAdmissionMessages(operationAdmission, next, { previous, reader })).toEqual([
       "plan: cancel: the operation will not start",
     ]);
   });
 });
 
 describe("an operation on a cluster in another namespace", () => {
-  const act = sample({
+  const operation = buildSampleResource({
     kind: "MySQLOperation",
     spec: { cluster: "web", clusterNamespace: "platform", type: "stop" },
   });
   const web = (allowedNamespaces: readonly string[]) => {
-    const shop = platformCluster(allowedNamespaces);
+    const shop = buildPlatformCluster(allowedNamespaces);
     return { ...shop, metadata: { ...shop.metadata, name: "web" } };
   };
 
   test("is accepted only if the cluster exists and allows the namespace", async () => {
-    const answer = (reader: Reader) => said(admission, act, { reader });
-    expect(await answer(world())).toEqual([
+    const answer = (reader: AdmissionReader) =>
+      getAdmissionMessages(operationAdmission, operation, { reader });
+    expect(await answer(createFakeReader())).toEqual([
       "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
     ]);
-    expect(await answer(deaf)).toEqual([
+    expect(await answer(unavailableReader)).toEqual([
       "spec.clusterNamespace: could not read cluster platform/web to check whether it allows namespace retail. Try again.",
     ]);
-    expect(await answer(world(web(["sales"])))).toEqual([
+    expect(await answer(createFakeReader(web(["sales"])))).toEqual([
       "spec.clusterNamespace: platform/web does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/web.",
     ]);
-    expect(await answer(world(web(["retail"])))).toEqual([]);
+    expect(await answer(createFakeReader(web(["retail"])))).toEqual([]);
   });
 
   test("can be cancelled even if the cluster no longer exists", async () => {
-    const next = { ...act, spec: { ...act.spec, cancel: true } };
-    expect(await said(admission, next, { previous: act, reader: world() })).toEqual([
-      "plan: cancel: the operation will not start",
-    ]);
+    const next = { ...operation, spec: { ...operation.spec, cancel: true } };
+    expect(
+      await getAdmissionMessages(operationAdmission, next, {
+        previous: operation,
+        reader: createFakeReader(),
+      }),
+    ).toEqual(["plan: cancel: the operation will not start"]);
   });
 });
 
 test("accepts an excessive timeout and warns that it is capped", async () => {
   const timeout = "999999d";
-  expect(await asked({ type: "stop", timeout })).toEqual([
+  expect(await getOperationMessages({ type: "stop", timeout })).toEqual([
     "advice: timeout 999999d is capped at the maximum of 7d.",
     "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
   ]);

@@ -1,27 +1,38 @@
 /** Rules for the stop and start operations. */
-import { deletedVolumesOf } from "../../api/kinds/members";
+import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { formatCount } from "../../lib/formatCount";
-import type { KnownCluster } from "./facts";
-import { refuseEnd, refuseLoss } from "./lostVolumes";
-import { refuseType, type TypeRules } from "./typeRules";
+import type { ClusterWithMembers } from "./facts";
+import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes";
+import { rejectOperationType, type OperationTypeRules } from "./typeRules";
 
-const count = ({ wanted }: KnownCluster): string => formatCount(wanted.length, "instance");
+const formatInstanceCount = ({ wanted }: ClusterWithMembers): string =>
+  formatCount(wanted.length, "instance");
 
-export const stop: TypeRules = {
-  ofCluster: (cluster, act) =>
+export const stopOperationRules: OperationTypeRules = {
+  ofCluster: (cluster, operation) =>
     cluster.spec.stopped === true
-      ? [refuseType(act, `${cluster.metadata.name} is already stopped`, "Use start to start it.")]
+      ? [
+          rejectOperationType(
+            operation,
+            `${cluster.metadata.name} is already stopped`,
+            "Use start to start it.",
+          ),
+        ]
       : [
-          ...refuseEnd(act, cluster, "Delete the cluster instead."),
-          ...refuseLoss(act, deletedVolumesOf(cluster)),
+          ...rejectEphemeralDataLoss(operation, cluster, "Delete the cluster instead."),
+          ...rejectDeletedVolumeLoss(operation, listDeletedVoterVolumes(cluster)),
         ],
-  plan: (_, known) => [`stop: ${count(known)}; MySQL is unavailable until the cluster is started`],
+  plan: (_, known) => [
+    `stop: ${formatInstanceCount(known)}; MySQL is unavailable until the cluster is started`,
+  ],
 };
 
-export const start: TypeRules = {
-  ofCluster: ({ metadata, spec }, act) =>
+export const startOperationRules: OperationTypeRules = {
+  ofCluster: ({ metadata, spec }, operation) =>
     spec.stopped === true
       ? []
-      : [refuseType(act, `${metadata.name} is not stopped`, "Use restart to restart it.")],
-  plan: (_, known) => [`start: ${count(known)}; the most up-to-date instance becomes the primary`],
+      : [rejectOperationType(operation, `${metadata.name} is not stopped`, "Use restart to restart it.")],
+  plan: (_, known) => [
+    `start: ${formatInstanceCount(known)}; the most up-to-date instance becomes the primary`,
+  ],
 };

@@ -1,51 +1,61 @@
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { isByArchive, isOutsideName, movesIn } from "../../api/kinds/outside";
-import { refuse } from "../../api/kinds/problem";
-import { siteDelayMs } from "../../api/kinds/siteDelay";
-import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
+import {
+  replicatesFromArchive,
+  isExternalSourceName,
+  replicatesFromExternalServer,
+} from "../../api/kinds/outside";
+import { rejectField } from "../../api/kinds/problem";
+import { getReplicaClusterDelayMs } from "../../api/kinds/siteDelay";
+import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } from "./typeRules";
 
 /** Write downtime of a planned promotion, as measured by test/e2e/long/site.test.ts. */
-const GAP_S = 1;
+const DOWNTIME_SECONDS = 1;
 
-export const promote: TypeRules = {
-  ofCluster(cluster, act) {
+export const promotionRules: OperationTypeRules = {
+  ofCluster(cluster, operation) {
     const { metadata, spec, status } = cluster;
-    const { mode, checkOnly } = act.spec.promote ?? {};
+    const { mode, checkOnly } = operation.spec.promote ?? {};
     // The other cluster may be lost just as the two clusters swap roles.
-    const isAboutTo =
-      mode === "forced" && status?.replicaOf !== undefined && !isOutsideName(status.replicaOf.source);
-    if (siteDelayMs(spec) > 0)
-      return [refuseType(act, `${metadata.name} uses delayed replication`, "Set replicaOf.delay: 0s first.")];
-    if (checkOnly === true && !movesIn(spec))
+    const isMidPromotion =
+      mode === "forced" && status?.replicaOf !== undefined && !isExternalSourceName(status.replicaOf.source);
+    if (getReplicaClusterDelayMs(spec) > 0)
       return [
-        refuse(["spec", "promote", "checkOnly"], "applies only to a migration from an external server", {
+        rejectOperationType(
+          operation,
+          `${metadata.name} uses delayed replication`,
+          "Set replicaOf.delay: 0s first.",
+        ),
+      ];
+    if (checkOnly === true && !replicatesFromExternalServer(spec))
+      return [
+        rejectField(["spec", "promote", "checkOnly"], "applies only to a migration from an external server", {
           remedy: "Remove it.",
         }),
       ];
-    if (isByArchive(spec) && mode !== "forced")
+    if (replicatesFromArchive(spec) && mode !== "forced")
       return [
-        refuseType(
-          act,
+        rejectOperationType(
+          operation,
           `${metadata.name} replicates only from the binary log archive`,
           "Set replicaOf.endpoints, or use mode forced.",
         ),
       ];
-    return spec.replicaOf === undefined && !isAboutTo
+    return spec.replicaOf === undefined && !isMidPromotion
       ? [
-          refuseType(
-            act,
+          rejectOperationType(
+            operation,
             `${metadata.name} is not a replica cluster`,
             "Choose a cluster that has spec.replicaOf.",
           ),
         ]
-      : refuseStopped(cluster, act);
+      : rejectIfClusterStopped(cluster, operation);
   },
   ofBlock({ next }) {
     const { mode, acceptDataLoss } = next.spec.promote ?? {};
     const remedy = "Remove it.";
     return acceptDataLoss === true && mode !== "forced"
       ? [
-          refuse(["spec", "promote", "acceptDataLoss"], "applies only to mode forced", {
+          rejectField(["spec", "promote", "acceptDataLoss"], "applies only to mode forced", {
             got: "planned",
             remedy,
           }),
@@ -54,7 +64,7 @@ export const promote: TypeRules = {
   },
   plan({ spec }, { status, cluster }) {
     const { source = "the other cluster", lag, message } = status.replicaOf ?? {};
-    if (movesIn(cluster.spec)) return [planCutOver(spec, source)];
+    if (replicatesFromExternalServer(cluster.spec)) return [describeCutover(spec, source)];
     if (spec.promote?.mode === "forced")
       return spec.promote.acceptDataLoss === true
         ? [
@@ -66,17 +76,18 @@ export const promote: TypeRules = {
           ];
     const behind = [lag === undefined ? "" : `${lag} behind`, message ?? ""].filter((word) => word !== "");
     return [
-      `promote: ${spec.cluster} becomes writable and ${source} becomes its replica; write downtime about ${GAP_S} s`,
+      `promote: ${spec.cluster} becomes writable and ${source} becomes its replica; write downtime about ${DOWNTIME_SECONDS} s`,
       ...(behind.length > 0 ? [`replication status of ${spec.cluster}: ${behind.join(". ")}`] : []),
     ];
   },
 };
 
-function planCutOver({ cluster, promote: how = {} }: MySQLOperation["spec"], source: string): string {
-  if (how.checkOnly === true) return `promote: ${source} is only checked for the cutover; nothing changes`;
-  if (how.mode !== "forced")
+function describeCutover({ cluster, promote: options = {} }: MySQLOperation["spec"], source: string): string {
+  if (options.checkOnly === true)
+    return `promote: ${source} is only checked for the cutover; nothing changes`;
+  if (options.mode !== "forced")
     return `promote: ${cluster} becomes writable as soon as you make ${source} read-only`;
-  return how.acceptDataLoss === true
+  return options.acceptDataLoss === true
     ? `promote: ${cluster} becomes writable; irreversible: unreplicated commits on ${source} are lost`
     : `promote: ${cluster} only reports the possible data loss; nothing changes without acceptDataLoss: true`;
 }

@@ -1,17 +1,20 @@
-import { refuse, type Problem } from "../../api/kinds/problem";
-import type { OperationChange } from "./facts";
-import type { TypeRules } from "./typeRules";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import type { OperationAdmissionChange } from "./facts";
+import type { OperationTypeRules } from "./typeRules";
 
-export const rotate: TypeRules = {
-  ofBlock: (change) => [...refuseKeyring(change), ...refuseDiscard(change)],
+export const rotateOperationRules: OperationTypeRules = {
+  ofBlock: (change) => [...validateKeyringRotation(change), ...validateDiscardMode(change)],
 };
 
 /** Only an encrypted cluster has master keys. */
-function refuseKeyring({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
+function validateKeyringRotation({
+  next,
+  facts: { cluster },
+}: OperationAdmissionChange): readonly ValidationProblem[] {
   if (next.spec.rotate?.what !== "keyring" || !cluster || cluster.spec.encryption !== undefined) return [];
   const what = `${cluster.metadata.name} has no spec.encryption`;
   return [
-    refuse(["spec", "rotate", "what"], what, {
+    rejectField(["spec", "rotate", "what"], what, {
       got: "keyring",
       remedy: "Only an encrypted cluster has a keyring to rotate.",
     }),
@@ -19,9 +22,11 @@ function refuseKeyring({ next, facts: { cluster } }: OperationChange): readonly 
 }
 
 /** Only passwords can be discarded manually. Previous certificates and keys expire on their own. */
-function refuseDiscard({ next }: OperationChange): readonly Problem[] {
+function validateDiscardMode({ next }: OperationAdmissionChange): readonly ValidationProblem[] {
   const { what, discard } = next.spec.rotate ?? {};
   if (discard !== "manual" || what === "passwords") return [];
   const path = ["spec", "rotate", "discard"];
-  return [refuse(path, `applies only to passwords, not to ${what}`, { got: discard, remedy: "Remove it." })];
+  return [
+    rejectField(path, `applies only to passwords, not to ${what}`, { got: discard, remedy: "Remove it." }),
+  ];
 }

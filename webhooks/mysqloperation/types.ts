@@ -1,30 +1,30 @@
 /** The operation types that have their own admission rules. */
 import type { OperationType } from "../../api/kinds/mysqloperation";
-import { failover } from "./failover";
-import { fence, unfence } from "./fence";
-import { start, stop } from "./power";
-import { promote } from "./promote";
-import { rebuild } from "./rebuild";
-import { reconfigure } from "./reconfigure";
-import { restart } from "./restart";
-import { rotate } from "./rotate";
-import { switchover } from "./switchover";
-import { upgrade } from "./upgrade";
-import { verify } from "./verify";
-import type { TypeRules } from "./typeRules";
+import { failoverRules } from "./failover";
+import { fenceRules, unfenceRules } from "./fence";
+import { startOperationRules, stopOperationRules } from "./power";
+import { promotionRules } from "./promote";
+import { rebuildRules } from "./rebuild";
+import { reconfigureRules } from "./reconfigure";
+import { restartOperationRules } from "./restart";
+import { rotateOperationRules } from "./rotate";
+import { switchoverRules } from "./switchover";
+import { upgradeOperationRules } from "./upgrade";
+import { verifyOperationRules } from "./verify";
+import type { OperationTypeRules } from "./typeRules";
 
-export const TYPES: Readonly<Partial<Record<OperationType, TypeRules>>> = {
-  switchover,
-  failover,
-  restart,
-  rebuild,
-  stop,
-  start,
-  promote,
-  rotate,
-  reconfigure,
-  upgrade,
-  fence,
-  unfence,
-  verify,
+export const RULES_BY_OPERATION_TYPE: Readonly<Partial<Record<OperationType, OperationTypeRules>>> = {
+  switchover: switchoverRules,
+  failover: failoverRules,
+  restart: restartOperationRules,
+  rebuild: rebuildRules,
+  stop: stopOperationRules,
+  start: startOperationRules,
+  promote: promotionRules,
+  rotate: rotateOperationRules,
+  reconfigure: reconfigureRules,
+  upgrade: upgradeOperationRules,
+  fence: fenceRules,
+  unfence: unfenceRules,
+  verify: verifyOperationRules,
 };

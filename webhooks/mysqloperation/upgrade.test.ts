@@ -1,13 +1,13 @@
 /** An upgrade operation is validated like the same change to the cluster. */
 import { expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
-import { asked, MEMBERS } from "./sample";
+import { getOperationMessages, HEALTHY_MEMBERS } from "./sample";
 
 const to = (upgrade: NonNullable<MySQLOperationSpec["upgrade"]>) => ({ type: "upgrade", upgrade }) as const;
-const OWN = { spec: { image: "corp/mysql:9.7.4", version: "9.7.4" } };
+const CUSTOM_IMAGE_CLUSTER = { spec: { image: "corp/mysql:9.7.4", version: "9.7.4" } };
 
 test("rejects an upgrade to an unknown version", async () => {
-  const [refusal] = await asked(to({ version: "9.9" }));
+  const [refusal] = await getOperationMessages(to({ version: "9.9" }));
   expect(refusal).toMatch(
     /^spec\.upgrade\.version: is not a supported MySQL version; got 9\.9\. Supported versions: /,
   );
@@ -15,15 +15,18 @@ test("rejects an upgrade to an unknown version", async () => {
 
 test("allows a rollback only until the primary runs the newer version", async () => {
   const back = to({ version: "9.7.3", image: "corp/mysql:9.7.3" });
-  const runs = (version: string) => ({ ...OWN, status: { version, primary: "shop-1", members: MEMBERS } });
-  expect(await asked(back, runs("9.7.4"))).toEqual([
+  const runs = (version: string) => ({
+    ...CUSTOM_IMAGE_CLUSTER,
+    status: { version, primary: "shop-1", members: HEALTHY_MEMBERS },
+  });
+  expect(await getOperationMessages(back, runs("9.7.4"))).toEqual([
     "spec.upgrade.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
   ]);
-  expect((await asked(back, runs("9.7.3")))[0]).toMatch(/^plan: restart/);
+  expect((await getOperationMessages(back, runs("9.7.3")))[0]).toMatch(/^plan: restart/);
 });
 
 test("requires a new image if the cluster uses a custom image", async () => {
-  expect(await asked(to({ version: "9.7.5" }), OWN)).toEqual([
+  expect(await getOperationMessages(to({ version: "9.7.5" }), CUSTOM_IMAGE_CLUSTER)).toEqual([
     "spec.upgrade.image: is required, because shop uses the custom image corp/mysql:9.7.4. Set it to an image of MySQL 9.7.5.",
   ]);
 });
@@ -31,9 +34,9 @@ test("requires a new image if the cluster uses a custom image", async () => {
 test("shows the plan of the upgrade, with a notice for checkOnly", async () => {
   const next = { version: "9.7.5", image: "corp/mysql:9.7.5" };
   const restart = "plan: restart: shop-2, shop-0, switchover, shop-1 (image)";
-  expect((await asked(to(next), OWN))[0]).toBe(restart);
-  const look = await asked(to({ ...next, checkOnly: true }), OWN);
-  expect(look.slice(0, 2)).toEqual([
+  expect((await getOperationMessages(to(next), CUSTOM_IMAGE_CLUSTER))[0]).toBe(restart);
+  const checkLines = await getOperationMessages(to({ ...next, checkOnly: true }), CUSTOM_IMAGE_CLUSTER);
+  expect(checkLines.slice(0, 2)).toEqual([
     "plan: check only: nothing changes now; the upgrade would do the following:",
     restart,
   ]);
@@ -42,15 +45,15 @@ test("shows the plan of the upgrade, with a notice for checkOnly", async () => {
 test("reports every option that the new series has removed, and rejects skipping a series", async () => {
   const old = (version: string) => ({
     spec: { version, config: { innodb_log_file_size: "1G", temptable_use_mmap: "OFF" } },
-    status: { version: `${version}.2`, primary: "shop-1", members: MEMBERS },
+    status: { version: `${version}.2`, primary: "shop-1", members: HEALTHY_MEMBERS },
   });
-  const said = await asked(to({ version: "9.7", checkOnly: true }), old("8.4"));
+  const said = await getOperationMessages(to({ version: "9.7", checkOnly: true }), old("8.4"));
   const refused = (option: string) =>
     expect.stringContaining(
       `the resulting spec of shop would be invalid: spec.config.${option}: unknown to MySQL 9.7.4. `,
     );
   expect(said).toEqual([refused("innodb_log_file_size"), refused("temptable_use_mmap")]);
-  expect((await asked(to({ version: "9.7" }), old("8.0")))[0]).toMatch(
+  expect((await getOperationMessages(to({ version: "9.7" }), old("8.0")))[0]).toMatch(
     /an upgrade cannot skip 8\.4; got 8\.0/,
   );
 });

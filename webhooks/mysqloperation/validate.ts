@@ -1,61 +1,61 @@
 /** Lists every MySQLOperation rule, in the order in which their messages are shown. */
-import { notAdmitted } from "../../api/kinds/allowedNamespaces";
+import { checkClusterNamespaceAccess } from "../../api/kinds/allowedNamespaces";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import type { Problem } from "../../api/kinds/problem";
-import { clusterNamespaceOf } from "../../api/kinds/object";
-import { operationDenials } from "../../api/mysql/guests";
-import { adviseCluster } from "../common/cluster";
-import { isNew, type OperationFacts, type OperationRule } from "./facts";
-import { planOperation } from "./plan";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { getClusterNamespace } from "../../api/kinds/object";
+import { checkCrossNamespaceOperation } from "../../api/mysql/guests";
+import { warnMissingCluster } from "../common/cluster";
+import { isNewOperation, type OperationAdmissionFacts, type OperationAdmissionRule } from "./facts";
+import { describeOperationPlan } from "./plan";
 import {
-  advisePaused,
-  adviseRepeated,
-  adviseTimeout,
-  validateBlock,
-  validateForce,
-  validateSupported,
-  validateType,
-  validateWindow,
+  warnClusterPaused,
+  warnGitOpsRerun,
+  warnCappedTimeout,
+  validateOperationParameters,
+  validateForceFlag,
+  rejectUnsupportedOperationType,
+  validateOperationPreconditions,
+  requireMaintenanceWindow,
 } from "./type";
 
 /**
  * An operation runs later and unattended, so a cluster in another namespace must already exist and allow this
  * namespace. A cluster in the same namespace may be created later.
  */
-const validateCluster: OperationRule = (change) => {
+const validateClusterAccess: OperationAdmissionRule = (change) => {
   const { next, facts } = change;
-  if (!isNew(change)) return [];
-  if (clusterNamespaceOf(next) === next.metadata.namespace) return adviseCluster(change);
-  const refusal = notAdmitted(next, facts.cluster);
+  if (!isNewOperation(change)) return [];
+  if (getClusterNamespace(next) === next.metadata.namespace) return warnMissingCluster(change);
+  const refusal = checkClusterNamespaceAccess(next, facts.cluster);
   if (refusal) return [refusal];
-  return facts.cluster ? operationDenials(next, facts.cluster) : [];
+  return facts.cluster ? checkCrossNamespaceOperation(next, facts.cluster) : [];
 };
 
-export const RULES: readonly OperationRule[] = [
-  validateCluster,
-  adviseTimeout,
-  advisePaused,
-  adviseRepeated,
-  validateType,
-  validateForce,
-  validateBlock,
-  validateWindow,
-  validateSupported,
+export const OPERATION_ADMISSION_RULES: readonly OperationAdmissionRule[] = [
+  validateClusterAccess,
+  warnCappedTimeout,
+  warnClusterPaused,
+  warnGitOpsRerun,
+  validateOperationPreconditions,
+  validateForceFlag,
+  validateOperationParameters,
+  requireMaintenanceWindow,
+  rejectUnsupportedOperationType,
 ];
 
 /** Returns all errors and advice. The controller calls this again before the operation starts. */
-export function validateOperation(next: MySQLOperation, facts: OperationFacts): Problem[] {
-  return RULES.flatMap((rule) => rule({ next, facts }));
+export function validateOperation(next: MySQLOperation, facts: OperationAdmissionFacts): ValidationProblem[] {
+  return OPERATION_ADMISSION_RULES.flatMap((rule) => rule({ next, facts }));
 }
 
 /** Reviews a creation or update, and adds the plan if there are no errors. */
 export function reviewOperation(
   next: MySQLOperation,
   previous: MySQLOperation | undefined,
-  facts: OperationFacts,
-): Problem[] {
+  facts: OperationAdmissionFacts,
+): ValidationProblem[] {
   const change = { next, facts, ...(previous && { previous }) };
-  const problems = RULES.flatMap((rule) => rule(change));
+  const problems = OPERATION_ADMISSION_RULES.flatMap((rule) => rule(change));
   if (problems.some(({ severity }) => severity === "error")) return problems;
-  return [...problems, ...planOperation(change)];
+  return [...problems, ...describeOperationPlan(change)];
 }

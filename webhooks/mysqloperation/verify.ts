@@ -1,22 +1,22 @@
-import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
-import { membersOf } from "../../api/kinds/members";
-import { movesIn } from "../../api/kinds/outside";
+import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } from "./typeRules";
+import { listDeclaredMembers } from "../../api/kinds/members";
+import { replicatesFromExternalServer } from "../../api/kinds/outside";
 
-export const verify: TypeRules = {
-  ofCluster(cluster, act) {
-    const withData = membersOf(cluster).filter(({ kind }) => kind !== "witness");
-    return withData.length < 2 && !movesIn(cluster.spec)
+export const verifyOperationRules: OperationTypeRules = {
+  ofCluster(cluster, operation) {
+    const withData = listDeclaredMembers(cluster).filter(({ kind }) => kind !== "witness");
+    return withData.length < 2 && !replicatesFromExternalServer(cluster.spec)
       ? [
-          refuseType(
-            act,
+          rejectOperationType(
+            operation,
             `${cluster.metadata.name} has only one instance with data, so there is nothing to compare`,
             "Set spec.instances: 3 first.",
           ),
         ]
-      : refuseStopped(cluster, act);
+      : rejectIfClusterStopped(cluster, operation);
   },
   plan: ({ spec }, { cluster }) => [
-    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${movesIn(cluster.spec) ? "on this cluster and on the migration source" : "on every instance"}, reading at most half of the time to limit the load`,
+    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${replicatesFromExternalServer(cluster.spec) ? "on this cluster and on the migration source" : "on every instance"}, reading at most half of the time to limit the load`,
     "frequently updated rows are locked for about a second while they are compared",
   ],
 };

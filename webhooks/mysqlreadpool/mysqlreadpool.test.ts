@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { MySQLReadPool } from "../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../api/kinds/names";
-import { formatProblem } from "../../api/kinds/problem";
-import type { Reader } from "../common/reader";
-import { admission } from "./admission";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import type { AdmissionReader } from "../common/reader";
+import { readPoolAdmission } from "./admission";
 
 const pool = (name: string, instances: number): MySQLReadPool => ({
   apiVersion: API_VERSION,
@@ -12,7 +12,7 @@ const pool = (name: string, instances: number): MySQLReadPool => ({
   spec: { cluster: "shop", pool: name, instances },
 });
 const metadata = { name: "shop", namespace: "retail" };
-const readerOf = (cluster: object | null): Reader => ({
+const readerOf = (cluster: object | null): AdmissionReader => ({
   get: async <T>() => cluster as T | null,
   list: async () => [],
 });
@@ -33,6 +33,8 @@ test.each([
     null,
     ["advice: cluster shop does not exist. Porpoise will wait until it is created."],
   ],
-])("%s", async (_, next, cluster, said) => {
-  expect((await admission.review(next, undefined, readerOf(cluster))).map(formatProblem)).toEqual(said);
+])("%s", async (_, next, cluster, expected) => {
+  expect(
+    (await readPoolAdmission.review(next, undefined, readerOf(cluster))).map(formatValidationProblem),
+  ).toEqual(expected);
 });

@@ -1,84 +1,94 @@
 /** Admission handlers for MySQLRestore. */
-import { favoursOfRestore } from "../../api/mysql/guests";
+import { listPrivilegedRestoreRequests } from "../../api/mysql/guests";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
-import type { Problem } from "../../api/kinds/problem";
-import { admissionOf, type Change, type Rule } from "../common/admission";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
-  admittedOnly,
-  adviseCluster,
-  adviseStore,
-  readCluster,
-  validateAdmitted,
-  waitsFor,
+  restrictToAllowedNamespaces,
+  warnMissingCluster,
+  warnMissingBackupStore,
+  readReferencedCluster,
+  validateNamespaceAllowed,
+  warnMissingObject,
 } from "../common/cluster";
-import { validateGuest } from "../common/guests";
-import type { RestoreFacts } from "./facts";
-import { adviseOrigin, planDeletion, planExchange, planRestore } from "./plan";
+import { createCrossNamespaceRule } from "../common/guests";
+import type { RestoreAdmissionFacts } from "./facts";
 import {
-  validateDatabases,
-  validateConclude,
-  validateConfirm,
-  validateFollowed,
-  validateTime,
-  validateVolumes,
+  warnBackupOfOtherCluster,
+  describeRestoreDeletion,
+  describeInPlaceRestore,
+  describeRestoreConclusion,
+} from "./plan";
+import {
+  rejectSystemDatabases,
+  validateRestoreConclusion,
+  requireRestoreConfirmation,
+  validateReplicaClusterRestore,
+  validateRecoveryTime,
+  requireVolumesForFullRestore,
 } from "./restore";
 
-function hasBegun({ status }: MySQLRestore): boolean {
+function hasStarted({ status }: MySQLRestore): boolean {
   return status?.phase !== undefined && status.phase !== "Pending";
 }
 
-type Restored = Change<MySQLRestore, RestoreFacts>;
+type RestoreChange = AdmissionChange<MySQLRestore, RestoreAdmissionFacts>;
 
 /** Messages are shown in this order. */
-export const RULES: readonly Rule<MySQLRestore, RestoreFacts>[] = [
-  validateAdmitted,
-  validateGuest(favoursOfRestore, hasBegun),
-  validateConfirm,
-  validateVolumes,
-  validateFollowed,
-  validateTime,
-  validateConclude,
-  adviseCluster,
-  adviseSource,
-  adviseOrigin,
-  validateDatabases,
+export const RESTORE_ADMISSION_RULES: readonly AdmissionRule<MySQLRestore, RestoreAdmissionFacts>[] = [
+  validateNamespaceAllowed,
+  createCrossNamespaceRule(listPrivilegedRestoreRequests, hasStarted),
+  requireRestoreConfirmation,
+  requireVolumesForFullRestore,
+  validateReplicaClusterRestore,
+  validateRecoveryTime,
+  validateRestoreConclusion,
+  warnMissingCluster,
+  warnMissingSource,
+  warnBackupOfOtherCluster,
+  rejectSystemDatabases,
 ];
 
 /** Runs the rules, and adds the plan if there are no errors. */
-function review(change: Restored): readonly Problem[] {
-  const found = RULES.flatMap((rule) => rule(change));
+function review(change: RestoreChange): readonly ValidationProblem[] {
+  const found = RESTORE_ADMISSION_RULES.flatMap((rule) => rule(change));
   const isRefused = found.some(({ severity }) => severity === "error");
-  return isRefused ? found : [...found, ...planExchange(change), ...planRestore(change)];
+  return isRefused
+    ? found
+    : [...found, ...describeInPlaceRestore(change), ...describeRestoreConclusion(change)];
 }
 
 /** The controller calls this to validate the restore again before it starts. */
-export function validateRestore(next: MySQLRestore, cluster: RestoreFacts["cluster"]): Problem[] {
+export function validateRestore(
+  next: MySQLRestore,
+  cluster: RestoreAdmissionFacts["cluster"],
+): ValidationProblem[] {
   const change = { next, facts: { cluster } };
-  const refused = validateAdmitted(change);
-  return refused.length > 0 ? refused : RULES.flatMap((rule) => rule(change));
+  const refused = validateNamespaceAllowed(change);
+  return refused.length > 0 ? refused : RESTORE_ADMISSION_RULES.flatMap((rule) => rule(change));
 }
 
-function adviseSource({ next, facts }: Restored): Problem[] {
+function warnMissingSource({ next, facts }: RestoreChange): ValidationProblem[] {
   const { backup, store, followed } = next.spec;
   if (followed === true) return [];
   if (backup !== undefined)
-    return facts.backup === null ? [waitsFor(["spec", "backup"], `MySQLBackup ${backup}`)] : [];
-  return adviseStore(next, { path: ["spec", "store"], name: store }, facts.cluster);
+    return facts.backup === null ? [warnMissingObject(["spec", "backup"], `MySQLBackup ${backup}`)] : [];
+  return warnMissingBackupStore(next, { path: ["spec", "store"], name: store }, facts.cluster);
 }
 
-export const admission = admissionOf(
-  admittedOnly<MySQLRestore, RestoreFacts>({
+export const restoreAdmission = createAdmissionHandlers(
+  restrictToAllowedNamespaces<MySQLRestore, RestoreAdmissionFacts>({
     hasFinalizer: true,
     isAct: true,
     rules: [review],
     readFacts: async ({ next }, reader) => {
       const { backup: name } = next.spec;
       const [cluster, backup] = await Promise.all([
-        readCluster(next, reader),
+        readReferencedCluster(next, reader),
         name === undefined ? undefined : reader.get("MySQLBackup", next.metadata.namespace, name),
       ]);
-      return { cluster, backup } as RestoreFacts;
+      return { cluster, backup } as RestoreAdmissionFacts;
     },
-    deletion: (restore) => Promise.resolve(planDeletion(restore)),
+    deletion: (restore) => Promise.resolve(describeRestoreDeletion(restore)),
   }),
 );

@@ -1,9 +1,9 @@
 /** The Kubernetes objects that the MySQLRestore rules need. */
-import type { KnownBackup } from "../../api/plan/firstData";
-import type { ClusterFacts } from "../common/cluster";
-import type { Fact } from "../common/reader";
+import type { BackupResourceView } from "../../api/plan/firstData";
+import type { ReferencedClusterFacts } from "../common/cluster";
+import type { LookupResult } from "../common/reader";
 
-export interface RestoreFacts extends ClusterFacts {
+export interface RestoreAdmissionFacts extends ReferencedClusterFacts {
   /** The MySQLBackup named in spec.backup, or null if it does not exist. */
-  readonly backup?: Fact<KnownBackup>;
+  readonly backup?: LookupResult<BackupResourceView>;
 }

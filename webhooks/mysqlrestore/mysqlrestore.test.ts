@@ -1,69 +1,84 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLRestoreSpec } from "../../api/kinds/mysqlrestore";
-import { deaf, platformCluster, said, saidToDeletion, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
+import {
+  unavailableReader,
+  buildPlatformCluster,
+  getAdmissionMessages,
+  getDeletionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { restoreAdmission } from "./admission";
 
 const restore = (spec: Omit<MySQLRestoreSpec, "cluster"> = {}, status?: object) =>
-  sample({
+  buildSampleResource({
     kind: "MySQLRestore",
     spec: { cluster: "shop", backup: "nightly", confirm: "shop", ...spec },
     ...(status && { status }),
   });
 const nightly = (status: object = {}) =>
-  sample({ kind: "MySQLBackup", spec: { cluster: "shop" }, metadata: { name: "nightly" }, status });
+  buildSampleResource({
+    kind: "MySQLBackup",
+    spec: { cluster: "shop" },
+    metadata: { name: "nightly" },
+    status,
+  });
 const AS_PLANNED =
   "the current data is set aside until you accept or revert; clients are interrupted for a few seconds";
 const PLANNED = `plan: restore: the data of shop is replaced with backup nightly; ${AS_PLANNED}`;
 const plannedUntil = (time: string) => PLANNED.replace("nightly", `nightly plus transactions up to ${time}`);
-const archived = shopCluster(
+const archived = buildRetailCluster(
   {},
   { backup: { restorableFrom: "2026-11-13T02:30:00Z", restorableTo: "2026-11-21T20:00:30Z" } },
 );
 
 describe("confirm", () => {
-  const answer = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = shopCluster()) =>
-    said(admission, restore(spec), { reader: world(cluster, nightly()) });
+  const review = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = buildRetailCluster()) =>
+    getAdmissionMessages(restoreAdmission, restore(spec), { reader: createFakeReader(cluster, nightly()) });
 
   test("rejects a restore without confirmation", async () => {
-    expect(await answer({ confirm: undefined })).toEqual([
+    expect(await review({ confirm: undefined })).toEqual([
       'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
     ]);
   });
 
   test("requires the cluster's own name, even if the cluster is stopped", async () => {
-    expect(await answer({ confirm: "shop2" }, shopCluster({ stopped: true }))).toEqual([
+    expect(await review({ confirm: "shop2" }, buildRetailCluster({ stopped: true }))).toEqual([
       "spec.confirm: confirmation is required to replace the data of stopped cluster shop; got shop2. Set confirm: shop.",
     ]);
-    expect(await answer({ confirm: "shop" })).toEqual([PLANNED]);
+    expect(await review({ confirm: "shop" })).toEqual([PLANNED]);
   });
 });
 
 describe("restoring a replica cluster", () => {
-  const follower = shopCluster({}, { replicaOf: { source: "retail/west", state: "Following" } });
-  const answer = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = follower) =>
-    said(admission, restore(spec), { reader: world(cluster, nightly()) });
+  const follower = buildRetailCluster({}, { replicaOf: { source: "retail/west", state: "Following" } });
+  const review = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = follower) =>
+    getAdmissionMessages(restoreAdmission, restore(spec), { reader: createFakeReader(cluster, nightly()) });
   const copy = { backup: undefined, followed: true };
 
   test("accepts its source cluster but rejects a backup", async () => {
-    expect(await answer({})).toEqual([
+    expect(await review({})).toEqual([
       "spec.cluster: shop is a replica of retail/west. Restore the source cluster instead.",
     ]);
-    expect(await answer(copy)).toEqual([expect.stringMatching(/^plan: /)]);
+    expect(await review(copy)).toEqual([expect.stringMatching(/^plan: /)]);
   });
 
   test("rejects followed on a cluster without a source", async () => {
-    expect(await answer(copy, shopCluster())).toEqual([
+    expect(await review(copy, buildRetailCluster())).toEqual([
       "spec.followed: shop is not a replica of another MySQLCluster. Restore from a backup instead.",
     ]);
   });
 });
 
 describe("to.time", () => {
-  const answer = (time: string, backup = nightly()) =>
-    said(admission, restore({ to: { time } }), { reader: world(archived, backup) });
+  const review = (time: string, backup = nightly()) =>
+    getAdmissionMessages(restoreAdmission, restore({ to: { time } }), {
+      reader: createFakeReader(archived, backup),
+    });
 
   test("rejects a time before the recovery window", async () => {
-    expect(await answer("2026-11-01T00:00Z")).toEqual([
+    expect(await review("2026-11-01T00:00Z")).toEqual([
       "spec.to.time: is outside the recovery window; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
     ]);
   });
@@ -78,14 +93,16 @@ describe("to.time", () => {
       says: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. Check the day and month.",
     },
   ])("$says", async ({ time, says }) => {
-    expect(await answer(time)).toEqual([says]);
+    expect(await review(time)).toEqual([says]);
   });
 
   test("allows for a status that is minutes old while archiving is active", async () => {
     const { backup } = archived.status as { readonly backup: object };
     const alive = { ...archived, status: { ...archived.status, backup: { ...backup, archiveLag: "12s" } } };
     const asked = (time: string) =>
-      said(admission, restore({ to: { time } }), { reader: world(alive, nightly()) });
+      getAdmissionMessages(restoreAdmission, restore({ to: { time } }), {
+        reader: createFakeReader(alive, nightly()),
+      });
     expect(await asked("2026-11-21T20:05:00Z")).toEqual([plannedUntil("2026-11-21T20:05:00Z")]);
     expect(await asked("2026-11-21T20:07:00Z")).toEqual([
       "spec.to.time: is outside the recovery window; got 2026-11-21T20:07:00Z. Choose 2026-11-21T20:00:30Z or earlier.",
@@ -94,7 +111,7 @@ describe("to.time", () => {
 
   test("rejects a time before the end of the named backup", async () => {
     const later = nightly({ endTime: "2026-11-20T03:00:00Z" });
-    expect(await answer("2026-11-15T00:00Z", later)).toEqual([
+    expect(await review("2026-11-15T00:00Z", later)).toEqual([
       "spec.to.time: is outside the recovery window; got 2026-11-15T00:00Z. Choose 2026-11-20T03:00Z or later.",
     ]);
   });
@@ -102,49 +119,57 @@ describe("to.time", () => {
   test.each(["2026-11-13T02:30Z", "2026-11-21T20:00:30Z", "2026-11-20T01:00:00+02:00"])(
     "%s is restorable",
     async (time) => {
-      expect(await answer(time)).toEqual([plannedUntil(time)]);
+      expect(await review(time)).toEqual([plannedUntil(time)]);
     },
   );
 
   test("accepts any time if the recovery window is unknown", async () => {
     const time = "2020-01-01T00:00Z";
-    expect(await said(admission, restore({ to: { time } }), { reader: deaf })).toEqual([plannedUntil(time)]);
+    expect(
+      await getAdmissionMessages(restoreAdmission, restore({ to: { time } }), { reader: unavailableReader }),
+    ).toEqual([plannedUntil(time)]);
   });
 });
 
 describe("conclude", () => {
-  const answer = (phase: string, conclude: "accept" | "revert" = "accept", previous = restore()) =>
-    said(admission, restore({ conclude }, { phase, instance: "shop-1", restoredTo: "2026-11-20T03:00Z" }), {
-      previous,
-      reader: world(shopCluster(), nightly()),
-    });
+  const review = (phase: string, conclude: "accept" | "revert" = "accept", previous = restore()) =>
+    getAdmissionMessages(
+      restoreAdmission,
+      restore({ conclude }, { phase, instance: "shop-1", restoredTo: "2026-11-20T03:00Z" }),
+      {
+        previous,
+        reader: createFakeReader(buildRetailCluster(), nightly()),
+      },
+    );
 
   test("is rejected before phase AwaitingConclusion", async () => {
-    expect(await answer("Replaying")).toEqual([
+    expect(await review("Replaying")).toEqual([
       "spec.conclude: the restore is not ready to be accepted or reverted; got accept. Wait for phase AwaitingConclusion.",
     ]);
   });
 
   test("is accepted in phase AwaitingConclusion and reports what is lost", async () => {
-    expect(await answer("AwaitingConclusion")).toEqual([
+    expect(await review("AwaitingConclusion")).toEqual([
       "plan: delete: the data from before the restore, on shop-1",
     ]);
-    expect(await answer("AwaitingConclusion", "revert")).toEqual([
+    expect(await review("AwaitingConclusion", "revert")).toEqual([
       "plan: revert: the data from before the restore is reinstated; everything written to shop since the restore is lost",
     ]);
   });
 
   test("reports which data is kept if an unconcluded restore is deleted", async () => {
     const status = { phase: "AwaitingConclusion", instance: "shop-1" };
-    expect(await saidToDeletion(admission, restore({}, status), deaf)).toEqual([
+    expect(await getDeletionMessages(restoreAdmission, restore({}, status), unavailableReader)).toEqual([
       "plan: delete: shop-api; the restored data stays in use, and the previous data remains on shop-1",
     ]);
-    expect(await saidToDeletion(admission, restore({}, { phase: "Accepted" }), deaf)).toEqual([]);
+    expect(
+      await getDeletionMessages(restoreAdmission, restore({}, { phase: "Accepted" }), unavailableReader),
+    ).toEqual([]);
   });
 });
 
 test("warns if the backup does not exist", async () => {
-  expect(await said(admission, restore())).toEqual([
+  expect(await getAdmissionMessages(restoreAdmission, restore())).toEqual([
     "advice: MySQLBackup nightly does not exist. Porpoise will wait until it is created.",
     PLANNED,
   ]);
@@ -152,18 +177,23 @@ test("warns if the backup does not exist", async () => {
 
 test("warns if the store does not exist", async () => {
   const bare = { backup: undefined, store: "main", path: "retail/shop/nightly" };
-  expect(await said(admission, restore(bare))).toEqual([
+  expect(await getAdmissionMessages(restoreAdmission, restore(bare))).toEqual([
     "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
     PLANNED.replace("backup nightly", "the backup at retail/shop/nightly"),
   ]);
 });
 
 test("warns if the backup belongs to another cluster", async () => {
-  const other = sample({ kind: "MySQLBackup", spec: { cluster: "again" }, metadata: { name: "nightly" } });
-  expect(await said(admission, restore(), { reader: world(shopCluster(), other) })).toEqual([
-    "advice: nightly is a backup of cluster again, not of shop.",
-    PLANNED,
-  ]);
+  const other = buildSampleResource({
+    kind: "MySQLBackup",
+    spec: { cluster: "again" },
+    metadata: { name: "nightly" },
+  });
+  expect(
+    await getAdmissionMessages(restoreAdmission, restore(), {
+      reader: createFakeReader(buildRetailCluster(), other),
+    }),
+  ).toEqual(["advice: nightly is a backup of cluster again, not of shop.", PLANNED]);
 });
 
 test("returns only the access error to a disallowed namespace", async () => {
@@ -173,43 +203,48 @@ test("returns only the access error to a disallowed namespace", async () => {
     backup: "nightly",
     to: { time: "2026-01-01T00:00Z" },
   };
-  const next = sample({ kind: "MySQLRestore", spec: { ...spec, conclude: "accept" } });
-  const cluster = { ...platformCluster([]), status: archived.status };
-  expect(await said(admission, next, { reader: world(cluster, nightly()) })).toEqual([
-    expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
-  ]);
+  const next = buildSampleResource({ kind: "MySQLRestore", spec: { ...spec, conclude: "accept" } });
+  const cluster = { ...buildPlatformCluster([]), status: archived.status };
+  expect(
+    await getAdmissionMessages(restoreAdmission, next, { reader: createFakeReader(cluster, nightly()) }),
+  ).toEqual([expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/)]);
 });
 
 describe("restoring selected databases", () => {
   const databases = ["shop", "orders"];
-  const reader = world(shopCluster(), nightly());
+  const reader = createFakeReader(buildRetailCluster(), nightly());
 
   test("reports that their current data is set aside", async () => {
-    expect(await said(admission, restore({ databases }), { reader })).toEqual([
+    expect(await getAdmissionMessages(restoreAdmission, restore({ databases }), { reader })).toEqual([
       "plan: restore: databases shop, orders in cluster shop; the current data is set aside until you accept or revert; other databases are not affected",
     ]);
-    expect(await said(admission, restore({ databases: ["shop"] }), { reader, previous: restore() })).toEqual(
-      [],
-    );
+    expect(
+      await getAdmissionMessages(restoreAdmission, restore({ databases: ["shop"] }), {
+        reader,
+        previous: restore(),
+      }),
+    ).toEqual([]);
   });
 
   test("rejects system databases", async () => {
-    expect(await said(admission, restore({ databases: ["shop", "mysql", "porpoise"] }), { reader })).toEqual([
-      "spec.databases: is reserved; got mysql, porpoise. List only application databases.",
-    ]);
+    expect(
+      await getAdmissionMessages(restoreAdmission, restore({ databases: ["shop", "mysql", "porpoise"] }), {
+        reader,
+      }),
+    ).toEqual(["spec.databases: is reserved; got mysql, porpoise. List only application databases."]);
   });
 
   test("limits accepting and reverting to those databases", async () => {
-    const answer = (conclude: "accept" | "revert") =>
-      said(
-        admission,
+    const review = (conclude: "accept" | "revert") =>
+      getAdmissionMessages(
+        restoreAdmission,
         restore({ databases, conclude }, { phase: "AwaitingConclusion", restoredTo: "2026-11-20T03:00Z" }),
         { previous: restore({ databases }), reader },
       );
-    expect(await answer("accept")).toEqual([
+    expect(await review("accept")).toEqual([
       "plan: delete: the data from before the restore of shop, orders",
     ]);
-    expect(await answer("revert")).toEqual([
+    expect(await review("revert")).toEqual([
       "plan: revert: the data from before the restore is reinstated; everything written to shop, orders since the restore is lost",
     ]);
   });

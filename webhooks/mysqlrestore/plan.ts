@@ -1,36 +1,40 @@
 /** Describes what an in-place restore will do. */
-import { firstData } from "../../api/plan/firstData";
+import { describeRestoreSource } from "../../api/plan/firstData";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
-import { advise, plan, type Problem } from "../../api/kinds/problem";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
-import type { Change } from "../common/admission";
-import { clusterName } from "../common/cluster";
-import type { RestoreFacts } from "./facts";
+import type { AdmissionChange } from "../common/admission";
+import { formatClusterRef } from "../common/cluster";
+import type { RestoreAdmissionFacts } from "./facts";
 
 /** Describes, on creation, which data is restored and which is set aside. */
-export function planExchange({ next, previous, facts }: Change<MySQLRestore, RestoreFacts>): Problem[] {
+export function describeInPlaceRestore({
+  next,
+  previous,
+  facts,
+}: AdmissionChange<MySQLRestore, RestoreAdmissionFacts>): ValidationProblem[] {
   const { databases } = next.spec;
   if (previous !== undefined) return [];
-  if (databases === undefined) return planWhole(next, facts);
+  if (databases === undefined) return describeFullRestore(next, facts);
   if (databases.some(isReservedDatabase)) return [];
   const restored = `${databases.length === 1 ? "database" : "databases"} ${databases.join(", ")}`;
-  const message = `restore: ${restored} in cluster ${clusterName(next)}; the current data is set aside until you accept or revert; other databases are not affected`;
-  return [plan(["spec", "databases"], message)];
+  const message = `restore: ${restored} in cluster ${formatClusterRef(next)}; the current data is set aside until you accept or revert; other databases are not affected`;
+  return [createPlanEntry(["spec", "databases"], message)];
 }
 
-function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {
-  const name = clusterName(next);
+function describeFullRestore(next: MySQLRestore, { backup }: RestoreAdmissionFacts): ValidationProblem[] {
+  const name = formatClusterRef(next);
   if (next.spec.followed === true)
     return [
-      plan(
+      createPlanEntry(
         ["spec"],
         `restore: the data of ${name} is replaced with a copy of its source cluster; reads pause for a few seconds`,
       ),
     ];
-  const { what } = firstData({ name, restore: next.spec, backups: backup ? [backup] : [] });
+  const { what } = describeRestoreSource({ name, restore: next.spec, backups: backup ? [backup] : [] });
   const aside = "the current data is set aside until you accept or revert";
   return [
-    plan(
+    createPlanEntry(
       ["spec"],
       `restore: the data of ${name} is replaced with ${what}; ${aside}; clients are interrupted for a few seconds`,
     ),
@@ -38,36 +42,42 @@ function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {
 }
 
 /** Clusters often have similarly named backups, so a typo can select another cluster's. */
-export function adviseOrigin({ next, facts: { backup } }: Change<MySQLRestore, RestoreFacts>): Problem[] {
+export function warnBackupOfOtherCluster({
+  next,
+  facts: { backup },
+}: AdmissionChange<MySQLRestore, RestoreAdmissionFacts>): ValidationProblem[] {
   if (!backup || backup.spec.cluster === next.spec.cluster) return [];
-  const what = `${backup.metadata.name} is a backup of cluster ${backup.spec.cluster}, not of ${clusterName(next)}.`;
-  return [advise(["spec", "backup"], what)];
+  const what = `${backup.metadata.name} is a backup of cluster ${backup.spec.cluster}, not of ${formatClusterRef(next)}.`;
+  return [createAdvice(["spec", "backup"], what)];
 }
 
 /** Describes the effect of accepting or reverting the restore. */
-export function planRestore({ next, previous }: Change<MySQLRestore, RestoreFacts>): Problem[] {
+export function describeRestoreConclusion({
+  next,
+  previous,
+}: AdmissionChange<MySQLRestore, RestoreAdmissionFacts>): ValidationProblem[] {
   const { conclude } = next.spec;
   const { phase, instance = "" } = next.status ?? {};
   if (phase !== "AwaitingConclusion" || conclude === undefined) return [];
   if (conclude === previous?.spec.conclude) return [];
   const { databases } = next.spec;
-  const whole = databases === undefined ? clusterName(next) : databases.join(", ");
-  const since = `everything written to ${whole} since the restore is lost`;
-  const where = databases === undefined ? `, on ${instance}` : ` of ${whole}`;
+  const target = databases === undefined ? formatClusterRef(next) : databases.join(", ");
+  const since = `everything written to ${target} since the restore is lost`;
+  const where = databases === undefined ? `, on ${instance}` : ` of ${target}`;
   const what =
     conclude === "accept"
       ? `delete: the data from before the restore${where}`
       : `revert: the data from before the restore is reinstated; ${since}`;
-  return [plan(["spec", "conclude"], what)];
+  return [createPlanEntry(["spec", "conclude"], what)];
 }
 
 /** Deleting an unconcluded restore orphans the previous data, so the plan says where it remains. */
-export function planDeletion({ metadata, spec, status }: MySQLRestore): Problem[] {
+export function describeRestoreDeletion({ metadata, spec, status }: MySQLRestore): ValidationProblem[] {
   if (status?.phase !== "AwaitingConclusion") return [];
   const { instance = "" } = status;
   const where = spec.databases === undefined ? `on ${instance}` : "in separate databases";
   return [
-    plan(
+    createPlanEntry(
       [],
       `delete: ${metadata.name}; the restored data stays in use, and the previous data remains ${where}`,
     ),

@@ -1,41 +1,41 @@
 /** Validation rules for an in-place restore. */
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
-import { isOutsideName } from "../../api/kinds/outside";
-import { isInPods } from "../../api/kinds/podData";
-import { refuse, type Problem } from "../../api/kinds/problem";
+import { isExternalSourceName } from "../../api/kinds/outside";
+import { usesEphemeralStorage } from "../../api/kinds/podData";
+import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
-import type { Change } from "../common/admission";
-import { beforeBackup, isTime, shown } from "../common/moment";
-import type { RestoreFacts } from "./facts";
+import type { AdmissionChange } from "../common/admission";
+import { suggestTimeAfterBackup, isValidTimestamp, omitZeroSeconds } from "../common/moment";
+import type { RestoreAdmissionFacts } from "./facts";
 
-type Restore = Change<MySQLRestore, RestoreFacts>;
+type RestoreChange = AdmissionChange<MySQLRestore, RestoreAdmissionFacts>;
 
 /** Replacing the data of an existing cluster requires repeating its name. */
-export function validateConfirm({ next, facts }: Restore): Problem[] {
+export function requireRestoreConfirmation({ next, facts }: RestoreChange): ValidationProblem[] {
   const { cluster, confirm = "" } = next.spec;
   if (!facts.cluster || confirm === cluster) return [];
   const state = facts.cluster.spec?.stopped === true ? "stopped" : "running";
   const { databases } = next.spec;
   const data = databases === undefined ? "the data" : databases.join(", ");
   const what = `confirmation is required to replace ${data} of ${state} cluster ${cluster}`;
-  return [refuse(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
+  return [rejectField(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
 }
 
 /** The target must lie between the end of the backup and the end of the archive. */
-export function validateTime({ next, facts }: Restore): Problem[] {
+export function validateRecoveryTime({ next, facts }: RestoreChange): ValidationProblem[] {
   const got = next.spec.to?.time;
   if (got === undefined) return [];
-  const say = (remedy: string) => [
-    refuse(["spec", "to", "time"], "is outside the recovery window", { got, remedy }),
+  const rejectTime = (remedy: string) => [
+    rejectField(["spec", "to", "time"], "is outside the recovery window", { got, remedy }),
   ];
-  if (!isTime(got))
+  if (!isValidTimestamp(got))
     return [
-      refuse(["spec", "to", "time"], "is not a valid date", { got, remedy: "Check the day and month." }),
+      rejectField(["spec", "to", "time"], "is not a valid date", { got, remedy: "Check the day and month." }),
     ];
-  const { from, to, atMost } = restorable(facts);
-  const early = beforeBackup(got, from);
-  if (early !== undefined) return say(early);
-  if (Date.parse(atMost) < Date.parse(got)) return say(`Choose ${shown(to)} or earlier.`);
+  const { from, to, atMost } = getRecoverableRange(facts);
+  const early = suggestTimeAfterBackup(got, from);
+  if (early !== undefined) return rejectTime(early);
+  if (Date.parse(atMost) < Date.parse(got)) return rejectTime(`Choose ${omitZeroSeconds(to)} or earlier.`);
   return [];
 }
 
@@ -43,9 +43,9 @@ export function validateTime({ next, facts }: Restore): Problem[] {
  * On an idle cluster, the archive status can be this old, including a margin
  * (capabilities/backup/archive/status.ts). The restore itself checks the exact end.
  */
-const TOLD_MS = 330_000;
+const MAX_STATUS_AGE_MS = 330_000;
 
-interface Restorable {
+interface RecoverableRange {
   readonly from: string;
   readonly to: string;
   /** The latest time that `to` may have reached by now, if archiving is active. */
@@ -53,21 +53,21 @@ interface Restorable {
 }
 
 /** The range starts at the end of the named backup, or else of the oldest. Unknown times are empty. */
-function restorable({ backup, cluster }: RestoreFacts): Restorable {
+function getRecoverableRange({ backup, cluster }: RestoreAdmissionFacts): RecoverableRange {
   const { restorableFrom = "", restorableTo: to = "", archiveLag = "" } = cluster?.status?.backup ?? {};
-  const goesOn = to !== "" && /^\d+s$/.test(archiveLag);
-  const atMost = goesOn ? new Date(Date.parse(to) + TOLD_MS).toISOString() : to;
+  const isArchiving = to !== "" && /^\d+s$/.test(archiveLag);
+  const atMost = isArchiving ? new Date(Date.parse(to) + MAX_STATUS_AGE_MS).toISOString() : to;
   return { from: backup?.status?.endTime ?? restorableFrom, to, atMost };
 }
 
 /** A restore cannot be accepted or reverted until the restored data can be inspected. */
-export function validateConclude({ next, previous }: Restore): Problem[] {
+export function validateRestoreConclusion({ next, previous }: RestoreChange): ValidationProblem[] {
   const { conclude } = next.spec;
   if (conclude === undefined || conclude === previous?.spec.conclude) return [];
   if (next.status?.phase === "AwaitingConclusion") return [];
   const remedy = "Wait for phase AwaitingConclusion.";
   return [
-    refuse(["spec", "conclude"], "the restore is not ready to be accepted or reverted", {
+    rejectField(["spec", "conclude"], "the restore is not ready to be accepted or reverted", {
       got: conclude,
       remedy,
     }),
@@ -77,20 +77,24 @@ export function validateConclude({ next, previous }: Restore): Problem[] {
 /**
  * A full restore swaps the data on a persistent volume, which keeps the previous data until the conclusion.
  */
-export function validateVolumes({ next, facts }: Restore): Problem[] {
+export function requireVolumesForFullRestore({ next, facts }: RestoreChange): ValidationProblem[] {
   const { cluster, databases } = next.spec;
-  if (databases !== undefined || !isInPods(facts.cluster?.spec ?? {})) return [];
+  if (databases !== undefined || !usesEphemeralStorage(facts.cluster?.spec ?? {})) return [];
   const what = `${cluster} uses storage.emptyDir, but a full restore requires persistent volumes`;
-  return [refuse(["spec", "databases"], what, { remedy: "List the databases to restore." })];
+  return [rejectField(["spec", "databases"], what, { remedy: "List the databases to restore." })];
 }
 
 /** A replica cluster's data must match its source, so it can be restored only from that source. */
-export function validateFollowed({ next, previous, facts: { cluster } }: Restore): Problem[] {
+export function validateReplicaClusterRestore({
+  next,
+  previous,
+  facts: { cluster },
+}: RestoreChange): ValidationProblem[] {
   const { followed, conclude, cluster: name } = next.spec;
   if (followed === true && conclude === "revert") {
     const what =
       "the restore cannot be reverted, because the previous data cannot replicate from the source cluster";
-    return [refuse(["spec", "conclude"], what, { got: conclude, remedy: "Use accept." })];
+    return [rejectField(["spec", "conclude"], what, { got: conclude, remedy: "Use accept." })];
   }
   if (!cluster || previous !== undefined) return [];
   const { state, source } = cluster.status?.replicaOf ?? {};
@@ -98,23 +102,23 @@ export function validateFollowed({ next, previous, facts: { cluster } }: Restore
   if (followed !== true)
     return follows
       ? [
-          refuse(["spec", "cluster"], `${name} is a replica of ${source}`, {
+          rejectField(["spec", "cluster"], `${name} is a replica of ${source}`, {
             remedy: "Restore the source cluster instead.",
           }),
         ]
       : [];
-  return follows && !isOutsideName(source)
+  return follows && !isExternalSourceName(source)
     ? []
     : [
-        refuse(["spec", "followed"], `${name} is not a replica of another MySQLCluster`, {
+        rejectField(["spec", "followed"], `${name} is not a replica of another MySQLCluster`, {
           remedy: "Restore from a backup instead.",
         }),
       ];
 }
 
-export function validateDatabases({ next }: Restore): Problem[] {
+export function rejectSystemDatabases({ next }: RestoreChange): ValidationProblem[] {
   const reserved = (next.spec.databases ?? []).filter(isReservedDatabase);
   if (reserved.length === 0) return [];
   const remedy = "List only application databases.";
-  return [refuse(["spec", "databases"], "is reserved", { got: reserved.join(", "), remedy })];
+  return [rejectField(["spec", "databases"], "is reserved", { got: reserved.join(", "), remedy })];
 }

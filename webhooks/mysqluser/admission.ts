@@ -1,50 +1,50 @@
 /** Admission handlers for MySQLUser. */
-import { favoursOfUser } from "../../api/mysql/guests";
+import { listPrivilegedUserRequests } from "../../api/mysql/guests";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
-import type { Problem } from "../../api/kinds/problem";
-import { admissionOf, type Rule } from "../common/admission";
+import type { ValidationProblem } from "../../api/kinds/problem";
+import { createAdmissionHandlers, type AdmissionRule } from "../common/admission";
 import {
-  admittedOnly,
-  adviseCluster,
-  readCluster,
-  readSiblings,
-  validateAdmitted,
-  type ClusterFacts,
+  restrictToAllowedNamespaces,
+  warnMissingCluster,
+  readReferencedCluster,
+  listSiblingResources,
+  validateNamespaceAllowed,
+  type ReferencedClusterFacts,
 } from "../common/cluster";
-import { validateGuest } from "../common/guests";
-import { isInMysql, validateName, validateUserOwner } from "./account";
-import type { UserFacts } from "./facts";
+import { createCrossNamespaceRule } from "../common/guests";
+import { hasCreatedAccount, rejectReservedAccountNames, validateAccountOwnership } from "./account";
+import type { UserAdmissionFacts } from "./facts";
 import { validateGrants } from "./grants";
-import { planChange, planDeletion } from "./plan";
+import { describeUserChange, describeUserDeletion } from "./plan";
 
 /** Messages are shown in this order. */
-export const RULES: readonly Rule<MySQLUser, UserFacts>[] = [
-  validateAdmitted,
-  validateName,
-  validateUserOwner,
+export const USER_ADMISSION_RULES: readonly AdmissionRule<MySQLUser, UserAdmissionFacts>[] = [
+  validateNamespaceAllowed,
+  rejectReservedAccountNames,
+  validateAccountOwnership,
   validateGrants,
-  validateGuest(favoursOfUser, isInMysql),
-  adviseCluster,
+  createCrossNamespaceRule(listPrivilegedUserRequests, hasCreatedAccount),
+  warnMissingCluster,
 ];
 
 /** The controller calls this to validate again. `others` are older resources with the same account name. */
 export function validateUser(
   next: MySQLUser,
-  cluster: ClusterFacts["cluster"],
+  cluster: ReferencedClusterFacts["cluster"],
   others: readonly MySQLUser[],
-): Problem[] {
-  return RULES.flatMap((rule) => rule({ next, facts: { cluster, siblings: others } }));
+): ValidationProblem[] {
+  return USER_ADMISSION_RULES.flatMap((rule) => rule({ next, facts: { cluster, siblings: others } }));
 }
 
-export const admission = admissionOf(
-  admittedOnly<MySQLUser, UserFacts>({
+export const userAdmission = createAdmissionHandlers(
+  restrictToAllowedNamespaces<MySQLUser, UserAdmissionFacts>({
     hasFinalizer: true,
     isAct: false,
-    rules: [...RULES, planChange],
+    rules: [...USER_ADMISSION_RULES, describeUserChange],
     readFacts: async ({ next }, reader) => {
-      const cluster = await readCluster(next, reader);
-      return { cluster, siblings: (await readSiblings(next, cluster, reader)).found };
+      const cluster = await readReferencedCluster(next, reader);
+      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).found };
     },
-    deletion: async (user) => planDeletion(user),
+    deletion: async (user) => describeUserDeletion(user),
   }),
 );

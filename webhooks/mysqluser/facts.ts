@@ -1,8 +1,8 @@
 /** The Kubernetes objects that the MySQLUser rules need. */
 import type { MySQLUser } from "../../api/kinds/mysqluser";
-import type { ClusterFacts } from "../common/cluster";
+import type { ReferencedClusterFacts } from "../common/cluster";
 
-export interface UserFacts extends ClusterFacts {
+export interface UserAdmissionFacts extends ReferencedClusterFacts {
   /** Other users of the same cluster. */
   readonly siblings?: readonly MySQLUser[];
 }

@@ -1,9 +1,9 @@
 /** Rejects grants that would let an account bypass fencing or modify the grant tables. */
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
-import { refuse, type Path, type Problem } from "../../api/kinds/problem";
-import { OF_ACCOUNTS, reaches } from "../../api/mysql/scopes";
-import type { Change } from "../common/admission";
-import type { UserFacts } from "./facts";
+import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { ACCOUNT_DATABASES, scopeTouchesDatabase } from "../../api/mysql/scopes";
+import type { AdmissionChange } from "../common/admission";
+import type { UserAdmissionFacts } from "./facts";
 
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 
@@ -11,7 +11,7 @@ type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
  * SUPER and the privileges that it was split into. Each can bypass or disable super_read_only or
  * offline_mode, or write without binary logging (I1, I5).
  */
-const REFUSED = [
+const FENCING_BYPASS_PRIVILEGES = [
   /^SUPER$/,
   /^SYSTEM_USER$/,
   /^SHUTDOWN$/,
@@ -26,49 +26,59 @@ const REFUSED = [
  * These are equally dangerous. Without the redo log, a crash loses acknowledged commits, and FILE exposes the
  * agents' passwords.
  */
-const KIN = [/^INNODB_REDO_LOG_ENABLE$/, /^FILE$/];
+const OTHER_UNSAFE_PRIVILEGES = [/^INNODB_REDO_LOG_ENABLE$/, /^FILE$/];
 const ALL = /^ALL(_PRIVILEGES)?$/;
-const EVERYTHING = "*.*";
+const GLOBAL_SCOPE = "*.*";
 
-const HARMLESS = /^(SELECT|SHOW_VIEW|USAGE)$/;
+const READ_ONLY_PRIVILEGES = /^(SELECT|SHOW_VIEW|USAGE)$/;
 
-export function validateGrants({ next }: Change<MySQLUser, UserFacts>): Problem[] {
+export function validateGrants({
+  next,
+}: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
   return (next.spec.grants ?? []).flatMap((grant, i) => {
-    const at: Path = ["spec", "grants", i];
+    const at: FieldPath = ["spec", "grants", i];
     return [...validatePrivileges(grant, at), ...validateScope(grant, at)];
   });
 }
 
-function validatePrivileges({ scope, privileges = [] }: Grant, at: Path): Problem[] {
+function validatePrivileges({ scope, privileges = [] }: Grant, at: FieldPath): ValidationProblem[] {
   return privileges
-    .filter((privilege) => isRefused(privilege, scope))
+    .filter((privilege) => isForbidden(privilege, scope))
     .map((got) =>
-      refuse(
+      rejectField(
         [...at, "privileges"],
         "is not allowed, because it can bypass the fencing that prevents split brain",
         {
-          got: ALL.test(canonical(got)) ? `${got} on ${scope}` : got,
+          got: ALL.test(normalizePrivilege(got)) ? `${got} on ${scope}` : got,
           remedy: "Use preset: admin.",
         },
       ),
     );
 }
 
-function isRefused(privilege: string, scope: string): boolean {
-  const name = canonical(privilege);
-  return [...REFUSED, ...KIN].some((one) => one.test(name)) || (ALL.test(name) && scope === EVERYTHING);
+function isForbidden(privilege: string, scope: string): boolean {
+  const name = normalizePrivilege(privilege);
+  return (
+    [...FENCING_BYPASS_PRIVILEGES, ...OTHER_UNSAFE_PRIVILEGES].some((one) => one.test(name)) ||
+    (ALL.test(name) && scope === GLOBAL_SCOPE)
+  );
 }
 
-function validateScope({ scope, privileges, preset }: Grant, at: Path): Problem[] {
-  const harmless = preset === "readOnly" || privileges?.every((one) => HARMLESS.test(canonical(one)));
-  if (scope === EVERYTHING || harmless === true || !OF_ACCOUNTS.some((name) => reaches(scope, name)))
+function validateScope({ scope, privileges, preset }: Grant, at: FieldPath): ValidationProblem[] {
+  const harmless =
+    preset === "readOnly" || privileges?.every((one) => READ_ONLY_PRIVILEGES.test(normalizePrivilege(one)));
+  if (
+    scope === GLOBAL_SCOPE ||
+    harmless === true ||
+    !ACCOUNT_DATABASES.some((name) => scopeTouchesDatabase(scope, name))
+  )
     return [];
   return [
-    refuse([...at, "scope"], "is reserved", {
+    rejectField([...at, "scope"], "is reserved", {
       got: scope,
       remedy: "Set preset: readOnly, or choose a different scope.",
     }),
   ];
 }
 
-const canonical = (privilege: string): string => privilege.trim().replace(/\s+/g, "_").toUpperCase();
+const normalizePrivilege = (privilege: string): string => privilege.trim().replace(/\s+/g, "_").toUpperCase();

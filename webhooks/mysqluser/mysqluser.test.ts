@@ -1,11 +1,18 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLUserSpec } from "../../api/kinds/mysqluser";
-import { platformCluster, said, saidToDeletion, sample, shopCluster, world } from "../common/sample";
-import { admission } from "./admission";
+import {
+  buildPlatformCluster,
+  getAdmissionMessages,
+  getDeletionMessages,
+  buildSampleResource,
+  buildRetailCluster,
+  createFakeReader,
+} from "../common/sample";
+import { userAdmission } from "./admission";
 
 type Spec = Omit<MySQLUserSpec, "cluster">;
 const user = (spec: Spec = {}, metadata: object = {}) =>
-  sample({ kind: "MySQLUser", spec: { cluster: "shop", ...spec }, metadata });
+  buildSampleResource({ kind: "MySQLUser", spec: { cluster: "shop", ...spec }, metadata });
 const grant = (scope: string, ...privileges: string[]): Spec => ({ grants: [{ scope, privileges }] });
 
 interface Case {
@@ -73,7 +80,7 @@ const DENIED: Case[] = [
 
 describe("MySQLUser validation", () => {
   test.each(DENIED)("$says", async ({ spec, name = "shop-api", says }) => {
-    expect(await said(admission, user(spec, { name }))).toEqual([says]);
+    expect(await getAdmissionMessages(userAdmission, user(spec, { name }))).toEqual([says]);
   });
 
   test.each([
@@ -91,19 +98,19 @@ describe("MySQLUser validation", () => {
     "FILE",
   ])("rejects the privilege %s", async (privilege) => {
     const says = `spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${privilege}. Use preset: admin.`;
-    expect(await said(admission, user(grant("*.*", privilege)))).toEqual([says]);
+    expect(await getAdmissionMessages(userAdmission, user(grant("*.*", privilege)))).toEqual([says]);
   });
 
   /** A regular expression would take minutes on this input, and block all other admission requests. */
   test("handles a scope with many wildcards quickly", async () => {
     const scope = `${"%".repeat(63)}x.*`;
     const grants = Array.from({ length: 64 }, () => ({ scope, privileges: ["INSERT"] }));
-    expect(await said(admission, user({ grants }))).toEqual([]);
+    expect(await getAdmissionMessages(userAdmission, user({ grants }))).toEqual([]);
   });
 
   test("reports all problems together", async () => {
     const spec = { name: "root", grants: [{ scope: "*.*", privileges: ["SUPER", "SHUTDOWN"] }] };
-    expect(await said(admission, user(spec))).toHaveLength(3);
+    expect(await getAdmissionMessages(userAdmission, user(spec))).toHaveLength(3);
   });
 });
 
@@ -121,49 +128,59 @@ test.each<{ what: string; spec: Spec }>([
   { what: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
   { what: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
 ])("accepts $what", async ({ spec }) => {
-  expect(await said(admission, user(spec))).toEqual([]);
+  expect(await getAdmissionMessages(userAdmission, user(spec))).toEqual([]);
 });
 
 describe("account ownership", () => {
   const api = user({ name: "api" }, { name: "api" });
   const text =
     "spec.name: api@% in cluster shop is already managed by MySQLUser retail/api. Edit that resource instead.";
-  const withApi = world(shopCluster(), api);
+  const withApi = createFakeReader(buildRetailCluster(), api);
 
   test("rejects a second MySQLUser for the same account", async () => {
-    expect(await said(admission, user({ name: "api" }), { reader: withApi })).toEqual([text]);
+    expect(await getAdmissionMessages(userAdmission, user({ name: "api" }), { reader: withApi })).toEqual([
+      text,
+    ]);
   });
 
   test("rejects a duplicate in another allowed namespace", async () => {
-    const own = sample({
+    const own = buildSampleResource({
       kind: "MySQLUser",
       spec: { cluster: "shop", clusterNamespace: "platform", name: "api" },
       metadata: { name: "mine", namespace: "sales" },
     });
-    const theirs = sample({
+    const theirs = buildSampleResource({
       kind: "MySQLUser",
       spec: { cluster: "shop", clusterNamespace: "platform" },
       metadata: { name: "api" },
     });
     for (const admitted of [["retail", "sales"], ["*"]]) {
-      const reader = world(platformCluster(admitted), theirs);
-      expect(await said(admission, own, { reader })).toEqual([text]);
+      const reader = createFakeReader(buildPlatformCluster(admitted), theirs);
+      expect(await getAdmissionMessages(userAdmission, own, { reader })).toEqual([text]);
     }
   });
 
   test("accepts the same name with another host or cluster", async () => {
-    expect(await said(admission, user({ name: "api", hosts: ["10.1.%"] }), { reader: withApi })).toEqual([]);
+    expect(
+      await getAdmissionMessages(userAdmission, user({ name: "api", hosts: ["10.1.%"] }), {
+        reader: withApi,
+      }),
+    ).toEqual([]);
     const other = user({ name: "api", clusterNamespace: "platform" });
-    const reader = world(shopCluster(), platformCluster(["retail"]), api);
-    expect(await said(admission, other, { reader })).toEqual([]);
+    const reader = createFakeReader(buildRetailCluster(), buildPlatformCluster(["retail"]), api);
+    expect(await getAdmissionMessages(userAdmission, other, { reader })).toEqual([]);
   });
 
   test("checks added hosts but not existing ones", async () => {
     const before = user({ name: "api", hosts: ["10.1.%"] });
     const after = user({ name: "api", hosts: ["10.1.%", "%"] });
-    expect(await said(admission, after, { previous: before, reader: withApi })).toEqual([text]);
+    expect(await getAdmissionMessages(userAdmission, after, { previous: before, reader: withApi })).toEqual([
+      text,
+    ]);
     const locked = user({ name: "api", locked: true });
-    expect(await said(admission, locked, { previous: user({ name: "api" }), reader: withApi })).toEqual([]);
+    expect(
+      await getAdmissionMessages(userAdmission, locked, { previous: user({ name: "api" }), reader: withApi }),
+    ).toEqual([]);
   });
 
   test("gives the account to the older resource when the controller revalidates", async () => {
@@ -172,25 +189,27 @@ describe("account ownership", () => {
         { name: "api" },
         { name, creationTimestamp: `2026-11-21T00:00:0${second}Z`, resourceVersion: "7" },
       );
-    const reader = world(shopCluster(), at(1, "api"), at(2, "late"));
-    expect(await said(admission, at(1, "api"), { reader })).toEqual([]);
-    expect(await said(admission, at(2, "late"), { reader })).toEqual([text]);
+    const reader = createFakeReader(buildRetailCluster(), at(1, "api"), at(2, "late"));
+    expect(await getAdmissionMessages(userAdmission, at(1, "api"), { reader })).toEqual([]);
+    expect(await getAdmissionMessages(userAdmission, at(2, "late"), { reader })).toEqual([text]);
   });
 
   test("rejects a new resource created in the same second as the owner", async () => {
     const stored = { creationTimestamp: "2026-11-21T00:00:00Z", resourceVersion: "7" };
-    const reader = world(shopCluster(), user({ name: "api" }, { name: "api", ...stored }));
+    const reader = createFakeReader(buildRetailCluster(), user({ name: "api" }, { name: "api", ...stored }));
     const fresh = { name: "aaa", creationTimestamp: "2026-11-21T00:00:00Z" };
-    expect(await said(admission, user({ name: "api" }, fresh), { reader })).toEqual([text]);
+    expect(await getAdmissionMessages(userAdmission, user({ name: "api" }, fresh), { reader })).toEqual([
+      text,
+    ]);
   });
 });
 
 test("does not read the password Secret", async () => {
   const next = user({ password: { secretName: "api-password" } });
   const asked: string[] = [];
-  const here = world(shopCluster());
+  const here = createFakeReader(buildRetailCluster());
   const get: typeof here.get = async (kind, ...named) => (asked.push(kind), here.get(kind, ...named));
-  expect(await said(admission, next, { reader: { ...here, get } })).toEqual([]);
+  expect(await getAdmissionMessages(userAdmission, next, { reader: { ...here, get } })).toEqual([]);
   expect(asked).toEqual(["MySQLCluster"]);
 });
 
@@ -230,24 +249,26 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
     says: ["plan: delete: account shop-api@% in MySQL"],
   },
 ])("the plan lists the access that is lost by $what", async ({ before, after, says }) => {
-  expect(await said(admission, user(after), { previous: user(before) })).toEqual(says);
+  expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(says);
 });
 
 test("deleting a failed MySQLUser drops only the accounts that it created", async () => {
   const refused = { ...user({ name: "app" }), status: { phase: "Failed", hosts: [] } };
-  expect(await saidToDeletion(admission, refused)).toEqual([
+  expect(await getDeletionMessages(userAdmission, refused)).toEqual([
     "plan: delete: only this resource, which has not created an account in MySQL",
   ]);
   const half = { ...user({ hosts: ["%", "10.1.%"] }), status: { phase: "Failed", hosts: ["%"] } };
-  expect(await saidToDeletion(admission, half)).toEqual(["plan: delete: account shop-api@% in MySQL"]);
+  expect(await getDeletionMessages(userAdmission, half)).toEqual([
+    "plan: delete: account shop-api@% in MySQL",
+  ]);
 });
 
 test("reports whether a deletion drops the accounts", async () => {
   const two = { name: "api", hosts: ["10.1.%", "10.2.%"] };
-  expect(await saidToDeletion(admission, user(two))).toEqual([
+  expect(await getDeletionMessages(userAdmission, user(two))).toEqual([
     "plan: delete: account api@10.1.%, api@10.2.% in MySQL",
   ]);
-  expect(await saidToDeletion(admission, user({ deletionPolicy: "retain" }))).toEqual([
+  expect(await getDeletionMessages(userAdmission, user({ deletionPolicy: "retain" }))).toEqual([
     "plan: delete: only this resource; MySQL keeps shop-api@%",
   ]);
 });

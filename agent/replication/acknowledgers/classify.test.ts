@@ -1,16 +1,22 @@
 import { expect, test } from "vitest";
-import { random as seeded } from "../../../testkit/random";
-import { classify, findDumpThreads, UNCLASSIFIED, type DumpThread, type Sample } from "./classify";
+import { createSeededRandom as seeded } from "../../../testkit/random";
+import {
+  classifyDumpThreads,
+  findDumpThreads,
+  EMPTY_DUMP_THREAD_CLASSIFICATION,
+  type BinlogDumpThread,
+  type DumpThreadSample,
+} from "./classify";
 
-const external = (id: number, phase: DumpThread["phase"] = "streaming"): DumpThread => ({
+const external = (id: number, phase: BinlogDumpThread["phase"] = "streaming"): BinlogDumpThread => ({
   id,
   user: "cdc",
   host: "10.0.0.9",
   isExternal: true,
   phase,
 });
-const member = (id: number): DumpThread => ({ ...external(id), isExternal: false });
-const sample = (clients: number, threads: DumpThread[], uuids: string[] = []): Sample => ({
+const member = (id: number): BinlogDumpThread => ({ ...external(id), isExternal: false });
+const sample = (clients: number, threads: BinlogDumpThread[], uuids: string[] = []): DumpThreadSample => ({
   clients,
   threads,
   replicas: uuids.map((uuid) => ({ serverId: 1, uuid })),
@@ -46,8 +52,8 @@ test.each([
   ],
 ])("a new external client %s", (_, samples, verdict) => {
   const state = [sample(1, [VOTER]), ...samples].reduce(
-    (before, next) => classify(before, next),
-    UNCLASSIFIED,
+    (before, next) => classifyDumpThreads(before, next),
+    EMPTY_DUMP_THREAD_CLASSIFICATION,
   );
   expect(state.verdicts.get(CLIENT.id)).toEqual(verdict);
 });
@@ -57,7 +63,7 @@ test("gives every streaming client a verdict, and never a wrong one, however thr
   const LIFE = ["starting", "starting", "streaming", "ending", "ending"] as const;
   const random = seeded(1);
   const seen = new Set<string>();
-  let state = UNCLASSIFIED;
+  let state = EMPTY_DUMP_THREAD_CLASSIFICATION;
   let live: { id: number; stage: number; isExternal: boolean; mode: string }[] = [];
   for (let id = 1; id < 50_000; id += 1) {
     const mode = random() < 0.5 ? "async" : "semiSync";
@@ -67,7 +73,7 @@ test("gives every streaming client a verdict, and never a wrong one, however thr
     if (random() < 0.6) continue;
     const counted = live.filter((one) => one.mode === "semiSync" && one.stage >= 1 && one.stage <= 3);
     const threads = live.map((one) => ({ ...external(one.id, LIFE[one.stage]), isExternal: one.isExternal }));
-    state = classify(state, sample(counted.length, threads));
+    state = classifyDumpThreads(state, sample(counted.length, threads));
     for (const thread of live.filter(({ isExternal, stage }) => isExternal && stage === 2))
       seen.add(`${thread.mode} as ${state.verdicts.get(thread.id)?.mode}`);
   }

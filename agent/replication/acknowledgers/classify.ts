@@ -3,9 +3,9 @@
  * MySQL publishes only the number of such clients. A dump thread never changes its mode, so the change of that
  * number between two samples bounds how many of the new threads acknowledge (docs/adr/0040). Pure.
  */
-import { sendsLog, type ProcesslistRow } from "../../mysqld/processlist";
+import { isBinlogDumpThread, type ProcesslistRow } from "../../mysqld/processlist";
 
-export interface DumpThread {
+export interface BinlogDumpThread {
   readonly id: number;
   readonly user: string;
   readonly host: string;
@@ -16,33 +16,33 @@ export interface DumpThread {
 }
 
 /** A row of SHOW REPLICAS. The UUID is empty if the client sent none. */
-export interface Registration {
+export interface RegisteredReplica {
   readonly serverId: number;
   readonly uuid: string;
 }
 
-export interface Sample {
+export interface DumpThreadSample {
   /** Rpl_semi_sync_source_clients. */
   readonly clients: number;
-  readonly threads: readonly DumpThread[];
-  readonly replicas: readonly Registration[];
+  readonly threads: readonly BinlogDumpThread[];
+  readonly replicas: readonly RegisteredReplica[];
 }
 
-export interface Verdict {
+export interface DumpThreadVerdict {
   readonly mode: "async" | "semiSync" | "unknown";
   /** The client's server UUID, if it is known. */
   readonly uuid?: string;
 }
 
-export interface Classification {
-  readonly baseline: Sample;
+export interface DumpThreadClassification {
+  readonly baseline: DumpThreadSample;
   /** Replicas that have registered, but whose dump thread has not been seen yet. */
-  readonly unmatched: readonly Registration[];
+  readonly unmatched: readonly RegisteredReplica[];
   /** For each external thread that has begun streaming, by connection ID. */
-  readonly verdicts: ReadonlyMap<number, Verdict>;
+  readonly verdicts: ReadonlyMap<number, DumpThreadVerdict>;
 }
 
-export const UNCLASSIFIED: Classification = {
+export const EMPTY_DUMP_THREAD_CLASSIFICATION: DumpThreadClassification = {
   baseline: { clients: 0, threads: [], replicas: [] },
   unmatched: [],
   verdicts: new Map(),
@@ -55,11 +55,11 @@ const ENDING = /finalize termination/i;
 export function findDumpThreads(
   sessions: readonly ProcesslistRow[],
   ownUsers: readonly string[],
-  previous: readonly DumpThread[],
-): DumpThread[] {
+  previous: readonly BinlogDumpThread[],
+): BinlogDumpThread[] {
   return sessions.flatMap((session) => {
     const { id, user, host, state } = session;
-    const isDump = sendsLog(session);
+    const isDump = isBinlogDumpThread(session);
     const isEnding = ENDING.test(state) || (!isDump && previous.some((thread) => thread.id === id));
     if (!isDump && !isEnding) return [];
     const phase = isEnding ? "ending" : STREAMING.test(state) ? "streaming" : "starting";
@@ -67,19 +67,22 @@ export function findDumpThreads(
   });
 }
 
-export const isStreaming = ({ phase }: DumpThread): boolean => phase === "streaming";
+export const isDumpThreadStreaming = ({ phase }: BinlogDumpThread): boolean => phase === "streaming";
 
 /** External threads that need a verdict. */
-export const findArrivals = ({ verdicts }: Classification, { threads }: Sample): DumpThread[] =>
-  threads.filter((thread) => thread.isExternal && isStreaming(thread) && !verdicts.has(thread.id));
+export const findUnclassifiedDumpThreads = (
+  { verdicts }: DumpThreadClassification,
+  { threads }: DumpThreadSample,
+): BinlogDumpThread[] =>
+  threads.filter((thread) => thread.isExternal && isDumpThreadStreaming(thread) && !verdicts.has(thread.id));
 
 /** @param observed verdicts read from the Performance Schema, which take precedence over counting */
-export function classify(
-  state: Classification,
-  sample: Sample,
-  observed: ReadonlyMap<number, Verdict> = new Map(),
-): Classification {
-  const arrivals = findArrivals(state, sample);
+export function classifyDumpThreads(
+  state: DumpThreadClassification,
+  sample: DumpThreadSample,
+  observed: ReadonlyMap<number, DumpThreadVerdict> = new Map(),
+): DumpThreadClassification {
+  const arrivals = findUnclassifiedDumpThreads(state, sample);
   const isStarting = sample.threads.some(({ isExternal, phase }) => isExternal && phase === "starting");
   // A baseline that contains a starting thread could not prove that thread asynchronous.
   if (isStarting && arrivals.length === 0) return state;
@@ -99,18 +102,20 @@ export function classify(
   return { baseline: sample, unmatched: newThreads.length === 0 ? unmatched : [], verdicts };
 }
 
-const isAmong = (replicas: readonly Registration[], { serverId, uuid }: Registration): boolean =>
+const isAmong = (replicas: readonly RegisteredReplica[], { serverId, uuid }: RegisteredReplica): boolean =>
   replicas.some((replica) => replica.serverId === serverId && replica.uuid === uuid);
 
 /** Threads that stream in both samples cancel out. Each of the others may or may not have been counted. */
 function inferMode(
-  { baseline, verdicts }: Classification,
-  sample: Sample,
-  arrivals: readonly DumpThread[],
-): Verdict["mode"] {
+  { baseline, verdicts }: DumpThreadClassification,
+  sample: DumpThreadSample,
+  arrivals: readonly BinlogDumpThread[],
+): DumpThreadVerdict["mode"] {
   const isStable = (id: number): boolean =>
-    [baseline, sample].every(({ threads }) => threads.some((one) => one.id === id && isStreaming(one)));
-  const countUncertain = ({ threads }: Sample): number =>
+    [baseline, sample].every(({ threads }) =>
+      threads.some((one) => one.id === id && isDumpThreadStreaming(one)),
+    );
+  const countUncertain = ({ threads }: DumpThreadSample): number =>
     threads.filter(({ id }) => !isStable(id) && verdicts.get(id)?.mode !== "async").length;
   const increase = sample.clients - baseline.clients;
   if (sample.clients === 0 || increase + countUncertain(baseline) === 0) return "async";

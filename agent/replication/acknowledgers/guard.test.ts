@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { DumpThreadPort } from "./dumpThreads";
-import { AcknowledgerGuard } from "./guard";
+import { ExternalSemiSyncGuard } from "./guard";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -17,7 +17,7 @@ function setUp(overrides: Partial<DumpThreadPort> = {}) {
     delayLogins: async (delays) => void calls.push(`delay [${delays.map(({ kind }) => kind).join()}]`),
     ...overrides,
   };
-  const guard = new AcknowledgerGuard(mysqld, () => undefined);
+  const guard = new ExternalSemiSyncGuard(mysqld, () => undefined);
   return { guard, calls, thread, poll: (isEnforced = true) => guard.check({ fingerprint: "", isEnforced }) };
 }
 

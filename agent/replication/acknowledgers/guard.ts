@@ -3,10 +3,17 @@
  * with REPLICATION SLAVE, so the primary disconnects each external binary log client that it cannot show to
  * be asynchronous (docs/adr/0040).
  */
-import { errorText } from "../../../api/kinds/errorText";
+import { getErrorMessage } from "../../../api/kinds/errorText";
 import type { ExternalAcknowledger } from "../../../api/wire/memberStatus";
-import type { MysqlOptions } from "../../mysqld/options";
-import { classify, findArrivals, isStreaming, UNCLASSIFIED, type DumpThread, type Verdict } from "./classify";
+import type { ManagedMysqldOptions } from "../../mysqld/options";
+import {
+  classifyDumpThreads,
+  findUnclassifiedDumpThreads,
+  isDumpThreadStreaming,
+  EMPTY_DUMP_THREAD_CLASSIFICATION,
+  type BinlogDumpThread,
+  type DumpThreadVerdict,
+} from "./classify";
 import type { DumpThreadPort } from "./dumpThreads";
 import type { LoginDelay } from "./loginDelays";
 
@@ -16,7 +23,7 @@ const DELAY_LASTS_MS = { stagger: 10_000, throttle: 60_000 } as const;
 const REPORT_LASTS_MS = 3_600_000;
 const MAX_REPORTS = 10;
 
-export interface Poll {
+export interface SemiSyncClientsPoll {
   /** Changes whenever the semi-synchronous client count or the list of registered replicas does. */
   readonly fingerprint: string;
   /** Whether commits wait for acknowledgements. If they do not, an external acknowledgement is harmless. */
@@ -24,18 +31,18 @@ export interface Poll {
 }
 
 interface Offence {
-  readonly thread: DumpThread;
+  readonly thread: BinlogDumpThread;
   readonly uuid: string | undefined;
   /** Unix time. */
   readonly atMs: number;
 }
 
-const clientOf = ({ user, host }: DumpThread): string => `${user}@${host}`;
+const formatClient = ({ user, host }: BinlogDumpThread): string => `${user}@${host}`;
 
-export class AcknowledgerGuard {
-  private state = UNCLASSIFIED;
+export class ExternalSemiSyncGuard {
+  private state = EMPTY_DUMP_THREAD_CLASSIFICATION;
   /** The last poll that left nothing to do. */
-  private settled: (Poll & { readonly atMs: number }) | undefined;
+  private settled: (SemiSyncClientsPoll & { readonly atMs: number }) | undefined;
   /** Threads that have been told to stop once. */
   private readonly evicted = new Set<number>();
   /** The latest offence of each account and address, newest first. */
@@ -46,7 +53,7 @@ export class AcknowledgerGuard {
 
   constructor(
     private readonly mysqld: DumpThreadPort,
-    private readonly log: MysqlOptions["log"],
+    private readonly log: ManagedMysqldOptions["log"],
   ) {}
 
   /** Clients that were disconnected recently and have not come back as asynchronous replicas. */
@@ -62,46 +69,46 @@ export class AcknowledgerGuard {
 
   /** Forgets all connection IDs, which a restarted mysqld uses again. */
   reset(): void {
-    this.state = UNCLASSIFIED;
+    this.state = EMPTY_DUMP_THREAD_CLASSIFICATION;
     this.settled = undefined;
     this.evicted.clear();
     this.resets += 1;
   }
 
   /** Never rejects. Whatever fails is tried again at the next poll. */
-  async check(poll: Poll): Promise<void> {
+  async check(poll: SemiSyncClientsPoll): Promise<void> {
     if (this.isBusy || !this.isDue(poll)) return;
     this.isBusy = true;
     this.settled = undefined;
     try {
       if (await this.inspect(poll)) this.settled = { ...poll, atMs: performance.now() };
     } catch (error) {
-      this.log("failed to check the binary log clients", { error: errorText(error) });
+      this.log("failed to check the binary log clients", { error: getErrorMessage(error) });
     } finally {
       this.isBusy = false;
     }
   }
 
-  private isDue({ fingerprint, isEnforced }: Poll): boolean {
+  private isDue({ fingerprint, isEnforced }: SemiSyncClientsPoll): boolean {
     const { settled } = this;
     if (settled?.fingerprint !== fingerprint || settled.isEnforced !== isEnforced) return true;
     return performance.now() - settled.atMs >= SAMPLE_INTERVAL_MS;
   }
 
   /** Returns false if a thread is still starting or ending, so that the next poll has to sample again. */
-  private async inspect({ isEnforced }: Poll): Promise<boolean> {
+  private async inspect({ isEnforced }: SemiSyncClientsPoll): Promise<boolean> {
     const { resets } = this;
     const sample = await this.mysqld.sample(this.state.baseline.threads);
     if (sample === undefined) return false;
-    const ids = findArrivals(this.state, sample).map(({ id }) => id);
+    const ids = findUnclassifiedDumpThreads(this.state, sample).map(({ id }) => id);
     const observed = ids.length === 0 ? undefined : await this.mysqld.observe(ids).catch(() => undefined);
     if (resets !== this.resets) return false;
-    this.state = classify(this.state, sample, observed);
+    this.state = classifyDumpThreads(this.state, sample, observed);
     const { verdicts } = this.state;
     for (const id of this.evicted) if (!verdicts.has(id)) this.evicted.delete(id);
 
-    let isSettled = sample.threads.every(isStreaming);
-    for (const thread of sample.threads.filter(isStreaming)) {
+    let isSettled = sample.threads.every(isDumpThreadStreaming);
+    for (const thread of sample.threads.filter(isDumpThreadStreaming)) {
       const verdict = verdicts.get(thread.id);
       if (verdict?.mode === "async") this.forgive(verdict);
       else if (verdict !== undefined && isEnforced) {
@@ -112,12 +119,12 @@ export class AcknowledgerGuard {
     return isSettled;
   }
 
-  private forgive({ uuid }: Verdict): void {
+  private forgive({ uuid }: DumpThreadVerdict): void {
     if (uuid !== undefined) this.offences = this.offences.filter((offence) => offence.uuid !== uuid);
   }
 
-  private async evict(thread: DumpThread, { mode, uuid }: Verdict): Promise<void> {
-    const client = clientOf(thread);
+  private async evict(thread: BinlogDumpThread, { mode, uuid }: DumpThreadVerdict): Promise<void> {
+    const client = formatClient(thread);
     if (mode === "unknown") {
       this.log("disconnecting a binary log client to find out whether it is semi-synchronous", { client });
       return this.disconnect(thread, "stagger");
@@ -129,7 +136,7 @@ export class AcknowledgerGuard {
       uuid,
     });
     const atMs = Date.now();
-    const previous = this.offences.find((offence) => clientOf(offence.thread) === client);
+    const previous = this.offences.find((offence) => formatClient(offence.thread) === client);
     const others = this.offences.filter((offence) => offence !== previous);
     this.offences = [{ thread, uuid, atMs }, ...others].slice(0, MAX_REPORTS);
     if (uuid === undefined) return this.disconnect(thread, "throttle");
@@ -138,8 +145,8 @@ export class AcknowledgerGuard {
     await this.mysqld.stopReplica(uuid);
   }
 
-  private async disconnect(thread: DumpThread, kind: LoginDelay["kind"]): Promise<void> {
-    await this.delayLogins(clientOf(thread), kind);
+  private async disconnect(thread: BinlogDumpThread, kind: LoginDelay["kind"]): Promise<void> {
+    await this.delayLogins(formatClient(thread), kind);
     await this.mysqld.disconnect(thread.id);
   }
 
@@ -157,7 +164,7 @@ export class AcknowledgerGuard {
     await this.mysqld
       .delayLogins(delays)
       .catch((error: unknown) =>
-        this.log("failed to set the login delays for binary log clients", { error: errorText(error) }),
+        this.log("failed to set the login delays for binary log clients", { error: getErrorMessage(error) }),
       );
   }
 }

@@ -2,7 +2,7 @@
  * Delays the logins of one account from one address, with a statement in front of the user's `init_connect`.
  * Unlike an account lock this refuses nobody, changes no data and expires even if the agent dies. Pure.
  */
-import { ARE_HELD } from "../../mysqld/heldLogins";
+import { LOGINS_HELD_SQL_CONDITION } from "../../mysqld/heldLogins";
 
 export interface LoginDelay {
   /** user@host, as USER() returns it. */
@@ -25,7 +25,7 @@ const CURRENT = "@@global.init_connect";
 const USER_PART = `IF(${CURRENT} LIKE '${MARK}%', SUBSTRING(${CURRENT}, LOCATE(';', ${CURRENT}) + 1), ${CURRENT})`;
 
 /** Returns the statement that replaces all earlier delays. The first delay that matches a login applies. */
-export function setLoginDelays(delays: readonly LoginDelay[]): string {
+export function buildSetLoginDelaysSql(delays: readonly LoginDelay[]): string {
   if (delays.length === 0) return `SET GLOBAL init_connect=${USER_PART}`;
   const cases = delays.map(({ client, kind, untilMs }) => {
     // In hexadecimal, because the statement runs under the user's sql_mode and character set.
@@ -34,5 +34,5 @@ export function setLoginDelays(delays: readonly LoginDelay[]): string {
   });
   const delay = `${MARK} DO CASE ${cases.join(" ")} END;`;
   // While a switchover holds logins, its own statement has to stay in front (I5).
-  return `SET GLOBAL init_connect=CONCAT(IF(${ARE_HELD}, '', '${delay}'), ${USER_PART})`;
+  return `SET GLOBAL init_connect=CONCAT(IF(${LOGINS_HELD_SQL_CONDITION}, '', '${delay}'), ${USER_PART})`;
 }

@@ -1,27 +1,30 @@
 /** Arms a newly elected leader: makes its mysqld durable and semi-synchronous before it can write (I5). */
 import type { GtidText } from "../../../api/mysql/gtid";
-import type { Term } from "../../raft/types";
-import { admitNewPassword } from "../../systemAccounts/systemAccounts";
-import { hasForeignTables } from "../../mysqld/foreignTables";
-import { dropRivals, readRivals } from "../../systemAccounts/replicasName";
-import type { Server } from "../../mysqld/server";
-import { errorNumber, type Row } from "../../mysqld/session";
+import type { RaftTerm } from "../../raft/types";
+import { acceptNewReplicationPassword } from "../../systemAccounts/systemAccounts";
+import { hasForeignGrantTables } from "../../mysqld/foreignTables";
 import {
-  DURABLE,
-  lockedAddresses,
-  READ_SEMI_SYNC,
-  readmitAddress,
-  replicationAccount,
-  untilExecuted,
+  dropShadowingAccountsLocally,
+  buildFindShadowingAccountsSql,
+} from "../../systemAccounts/replicasName";
+import type { MysqldServer } from "../../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow } from "../../mysqld/session";
+import {
+  FULL_DURABILITY_SQL,
+  buildExcludedAddressesQuery,
+  SEMI_SYNC_SETTINGS_QUERY,
+  buildReadmitAddressSql,
+  getReplicationAccount,
+  buildWaitForGtidsQuery,
 } from "../../mysqld/sql";
-import { IS_SITE } from "../../site/sql";
-import { unlogged, type Handler, type VerbContext } from "./context";
-import { ARRIVAL_S } from "./receiver";
-import { setSemiSync } from "./setAcks";
+import { SITE_TABLE_EXISTS_SQL } from "../../site/sql";
+import { runUnloggedInAction, type MysqldActionHandler, type MysqldActionContext } from "./context";
+import { GTID_ARRIVAL_TIMEOUT_S } from "./receiver";
+import { configureSemiSyncSource } from "./setAcks";
 
-type Answers = readonly (readonly Row[])[];
+type BatchResults = readonly (readonly SqlRow[])[];
 
-export const arm: Handler<"arm"> = async (context, { k }) => {
+export const armSemiSyncPrimary: MysqldActionHandler<"arm"> = async (context, { k }) => {
   const { server, monitor, term } = context;
   server.quiesced = server.handsOver = false;
   await armAndAdmit(context, k).catch((error: unknown) => restartIfForeign(context, error));
@@ -30,43 +33,51 @@ export const arm: Handler<"arm"> = async (context, { k }) => {
   return { type: "armed", term };
 };
 
-const looksFor = (username: string): string[] => [lockedAddresses(username), IS_SITE, readRivals(username)];
+const buildCheckQueries = (username: string): string[] => [
+  buildExcludedAddressesQuery(username),
+  SITE_TABLE_EXISTS_SQL,
+  buildFindShadowingAccountsSql(username),
+];
 
 /**
  * Runs the arming queries before writers are blocked, so that mysqld has the tables open and the agent has
  * its row parsers cached. Never rejects.
  */
-export async function rehearseArm(server: Server): Promise<void> {
-  const ask = async (): Promise<void> => {
-    const { username } = replicationAccount(await server.options.secrets());
-    await server.session("arm").batch([...looksFor(username), READ_SEMI_SYNC]);
+export async function warmUpPromotionQueries(server: MysqldServer): Promise<void> {
+  const runQueries = async (): Promise<void> => {
+    const { username } = getReplicationAccount(await server.options.secrets());
+    await server.session("arm").batch([...buildCheckQueries(username), SEMI_SYNC_SETTINGS_QUERY]);
   };
-  await ask().catch(() => undefined);
+  await runQueries().catch(() => undefined);
 }
 
 /** The prefetched results and their term. They resolve to undefined if the prefetch failed. */
-const early = new WeakMap<Server, { readonly term: Term; readonly answers: Promise<Answers | undefined> }>();
+const prefetched = new WeakMap<
+  MysqldServer,
+  { readonly term: RaftTerm; readonly answers: Promise<BatchResults | undefined> }
+>();
 
 /**
  * Runs the arming queries during the election, as soon as the quiesced primary's last commit has been
  * applied.
  */
-export function lookEarly(server: Server, term: Term, last: GtidText): void {
-  const ask = async (): Promise<Answers | undefined> => {
-    const { username } = replicationAccount(await server.options.secrets());
-    const asked = [untilExecuted(last, ARRIVAL_S), ...looksFor(username)];
-    const [[waited] = [], ...answers] = await server.session("arm").batch(asked);
+export function prefetchPromotionChecks(server: MysqldServer, term: RaftTerm, last: GtidText): void {
+  const runQueries = async (): Promise<BatchResults | undefined> => {
+    const { username } = getReplicationAccount(await server.options.secrets());
+    const statements = [buildWaitForGtidsQuery(last, GTID_ARRIVAL_TIMEOUT_S), ...buildCheckQueries(username)];
+    const [[waited] = [], ...answers] = await server.session("arm").batch(statements);
     return Number(waited?.["late"]) === 0 ? answers : undefined;
   };
-  early.set(server, { term, answers: ask().catch(() => undefined) });
+  prefetched.set(server, { term, answers: runQueries().catch(() => undefined) });
 }
 
 /**
  * Loading another server's dump can destroy the grant tables, and only a restart repairs them (serve.ts).
  * Without one, this member would fail after every election. @throws `error`, or why mysqld was killed
  */
-async function restartIfForeign({ server, session }: VerbContext, error: unknown): Promise<never> {
-  if (errorNumber(error) === undefined || !(await hasForeignTables(server, session))) throw error;
+async function restartIfForeign({ server, session }: MysqldActionContext, error: unknown): Promise<never> {
+  if (getMysqlErrorNumber(error) === undefined || !(await hasForeignGrantTables(server, session)))
+    throw error;
   await server.kill();
   throw new Error(
     "the grant tables were overwritten with another server's; mysqld was killed so that its restart repairs them",
@@ -79,22 +90,25 @@ async function restartIfForeign({ server, session }: VerbContext, error: unknown
  * offline_mode and read_only on. Finally it adds a replication password that other members have but this
  * mysqld does not.
  */
-async function armAndAdmit(context: VerbContext, k: number): Promise<void> {
+async function armAndAdmit(context: MysqldActionContext, k: number): Promise<void> {
   const { server, session } = context;
-  const { username } = replicationAccount(await server.options.secrets());
+  const { username } = getReplicationAccount(await server.options.secrets());
   const run = async (statements: readonly string[]): Promise<void> => {
     await context.query("SET GLOBAL super_read_only=OFF");
-    await unlogged(context, statements);
+    await runUnloggedInAction(context, statements);
   };
-  const asked = early.get(server);
+  const prefetch = prefetched.get(server);
   const known =
-    asked?.term === context.term && server.wholeIn === context.term ? await asked.answers : undefined;
+    prefetch?.term === context.term && server.wholeIn === context.term ? await prefetch.answers : undefined;
   context.check();
-  const settings = [...DURABLE, "SET GLOBAL rpl_semi_sync_replica_enabled=OFF"];
-  const answers = await setSemiSync(context, k, [...(known ? [] : looksFor(username)), ...settings]);
+  const settings = [...FULL_DURABILITY_SQL, "SET GLOBAL rpl_semi_sync_replica_enabled=OFF"];
+  const answers = await configureSemiSyncSource(context, k, [
+    ...(known ? [] : buildCheckQueries(username)),
+    ...settings,
+  ]);
   const [rows = [], site = [], rivals = []] = known ?? answers;
   server.hasSiteTable = site.length > 0;
-  if (rows.length > 0) await run(rows.map(({ host }) => readmitAddress(username, String(host))));
-  await dropRivals(server, { username, rivals }, run);
-  await admitNewPassword(server, session, (statement) => run([statement]));
+  if (rows.length > 0) await run(rows.map(({ host }) => buildReadmitAddressSql(username, String(host))));
+  await dropShadowingAccountsLocally(server, { username, rivals }, run);
+  await acceptNewReplicationPassword(server, session, (statement) => run([statement]));
 }

@@ -1,10 +1,10 @@
 /** The first transaction of a term, under the GTID `<cluster id>:<term>` (protocol.md, Promotion). */
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { clean } from "../../mysqld/server";
-import { barrier as barrierRow } from "../../mysqld/sql";
-import type { Handler } from "./context";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { stripGtidWhitespace } from "../../mysqld/server";
+import { buildTermBarrierSql as barrierRow } from "../../mysqld/sql";
+import type { MysqldActionHandler } from "./context";
 
-export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
+export const commitTermBarrier: MysqldActionHandler<"barrier"> = async (context, { clusterId }) => {
   const { server, term } = context;
   if (server.armedWith < 0)
     throw new Error(
@@ -20,7 +20,7 @@ export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
     "SET SESSION gtid_next='AUTOMATIC'",
   ]);
   // MySQL silently skips a GTID that it has executed, so a second attempt would prove nothing.
-  if (containsGtid(parseGtidSet(clean(row?.["executed"])), parseGtidSet(gtid)))
+  if (containsGtidSet(parseGtidSet(stripGtidWhitespace(row?.["executed"])), parseGtidSet(gtid)))
     throw new Error(
       `the term's first transaction (${gtid}) has already been executed and cannot be repeated`,
     );

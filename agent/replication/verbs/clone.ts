@@ -5,60 +5,65 @@
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { escape } from "mysql2";
-import { errorText } from "../../../api/kinds/errorText";
+import { getErrorMessage } from "../../../api/kinds/errorText";
 import type { GtidText } from "../../../api/mysql/gtid";
-import { containsText, lastTermOf, subtractText, unionText } from "../../raft/logComparison";
-import type { MemberId, Term, Verb, VerbEvent } from "../../raft/types";
-import { boot, bootForClone, removeDoublewriteFiles, forgetUuid } from "../../mysqld/boot";
-import { cloneLimits } from "../cloneLimits";
-import type { MysqlOptions } from "../../mysqld/options";
-import { askPeerMysqld } from "../peerMysqld";
-import type { Server } from "../../mysqld/server";
-import { errorNumber, type Row, type Session } from "../../mysqld/session";
-import { errantOf, receivedOf } from "../gtidSets";
-import { heldBy } from "./otherSite";
-import { replicationAccount } from "../../mysqld/sql";
-import type { Handler, VerbContext } from "./context";
-import { saveBeforeClone, heldOnDisk } from "./saveBeforeClone";
-import { ready } from "./start";
-import { stopReplica } from "./stopReplica";
+import {
+  containsGtidText,
+  findLastBarrierTerm,
+  subtractGtidText,
+  unionGtidText,
+} from "../../raft/logComparison";
+import type { MemberId, RaftTerm, MysqldAction, MysqldActionEvent } from "../../raft/types";
+import { bootMysqld, bootMysqldForClone, removeDoublewriteFiles, resetServerUuid } from "../../mysqld/boot";
+import { computeCloneLimitOptions } from "../cloneLimits";
+import type { ManagedMysqldOptions } from "../../mysqld/options";
+import { queryPeerGtids } from "../peerMysqld";
+import type { MysqldServer } from "../../mysqld/server";
+import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/session";
+import { findErrantGtids, computeReceivedGtids } from "../gtidSets";
+import { readPrimaryGtids } from "./otherSite";
+import { getReplicationAccount } from "../../mysqld/sql";
+import type { MysqldActionHandler, MysqldActionContext } from "./context";
+import { saveErrantTransactionsBeforeClone, readGtidsFromLogFiles } from "./saveBeforeClone";
+import { buildMysqldReadyEvent } from "./start";
+import { stopReplicationThreads } from "./stopReplica";
 
 /** "Restart server failed": the data is complete (mysql.md, Clone). */
 const RESTART_FAILED = 3707;
 /** The donor's error 3634, which MySQL quotes in the recipient's error 3862. */
-const BUSY = /Too many concurrent clone operations/;
+const DONOR_BUSY = /Too many concurrent clone operations/;
 const POLL_MS = 500;
 
-export const clone: Handler<"clone"> = async (context, verb) => {
+export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
   const { server, term } = context;
-  const end = await server.withoutExitReports(async (): Promise<VerbEvent> => {
-    const { whole, held, refusal } = await prepare(context, await withOtherSites(server, verb));
+  const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
+    const { whole, held, refusal } = await prepare(context, await includeRemoteClusterGtids(server, action));
     if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
     try {
-      await copy(server, verb, lastTermOf(held, verb.clusterId));
+      await runClone(server, action, findLastBarrierTerm(held, action.clusterId));
     } catch (error) {
       if (whole && (await isDataIntact(server, error)))
         return {
           type: "cloneAborted",
           term,
-          reason: errorText(error),
-          ...(BUSY.test(errorText(error)) && { busy: true }),
+          reason: getErrorMessage(error),
+          ...(DONOR_BUSY.test(getErrorMessage(error)) && { busy: true }),
         };
       throw error;
     }
-    await begin(server);
-    const has = receivedOf(await server.sets(server.session("clone")));
-    return { type: "cloned", term, complete: whole && containsText(has, held) };
+    await startOnClonedData(server);
+    const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
+    return { type: "cloned", term, complete: whole && containsGtidText(has, held) };
   });
-  return [end, await ready(server)];
+  return [end, await buildMysqldReadyEvent(server)];
 };
 
-type CloneVerb = Extract<Verb, { verb: "clone" }>;
+type CloneAction = Extract<MysqldAction, { verb: "clone" }>;
 
 /** Transactions that the primary has received from a remote cluster since its election are not errant. */
-async function withOtherSites(server: Server, verb: CloneVerb): Promise<CloneVerb> {
-  const held = await heldBy(server, verb.leader).catch(() => "");
-  return { ...verb, electedSet: unionText(verb.electedSet, held) };
+async function includeRemoteClusterGtids(server: MysqldServer, action: CloneAction): Promise<CloneAction> {
+  const held = await readPrimaryGtids(server, action.leader).catch(() => "");
+  return { ...action, electedSet: unionGtidText(action.electedSet, held) };
 }
 
 interface Prepared {
@@ -71,58 +76,58 @@ interface Prepared {
 }
 
 /** Leaves mysqld running, with replication stopped and clients locked out. */
-async function prepare(context: VerbContext, verb: CloneVerb): Promise<Prepared> {
+async function prepare(context: MysqldActionContext, action: CloneAction): Promise<Prepared> {
   const { server } = context;
   let whole = true;
-  if ((await server.state()).pid === undefined) {
-    await server.gone();
+  if ((await server.readProcessState()).pid === undefined) {
+    await server.waitUntilExited();
     // Save first, because starting mysqld may truncate a damaged log.
-    await saveBeforeClone(context, verb, await heldOnDisk(server));
-    whole = await bootForClone(server);
+    await saveErrantTransactionsBeforeClone(context, action, await readGtidsFromLogFiles(server));
+    whole = await bootMysqldForClone(server);
   }
   const session = server.session("clone");
-  await stopReplica(session, server.session("stopper"));
+  await stopReplicationThreads(session, server.session("stopper"));
   await session.query("SET GLOBAL offline_mode=ON");
-  const sets = await server.sets(session);
-  const received = receivedOf(sets);
-  const held = subtractText(received, errantOf(received, { ...verb, term: context.term }));
-  const lacks = await saveBeforeClone(context, verb, sets);
-  if (verb.onlyIfKept === true && lacks !== undefined) return { whole, held, refusal: lacks };
+  const sets = await server.readGtidSets(session);
+  const received = computeReceivedGtids(sets);
+  const held = subtractGtidText(received, findErrantGtids(received, { ...action, term: context.term }));
+  const saveProblem = await saveErrantTransactionsBeforeClone(context, action, sets);
+  if (action.onlyIfKept === true && saveProblem !== undefined) return { whole, held, refusal: saveProblem };
   await session.query("SET GLOBAL super_read_only=OFF"); // CLONE is a write; offline_mode keeps clients out.
   return { whole: (await rollBackPrepared(session)) === 0 && whole, held };
 }
 
 /** No suitable donor was found, so CLONE was not started. */
-class NoDonor extends Error {}
+class NoDonorError extends Error {}
 
 /**
  * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
  * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
  * NoDonorError
  */
-async function donorFor(
-  options: MysqlOptions,
-  { donor, leader, clusterId }: CloneVerb,
-  last: Term,
+async function selectDonor(
+  options: ManagedMysqldOptions,
+  { donor, leader, clusterId }: CloneAction,
+  last: RaftTerm,
 ): Promise<{ readonly donor: MemberId; readonly password: string }> {
   const refusals: string[] = [];
   for (const member of new Set([donor, leader])) {
     try {
-      const { executed, password } = await askPeerMysqld(options, member);
-      const has = lastTermOf(executed, clusterId);
+      const { executed, password } = await queryPeerGtids(options, member);
+      const has = findLastBarrierTerm(executed, clusterId);
       if (has >= last) return { donor: member, password };
       refusals.push(
         `${member}: its data is older than this member's (election term ${has}, compared with ${last})`,
       );
     } catch (error) {
-      refusals.push(`${member}: ${errorText(error)}`);
+      refusals.push(`${member}: ${getErrorMessage(error)}`);
     }
   }
-  throw new NoDonor(`failed to clone from ${refusals.join("; ")}`);
+  throw new NoDonorError(`failed to clone from ${refusals.join("; ")}`);
 }
 
 /** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
-const BEGUN = `SELECT stage FROM performance_schema.clone_progress WHERE state <> 'Not Started'
+const STARTED_STAGES_QUERY = `SELECT stage FROM performance_schema.clone_progress WHERE state <> 'Not Started'
   UNION ALL SELECT 'unknown' FROM DUAL WHERE @@performance_schema = 0`;
 
 /**
@@ -130,42 +135,42 @@ const BEGUN = `SELECT stage FROM performance_schema.clone_progress WHERE state <
  * clone_status may still describe the previous clone. Only an error from the CLONE statement itself proves
  * that it has ended.
  */
-async function isDataIntact(server: Server, error: unknown): Promise<boolean> {
+async function isDataIntact(server: MysqldServer, error: unknown): Promise<boolean> {
   const session = server.session("control");
-  if (!(error instanceof NoDonor)) {
-    if (!(error instanceof Error) || errorNumber(error.cause) === undefined) return false;
-    const stages = BUSY.test(errorText(error))
+  if (!(error instanceof NoDonorError)) {
+    if (!(error instanceof Error) || getMysqlErrorNumber(error.cause) === undefined) return false;
+    const stages = DONOR_BUSY.test(getErrorMessage(error))
       ? []
-      : await session.query(BEGUN, POLL_MS).catch(() => undefined);
+      : await session.query(STARTED_STAGES_QUERY, POLL_MS).catch(() => undefined);
     if (stages?.length !== 0) return false;
   }
   await session.query("SET GLOBAL super_read_only=ON");
   return true;
 }
 
-async function begin(server: Server): Promise<void> {
+async function startOnClonedData(server: MysqldServer): Promise<void> {
   const { datadir } = server.options.paths;
   // A clone ends with a shutdown that takes several seconds and is not needed.
   await server.kill();
-  await server.gone();
-  await forgetUuid(datadir);
+  await server.waitUntilExited();
+  await resetServerUuid(datadir);
   await removeDoublewriteFiles(datadir);
-  await boot(server);
+  await bootMysqld(server);
   // The donor's replication channel was copied and names relay logs that are not here.
   await server.session("clone").query("RESET REPLICA ALL");
 }
 
 /** @param last the donor must have a transaction from this term or a later one */
-async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> {
+async function runClone(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<void> {
   const { options } = server;
-  const { donor, password } = await donorFor(options, verb, last);
+  const { donor, password } = await selectDonor(options, action, last);
   const session = server.session("clone");
   const known = options.locate(donor);
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
   const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
-  const { username } = replicationAccount(await options.secrets());
-  const serves = verb.urgent === true ? "nobody" : donor === verb.leader ? "primary" : "replica";
-  const limits = cloneLimits(await server.userConfig(), serves);
+  const { username } = getReplicationAccount(await options.secrets());
+  const donorRole = action.urgent === true ? "nobody" : donor === action.leader ? "primary" : "replica";
+  const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
   for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
   await session.query(`SET GLOBAL clone_valid_donor_list=${escape(`${host}:${port}`)}`);
   for (const [name, file] of [
@@ -179,13 +184,13 @@ async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> 
   const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
   // After mysqld has dropped the old data, it pauses for as long as the user set.
   const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
-  const stalled = watch(server, server.limits.cloneStallMs + 1_000 * Number(pause));
+  const stalled = watchForStall(server, server.limits.cloneStallMs + 1_000 * Number(pause));
   try {
     const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
     await Promise.race([statement, stalled.failed]);
   } catch (error) {
     if (!isComplete(error))
-      throw new Error(`failed to clone from ${donor}: ${errorText(error)}`, { cause: error });
+      throw new Error(`failed to clone from ${donor}: ${getErrorMessage(error)}`, { cause: error });
   } finally {
     stalled.end();
   }
@@ -195,10 +200,10 @@ async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> 
  * CLONE first drops every table, and would wait forever for one that a prepared XA transaction locks. Returns
  * the number of transactions rolled back.
  */
-async function rollBackPrepared(session: Session): Promise<number> {
+async function rollBackPrepared(session: MysqlSession): Promise<number> {
   const prepared = await session.query("XA RECOVER CONVERT XID");
   if (prepared.length > 0) await session.query("SET SESSION sql_log_bin=0");
-  for (const row of prepared) await session.query(xaRollback(row));
+  for (const row of prepared) await session.query(buildXaRollbackSql(row));
   return prepared.length;
 }
 
@@ -206,25 +211,28 @@ async function rollBackPrepared(session: Session): Promise<number> {
  * Takes a row of XA RECOVER CONVERT XID, whose `data` is 0x followed by gtrid and bqual in hexadecimal. Its
  * lengths are in bytes.
  */
-export function xaRollback(row: Row): string {
+export function buildXaRollbackSql(row: SqlRow): string {
   const data = String(row["data"]).replace(/^0x/i, "");
   const cut = 2 * Number(row["gtrid_length"]);
   return `XA ROLLBACK X'${data.slice(0, cut)}',X'${data.slice(cut)}',${Number(row["formatID"])}`;
 }
 
-const isComplete = (error: unknown): boolean => errorNumber(error) === RESTART_FAILED;
+const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === RESTART_FAILED;
 
 /**
  * Rejects if the clone makes no progress for `stallMs`. A waiting commit can block the donor (mysql.md,
  * Clone).
  */
-function watch(server: Server, stallMs: number): { readonly failed: Promise<never>; end(): void } {
+function watchForStall(
+  server: MysqldServer,
+  stallMs: number,
+): { readonly failed: Promise<never>; end(): void } {
   let last = "";
   let progressAt = performance.now();
   let timer: NodeJS.Timeout | undefined;
   const failed = new Promise<never>((_, reject) => {
     timer = setInterval(() => {
-      void progress(server).then((now) => {
+      void readProgress(server).then((now) => {
         if (now !== last) [last, progressAt] = [now, performance.now()];
         if (performance.now() - progressAt < stallMs) return;
         const error = new Error(
@@ -238,7 +246,7 @@ function watch(server: Server, stallMs: number): { readonly failed: Promise<neve
   return { failed, end: () => clearInterval(timer) };
 }
 
-async function progress(server: Server): Promise<string> {
+async function readProgress(server: MysqldServer): Promise<string> {
   const sql = "SELECT GROUP_CONCAT(state) states, SUM(data) data FROM performance_schema.clone_progress";
   const row = await server
     .session("control")
@@ -247,12 +255,12 @@ async function progress(server: Server): Promise<string> {
   if (row === undefined) return "";
   // Without the Performance Schema, use the bytes that mysqld has written instead.
   return row["states"] === null
-    ? writtenMib(server.runningPid)
+    ? readWrittenMib(server.runningPid)
     : `${String(row["states"])} ${String(row["data"])}`;
 }
 
 /** Rounds down to whole MiB, because even an idle mysqld writes a little. */
-async function writtenMib(pid: number | undefined): Promise<string> {
+async function readWrittenMib(pid: number | undefined): Promise<string> {
   const text = await readFile(`/proc/${pid}/io`, "utf8").catch(() => "");
   return `${Math.floor(Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0) / 2 ** 20)} MiB`;
 }

@@ -1,14 +1,14 @@
 /** Stops serving clients on the switchover target, because the primary Service is about to route to it. */
-import { closeGate } from "../../mysqld/gate";
-import type { Handler } from "./context";
-import { drawLevel } from "./drawLevel";
+import { closeMysqldToClients } from "../../mysqld/gate";
+import type { MysqldActionHandler } from "./context";
+import { awaitApplierCatchUp } from "./drawLevel";
 
-export const closeAhead: Handler<"closeAhead"> = async (context) => {
+export const closeSwitchoverTargetToClients: MysqldActionHandler<"closeAhead"> = async (context) => {
   const { server, term, check } = context;
-  await drawLevel(context);
+  await awaitApplierCatchUp(context);
   // If another member is elected instead, writers are still routed here for a while, as to a former primary.
   server.ledUntil = performance.now();
-  await closeGate(server, "closeAhead", server.limits.readOnlyMs);
+  await closeMysqldToClients(server, "closeAhead", server.limits.readOnlyMs);
   check();
   await server.logins.hold();
   check();

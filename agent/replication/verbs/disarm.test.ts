@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { VerbContext } from "./context";
-import { disarm } from "./disarm";
+import type { MysqldActionContext } from "./context";
+import { disableSemiSyncSource } from "./disarm";
 
 /** Disables semi-sync on a fake mysqld that has one session in the given state, and returns the outcome. */
-async function disarmed({ semi, State }: { readonly semi: number; readonly State: string }) {
+async function runDisarm({ semi, State }: { readonly semi: number; readonly State: string }) {
   const set: string[] = [];
   let killed = false;
   const server = {
@@ -19,21 +19,21 @@ async function disarmed({ semi, State }: { readonly semi: number; readonly State
     }),
   };
   const query = () => Promise.resolve([{ semi }]);
-  const context = { server, query, check: () => undefined } as unknown as VerbContext;
-  const error = await disarm(context).then(() => undefined, String);
+  const context = { server, query, check: () => undefined } as unknown as MysqldActionContext;
+  const error = await disableSemiSyncSource(context).then(() => undefined, String);
   return { set, armedWith: server.armedWith, killed, error };
 }
 
 test("disables semi-sync with a timeout that is long enough for a busy machine", async () => {
   const set = ["SET GLOBAL rpl_semi_sync_source_enabled=OFF"];
-  expect(await disarmed({ semi: 1, State: "init" })).toEqual({ set, armedWith: -1, killed: false });
+  expect(await runDisarm({ semi: 1, State: "init" })).toEqual({ set, armedWith: -1, killed: false });
 });
 
 test("does nothing if semi-sync is already disabled", async () => {
-  expect(await disarmed({ semi: 0, State: "init" })).toMatchObject({ set: [] });
+  expect(await runDisarm({ semi: 0, State: "init" })).toMatchObject({ set: [] });
 });
 
 test("kills mysqld instead of disabling semi-sync while a commit is waiting", async () => {
-  const waits = await disarmed({ semi: 1, State: "Waiting for semi-sync ACK from replica" });
+  const waits = await runDisarm({ semi: 1, State: "Waiting for semi-sync ACK from replica" });
   expect(waits).toMatchObject({ set: [], killed: true, error: expect.stringContaining("mysqld was killed") });
 });

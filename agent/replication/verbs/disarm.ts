@@ -2,8 +2,8 @@
  * Disables the semi-sync source on a former primary before it applies anything, because its applier would
  * otherwise wait forever (mysql.md, Semi-sync).
  */
-import type { VerbContext } from "./context";
-import { isClosed } from "../../mysqld/gate";
+import type { MysqldActionContext } from "./context";
+import { isMysqldFenced } from "../../mysqld/gate";
 
 /**
  * The statement waits for mysqld's acknowledgement thread, which wakes once per second if no replica is
@@ -18,10 +18,10 @@ const SEMI_SYNC_OFF_MS = 5_000;
  * them, so mysqld is killed instead and restarts without the unacknowledged transactions.
  * @throws Error if mysqld was killed; QueryTimeoutError; ActionSupersededError
  */
-export async function disarm({ server, query, check }: VerbContext): Promise<void> {
+export async function disableSemiSyncSource({ server, query, check }: MysqldActionContext): Promise<void> {
   const [row] = await query("SELECT @@global.rpl_semi_sync_source_enabled semi");
   if (Number(row?.["semi"]) === 0) return;
-  const closed = await isClosed(server, "disarm", { limitMs: SEMI_SYNC_OFF_MS });
+  const closed = await isMysqldFenced(server, "disarm", { limitMs: SEMI_SYNC_OFF_MS });
   check();
   if (!closed) {
     await server.kill();

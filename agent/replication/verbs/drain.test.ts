@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { TimedOut, type Session } from "../../mysqld/session";
-import type { VerbContext } from "./context";
-import { drain } from "./drain";
-import { stopReplica } from "./stopReplica";
+import { QueryTimeoutError, type MysqlSession } from "../../mysqld/session";
+import type { MysqldActionContext } from "./context";
+import { drainRelayLog } from "./drain";
+import { stopReplicationThreads } from "./stopReplica";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
 
 /** Simulates a busy machine on which every response takes two seconds. */
-const late = (sql: string, limitMs = Infinity): void => {
-  if (limitMs < 2_000) throw new TimedOut(sql, limitMs);
+const throwIfTimeoutTooShort = (sql: string, limitMs = Infinity): void => {
+  if (limitMs < 2_000) throw new QueryTimeoutError(sql, limitMs);
 };
 
 test("a drain tolerates slow responses while it disconnects clients", async () => {
@@ -16,7 +16,7 @@ test("a drain tolerates slow responses while it disconnects clients", async () =
   const session = {
     query: (): Promise<unknown[]> => Promise.resolve([]),
     batch: async ([first = ""]: readonly string[], limitMs?: number): Promise<unknown[]> => {
-      late(first, limitMs);
+      throwIfTimeoutTooShort(first, limitMs);
       return [[{ offline: 0 }], []];
     },
   };
@@ -25,22 +25,22 @@ test("a drain tolerates slow responses while it disconnects clients", async () =
     options: { secrets: () => Promise.resolve(secrets) },
     session: () => session,
     logins: { areHeld: false },
-    sets: () => Promise.resolve({ retrieved: `${A}:1-5`, executed: `${A}:1-5` }),
+    readGtidSets: () => Promise.resolve({ retrieved: `${A}:1-5`, executed: `${A}:1-5` }),
   };
-  const context = { server, session, term: 3, check: () => undefined } as unknown as VerbContext;
-  expect(await drain(context, { verb: "drain" })).toEqual({ type: "drained", term: 3 });
+  const context = { server, session, term: 3, check: () => undefined } as unknown as MysqldActionContext;
+  expect(await drainRelayLog(context, { verb: "drain" })).toEqual({ type: "drained", term: 3 });
 });
 
 test("retries killing an applier worker after a timeout", async () => {
   const killed: string[] = [];
   let stop: (rows: []) => void = () => undefined;
   const session = { query: () => new Promise<[]>((resolve) => (stop = resolve)) };
-  let asked = 0;
+  let workerQueries = 0;
   const killer = {
     query: async (sql: string): Promise<unknown[]> => {
       if (!sql.startsWith("KILL")) {
-        asked += 1;
-        if (asked === 1) late(sql, 1_000);
+        workerQueries += 1;
+        if (workerQueries === 1) throwIfTimeoutTooShort(sql, 1_000);
         return [{ id: 7 }];
       }
       killed.push(sql);
@@ -48,6 +48,6 @@ test("retries killing an applier worker after a timeout", async () => {
       return [];
     },
   };
-  await stopReplica(session as unknown as Session, killer as unknown as Session);
-  expect([asked, killed]).toEqual([2, ["KILL CONNECTION 7"]]);
+  await stopReplicationThreads(session as unknown as MysqlSession, killer as unknown as MysqlSession);
+  expect([workerQueries, killed]).toEqual([2, ["KILL CONNECTION 7"]]);
 });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { sleep } from "../../sleep";
-import { drawLevel } from "./drawLevel";
+import { awaitApplierCatchUp } from "./drawLevel";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -16,7 +16,7 @@ test.each([
     return [];
   };
   const from = performance.now();
-  const took = drawLevel({ batch }).then(() => performance.now() - from);
+  const took = awaitApplierCatchUp({ batch }).then(() => performance.now() - from);
   await vi.runAllTimersAsync();
   expect(await took).toBe(totalMs);
 });

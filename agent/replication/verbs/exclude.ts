@@ -16,46 +16,53 @@ import { Resolver, lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { sleep } from "../../sleep";
-import { searchList } from "../../peers/addressCache";
-import type { Server } from "../../mysqld/server";
-import { killOther } from "../../mysqld/session";
+import { parseDnsSearchList } from "../../peers/addressCache";
+import type { MysqldServer } from "../../mysqld/server";
+import { killMysqlConnection } from "../../mysqld/session";
 import {
-  dumpThreads,
-  excludeAddress,
-  excludedAddresses,
-  readmitAddress,
-  replicationAccount,
+  buildDumpThreadsByUuidQuery,
+  buildExcludeAddressSql,
+  buildMemberExclusionsQuery,
+  buildReadmitAddressSql,
+  getReplicationAccount,
 } from "../../mysqld/sql";
-import { processlistRow } from "../../mysqld/processlist";
-import { unlogged, type Handler, type VerbContext } from "./context";
+import { parseProcesslistRow } from "../../mysqld/processlist";
+import { runUnloggedInAction, type MysqldActionHandler, type MysqldActionContext } from "./context";
 
 const POLL_MS = 5;
-const LIMIT_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 /**
  * A receiver whose dump thread was killed reconnects immediately, then every second (SOURCE_CONNECT_RETRY).
  */
-const RETURN_MS = 2_000;
+const RECONNECT_WINDOW_MS = 2_000;
 
-export const exclude: Handler<"exclude"> = async (context, { member, address }) => {
+export const excludeMemberFromReplication: MysqldActionHandler<"exclude"> = async (
+  context,
+  { member, address },
+) => {
   const { server, term } = context;
-  const from = await addressOf(server, member, address);
+  const from = await findMemberAddress(server, member, address);
   context.check();
-  const { username } = replicationAccount(await server.options.secrets());
+  const { username } = getReplicationAccount(await server.options.secrets());
   const password = randomBytes(24).toString("base64url");
-  if (from !== undefined) await asLeader(context, excludeAddress({ username, password }, from, member));
-  await endSessions(context, { member, username, from });
+  if (from !== undefined)
+    await runUnloggedOnPrimary(context, buildExcludeAddressSql({ username, password }, from, member));
+  await killMemberSessions(context, { member, username, from });
   if (from !== undefined) server.options.log("blocked a member from replicating", { member, address: from });
   return { type: "excluded", term, member };
 };
 
 /** Reverts an exclusion, because the member has stopped acknowledging or is allowed to acknowledge again. */
-export const admit: Handler<"admit"> = async (context, { member, address }) => {
+export const readmitMemberToReplication: MysqldActionHandler<"admit"> = async (
+  context,
+  { member, address },
+) => {
   const { server, term } = context;
-  const { username } = replicationAccount(await server.options.secrets());
+  const { username } = getReplicationAccount(await server.options.secrets());
   // The accounts are found by member id, because the host name may resolve to another address by now.
-  const rows = await context.query(excludedAddresses(username, member));
+  const rows = await context.query(buildMemberExclusionsQuery(username, member));
   const all = new Set([...rows.map(({ host }) => String(host)), ...(isIP(address) === 0 ? [] : [address])]);
-  for (const from of all) await asLeader(context, readmitAddress(username, from));
+  for (const from of all) await runUnloggedOnPrimary(context, buildReadmitAddressSql(username, from));
   server.options.log("allowed a member to replicate again", { member, addresses: [...all] });
   return { type: "admitted", term, member };
 };
@@ -66,9 +73,13 @@ export const admit: Handler<"admit"> = async (context, { member, address }) => {
  * member has the address, possibly a replacement of the same instance. In both cases the pod and its
  * processes are gone.
  */
-async function addressOf(server: Server, member: string, told: string): Promise<string | undefined> {
-  const { heardAt, isTaken, resolve } = server.options;
-  const known = isIP(told) === 0 ? heardAt(member) : told;
+async function findMemberAddress(
+  server: MysqldServer,
+  member: string,
+  reported: string,
+): Promise<string | undefined> {
+  const { getLastAddress: heardAt, isAddressReassigned: isTaken, resolve } = server.options;
+  const known = isIP(reported) === 0 ? heardAt(member) : reported;
   const address = known !== undefined && isIP(known) !== 0 ? known : await lookupMember(resolve(member).host);
   return address === undefined || isTaken(member, address) ? undefined : address;
 }
@@ -79,33 +90,34 @@ async function addressOf(server: Server, member: string, told: string): Promise<
  * upstream server, that would always fail with EAI_AGAIN, and a promotion would wait for a deleted pod.
  */
 async function lookupMember(host: string): Promise<string | undefined> {
-  const domains = searchList(await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
-  const answers = await Promise.all(domains.map((domain) => askDomain(`${host}.${domain}`)));
+  const domains = parseDnsSearchList(await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
+  const answers = await Promise.all(domains.map((domain) => resolveName(`${host}.${domain}`)));
   const address = answers.find((answer) => isIP(answer) !== 0);
   if (address !== undefined) return address;
   if (answers.length > 0 && answers.every((answer) => answer === "")) return undefined;
-  return lookup(host).then((found) => found.address, ignoreUnknown);
+  return lookup(host).then((found) => found.address, ignoreNotFound);
 }
 
 /** Returns the address, "" if the name does not exist, or "?" if the lookup failed. */
-async function askDomain(name: string): Promise<string> {
+async function resolveName(name: string): Promise<string> {
   const resolver = new Resolver({ timeout: 500, tries: 2 });
-  const codeOf = ({ code = "" }: NodeJS.ErrnoException): string[] => (UNKNOWN.includes(code) ? [] : ["?"]);
+  const handleError = ({ code = "" }: NodeJS.ErrnoException): string[] =>
+    NOT_FOUND_CODES.includes(code) ? [] : ["?"];
   const found = [
-    ...(await resolver.resolve4(name).catch(codeOf)),
-    ...(await resolver.resolve6(name).catch(codeOf)),
+    ...(await resolver.resolve4(name).catch(handleError)),
+    ...(await resolver.resolve6(name).catch(handleError)),
   ];
   return found.find((address) => isIP(address) !== 0) ?? found[0] ?? "";
 }
 
-const UNKNOWN = ["ENOTFOUND", "ENODATA"];
+const NOT_FOUND_CODES = ["ENOTFOUND", "ENODATA"];
 
-function ignoreUnknown(error: NodeJS.ErrnoException): undefined {
-  if (!UNKNOWN.includes(error.code ?? "")) throw error;
+function ignoreNotFound(error: NodeJS.ErrnoException): undefined {
+  if (!NOT_FOUND_CODES.includes(error.code ?? "")) throw error;
   return undefined;
 }
 
-interface Excluded {
+interface ExcludedMember {
   readonly member: string;
   /** The member's replication account. `from` is the address that is locked out. */
   readonly username: string;
@@ -117,14 +129,15 @@ interface Excluded {
  * still get in.
  * @throws Error if the receiver keeps reconnecting, which means that it uses an address that is not locked
  */
-async function endSessions(context: VerbContext, excluded: Excluded): Promise<void> {
-  const until = performance.now() + LIMIT_MS;
+async function killMemberSessions(context: MysqldActionContext, excluded: ExcludedMember): Promise<void> {
+  const until = performance.now() + TIMEOUT_MS;
   let mayReturnUntil = 0;
   for (;;) {
-    const { own, servers } = await left(context, excluded);
-    const elsewhere = own.length > 0 || servers.length === 0 ? [] : await context.query(dumpThreads(servers));
+    const { own, servers } = await findRemainingSessions(context, excluded);
+    const elsewhere =
+      own.length > 0 || servers.length === 0 ? [] : await context.query(buildDumpThreadsByUuidQuery(servers));
     const now = performance.now();
-    if (elsewhere.length > 0) mayReturnUntil = now + RETURN_MS;
+    if (elsewhere.length > 0) mayReturnUntil = now + RECONNECT_WINDOW_MS;
     if (own.length === 0 && servers.length === 0 && now >= mayReturnUntil) return;
     if (now > until) {
       const { member, from = "unknown" } = excluded;
@@ -133,7 +146,7 @@ async function endSessions(context: VerbContext, excluded: Excluded): Promise<vo
       );
     }
     for (const id of [...own, ...elsewhere.map((row) => Number(row["id"]))])
-      await killOther((sql) => context.query(sql), id);
+      await killMysqlConnection((sql) => context.query(sql), id);
     await sleep(POLL_MS);
   }
 }
@@ -143,18 +156,18 @@ async function endSessions(context: VerbContext, excluded: Excluded): Promise<vo
  * Sessions are matched by account, not by command: a dump thread that shows "Killed" still accepts
  * acknowledgements.
  */
-async function left(
-  { server, check }: VerbContext,
-  { member, username, from }: Excluded,
+async function findRemainingSessions(
+  { server, check }: MysqldActionContext,
+  { member, username, from }: ExcludedMember,
 ): Promise<{ readonly own: readonly number[]; readonly servers: readonly string[] }> {
   // The order matters: a closing session leaves the list of replicas before it leaves the process list.
   const [list = [], replicas = []] = await server
     .session("exclude")
-    .batch(["SHOW PROCESSLIST", "SHOW REPLICAS"], LIMIT_MS);
+    .batch(["SHOW PROCESSLIST", "SHOW REPLICAS"], TIMEOUT_MS);
   check();
   const theirs = list
-    .map(processlistRow)
-    .filter(({ user, host }) => user === username && from !== undefined && comesFrom(host, from));
+    .map(parseProcesslistRow)
+    .filter(({ user, host }) => user === username && from !== undefined && mayComeFrom(host, from));
   const itself = replicas.filter((row) => row["User"] === member);
   return { own: theirs.map(({ id }) => id), servers: itself.map((row) => String(row["Replica_UUID"])) };
 }
@@ -163,7 +176,7 @@ async function left(
  * If the user has enabled name resolution, any session with a host name could be the member's. Legitimate
  * replicas reconnect within a second.
  */
-function comesFrom(host: string, address: string): boolean {
+function mayComeFrom(host: string, address: string): boolean {
   return host === address || isIP(host) === 0;
 }
 
@@ -171,10 +184,10 @@ function comesFrom(host: string, address: string): boolean {
  * Also works before the barrier, while mysqld is still super_read_only. offline_mode and read_only stay on,
  * so no client can connect.
  */
-async function asLeader(context: VerbContext, statement: string): Promise<void> {
+async function runUnloggedOnPrimary(context: MysqldActionContext, statement: string): Promise<void> {
   const { server } = context;
   if (server.armedWith < 0)
     throw new Error("cannot block or unblock a replica: this member has not been prepared as primary");
   if (!server.barrierBegun) await context.query("SET GLOBAL super_read_only=OFF");
-  await unlogged(context, [statement]);
+  await runUnloggedInAction(context, [statement]);
 }

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { VerbContext } from "./context";
-import { fence } from "./fence";
+import type { MysqldActionContext } from "./context";
+import { fenceMysqld } from "./fence";
 
 interface Case {
   readonly quiesced: boolean;
@@ -9,8 +9,13 @@ interface Case {
 }
 
 /** Builds the action's context from a fake server. By default no other action is running. */
-function contextOf(server: object, othersEnded = () => Promise.resolve()): VerbContext {
-  return { server, monitor: { stop: () => undefined }, term: 3, othersEnded } as unknown as VerbContext;
+function createContext(server: object, othersEnded = () => Promise.resolve()): MysqldActionContext {
+  return {
+    server,
+    monitor: { stop: () => undefined },
+    term: 3,
+    othersEnded,
+  } as unknown as MysqldActionContext;
 }
 
 const options = {
@@ -19,7 +24,10 @@ const options = {
 };
 
 /** Fakes a read-only mysqld whose agent's other actions take `othersMs` to stop. */
-function context({ quiesced, armedWith, othersMs }: Case): { context: VerbContext; killed: () => boolean } {
+function context({ quiesced, armedWith, othersMs }: Case): {
+  context: MysqldActionContext;
+  killed: () => boolean;
+} {
   let killed = false;
   const server = {
     runningPid: 7,
@@ -32,7 +40,7 @@ function context({ quiesced, armedWith, othersMs }: Case): { context: VerbContex
     kill: () => Promise.resolve(void (killed = true)),
   };
   const othersEnded = () => new Promise<void>((done) => setTimeout(done, othersMs));
-  return { context: contextOf(server, othersEnded), killed: () => killed };
+  return { context: createContext(server, othersEnded), killed: () => killed };
 }
 
 test.each([
@@ -65,15 +73,18 @@ test.each([
     killed: false,
   },
 ])("$name", async ({ killed, ...given }) => {
-  const made = context(given);
-  expect(await fence(made.context, { verb: "fence" })).toEqual({ type: "fenced", term: 3, killed });
-  expect(made.killed()).toBe(killed);
+  const fixture = context(given);
+  expect(await fenceMysqld(fixture.context, { verb: "fence" })).toEqual({ type: "fenced", term: 3, killed });
+  expect(fixture.killed()).toBe(killed);
 });
 
 afterEach(() => void vi.useRealTimers());
 
 /** Fences a writable primary with the given connection and statement latencies. The deadline is 90 ms. */
-async function slowly(connectMs: number, answerMs: number): Promise<{ killed: boolean; tookMs: number }> {
+async function fenceSlowMysqld(
+  connectMs: number,
+  answerMs: number,
+): Promise<{ killed: boolean; tookMs: number }> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   const after = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
   const answer = async (_sql: string, limitMs = Infinity): Promise<object> => {
@@ -97,7 +108,7 @@ async function slowly(connectMs: number, answerMs: number): Promise<{ killed: bo
     kill: () => Promise.resolve(),
   };
   const startedAt = performance.now();
-  const ended = Promise.resolve(fence(contextOf(server), { verb: "fence" })).then((event) => ({
+  const ended = Promise.resolve(fenceMysqld(createContext(server), { verb: "fence" })).then((event) => ({
     killed: "killed" in event && event.killed,
     tookMs: performance.now() - startedAt,
   }));
@@ -106,16 +117,22 @@ async function slowly(connectMs: number, answerMs: number): Promise<{ killed: bo
 }
 
 test("I7: one deadline covers the whole fence, including connecting and every statement", async () => {
-  expect(await slowly(0, 10)).toMatchObject({ killed: false });
-  expect(await slowly(0, 35)).toEqual({ killed: true, tookMs: 90 });
-  expect(await slowly(500, 1)).toEqual({ killed: true, tookMs: 90 });
+  expect(await fenceSlowMysqld(0, 10)).toMatchObject({ killed: false });
+  expect(await fenceSlowMysqld(0, 35)).toEqual({ killed: true, tookMs: 90 });
+  expect(await fenceSlowMysqld(500, 1)).toEqual({ killed: true, tookMs: 90 });
 });
 
 /** Returns the logins, statements and kills of a fence that follows a quiesce. */
-async function afterQuiesce({ ro, states }: { readonly ro: number; readonly states: readonly string[] }) {
-  const said: string[] = [];
+async function fenceAfterQuiesce({
+  ro,
+  states,
+}: {
+  readonly ro: number;
+  readonly states: readonly string[];
+}) {
+  const calls: string[] = [];
   const answer = (purpose: string, sql: string) => {
-    said.push(`${purpose}: ${sql}`);
+    calls.push(`${purpose}: ${sql}`);
     return Promise.resolve({ ro, offline: 1, semi: 1 });
   };
   const listed = states.map((State, Id) => ({ Id, User: "root", Command: "Query", State }));
@@ -126,7 +143,7 @@ async function afterQuiesce({ ro, states }: { readonly ro: number; readonly stat
     limits: { readOnlyMs: 1_000 },
     options,
     session: (purpose: string) => ({
-      open: () => Promise.resolve(void said.push(`${purpose}: login`)),
+      open: () => Promise.resolve(void calls.push(`${purpose}: login`)),
       row: (sql: string) => answer(purpose, sql),
       query: (sql: string) => answer(purpose, sql),
       batch: async (all: readonly string[]) => {
@@ -136,26 +153,26 @@ async function afterQuiesce({ ro, states }: { readonly ro: number; readonly stat
     }),
     processlist: () =>
       Promise.resolve(states.map((state, id) => ({ id, user: "root", command: "Query", state }))),
-    kill: () => Promise.resolve(void said.push("killed")),
+    kill: () => Promise.resolve(void calls.push("killed")),
   };
-  await fence(contextOf(server), { verb: "fence" });
-  return said;
+  await fenceMysqld(createContext(server), { verb: "fence" });
+  return calls;
 }
 
 test("a fence after a quiesce opens no session and changes no setting, including semi-sync", async () => {
-  expect(await afterQuiesce({ ro: 1, states: ["init"] })).toEqual([
+  expect(await fenceAfterQuiesce({ ro: 1, states: ["init"] })).toEqual([
     "quiesce: SELECT @@global.super_read_only ro, @@global.offline_mode offline, @@global.rpl_semi_sync_source_enabled semi",
   ]);
 });
 
 test("kills mysqld before it confirms a privileged write that was made after the quiesce", async () => {
-  const said = await afterQuiesce({ ro: 1, states: ["Waiting for semi-sync ACK from replica"] });
-  expect(said.at(-1)).toBe("killed");
-  expect(said.join()).not.toContain("=OFF");
+  const calls = await fenceAfterQuiesce({ ro: 1, states: ["Waiting for semi-sync ACK from replica"] });
+  expect(calls.at(-1)).toBe("killed");
+  expect(calls.join()).not.toContain("=OFF");
 });
 
 test("runs a full fence if mysqld was made writable again after the quiesce", async () => {
-  const said = await afterQuiesce({ ro: 0, states: [] });
-  expect(said).toContain("fence: login");
-  expect(said).toContain("fence: SET GLOBAL super_read_only=ON");
+  const calls = await fenceAfterQuiesce({ ro: 0, states: [] });
+  expect(calls).toContain("fence: login");
+  expect(calls).toContain("fence: SET GLOBAL super_read_only=ON");
 });

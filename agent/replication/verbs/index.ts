@@ -1,38 +1,38 @@
 /** The handler for each mysqld action. The type ensures that none is missing. */
-import type { VerbName } from "../../raft/types";
-import { arm } from "./arm";
-import { barrier } from "./barrier";
-import { clone } from "./clone";
-import { closeAhead } from "./closeAhead";
-import type { Handler } from "./context";
-import { drain } from "./drain";
-import { admit, exclude } from "./exclude";
-import { fence } from "./fence";
-import { follow } from "./follow";
-import { mark } from "./mark";
-import { open } from "./open";
-import { quiesce } from "./quiesce";
-import { readReceived, stopReceiver } from "./receiver";
-import { rewind } from "./rewind";
-import { setAcks } from "./setAcks";
+import type { MysqldActionName } from "../../raft/types";
+import { armSemiSyncPrimary } from "./arm";
+import { commitTermBarrier } from "./barrier";
+import { cloneFromDonor } from "./clone";
+import { closeSwitchoverTargetToClients } from "./closeAhead";
+import type { MysqldActionHandler } from "./context";
+import { drainRelayLog } from "./drain";
+import { readmitMemberToReplication, excludeMemberFromReplication } from "./exclude";
+import { fenceMysqld } from "./fence";
+import { followPrimary } from "./follow";
+import { commitMarkerTransaction } from "./mark";
+import { openPrimaryToClients } from "./open";
+import { quiescePrimary } from "./quiesce";
+import { readReceivedGtids, stopReplicationReceiver } from "./receiver";
+import { rewindCrashedPrimary } from "./rewind";
+import { setRequiredAcknowledgements } from "./setAcks";
 import { startMysqld } from "./start";
 
-export const handlers: { readonly [Name in VerbName]: Handler<Name> } = {
+export const mysqldActionHandlers: { readonly [Name in MysqldActionName]: MysqldActionHandler<Name> } = {
   startMysqld,
-  stopReceiver,
-  readReceived,
-  fence,
-  closeAhead,
-  drain,
-  arm,
-  barrier,
-  open,
-  quiesce,
-  follow,
-  rewind,
-  clone,
-  mark,
-  setAcks,
-  exclude,
-  admit,
+  stopReceiver: stopReplicationReceiver,
+  readReceived: readReceivedGtids,
+  fence: fenceMysqld,
+  closeAhead: closeSwitchoverTargetToClients,
+  drain: drainRelayLog,
+  arm: armSemiSyncPrimary,
+  barrier: commitTermBarrier,
+  open: openPrimaryToClients,
+  quiesce: quiescePrimary,
+  follow: followPrimary,
+  rewind: rewindCrashedPrimary,
+  clone: cloneFromDonor,
+  mark: commitMarkerTransaction,
+  setAcks: setRequiredAcknowledgements,
+  exclude: excludeMemberFromReplication,
+  admit: readmitMemberToReplication,
 };

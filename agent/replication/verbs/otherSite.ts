@@ -3,32 +3,32 @@
  * primary drops its channel, and transactions that came through that channel do not count as errant.
  */
 import type { GtidText } from "../../../api/mysql/gtid";
-import type { Server } from "../../mysqld/server";
-import { subtractText, unionText } from "../../raft/logComparison";
-import { siteIn } from "../../site/channel";
-import { isOneOfTwo } from "../../site/rows";
-import { IS_SITE, LEAVE_SITE, SITE_SESSION } from "../../site/sql";
+import type { MysqldServer } from "../../mysqld/server";
+import { subtractGtidText, unionGtidText } from "../../raft/logComparison";
+import { findSiteChannelRow } from "../../site/channel";
+import { isSourceOrReplicaCluster } from "../../site/rows";
+import { SITE_TABLE_EXISTS_SQL, REMOVE_SITE_CHANNEL_SQL, SITE_SESSION_NAME } from "../../site/sql";
 import type { MemberId } from "../../topology/member";
-import type { Row } from "../../mysqld/session";
-import { askPeerMysqld } from "../peerMysqld";
-import type { VerbContext } from "./context";
+import type { SqlRow } from "../../mysqld/session";
+import { queryPeerGtids } from "../peerMysqld";
+import type { MysqldActionContext } from "./context";
 
 /** Writers are blocked meanwhile. An applier that is waiting for an acknowledgement stops once it arrives. */
-const LEAVE_MS = 1_000;
+const STOP_TIMEOUT_MS = 1_000;
 
 /** Before a switchover, the executed set must stop growing. */
-export async function leaveOtherSite({
+export async function stopRemoteChannelForSwitchover({
   server,
   check,
-}: Pick<VerbContext, "server" | "check">): Promise<void> {
-  if (!isOneOfTwo(server)) return;
+}: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
+  if (!isSourceOrReplicaCluster(server)) return;
   server.handsOver = true;
-  server.session(SITE_SESSION).abort(new Error("a switchover has started"));
-  await server.settled();
+  server.session(SITE_SESSION_NAME).abort(new Error("a switchover has started"));
+  await server.waitForKilledStatements();
   const session = server.session("leaveSite");
   const leave = async (): Promise<void> => {
-    if (siteIn(await session.query("SHOW REPLICA STATUS", LEAVE_MS)))
-      await session.batch(LEAVE_SITE, LEAVE_MS);
+    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", STOP_TIMEOUT_MS)))
+      await session.batch(REMOVE_SITE_CHANNEL_SQL, STOP_TIMEOUT_MS);
   };
   // A channel that hangs is killed with the other sessions, and what it applies also reaches the switchover
   // target.
@@ -40,8 +40,11 @@ export async function leaveOtherSite({
  * `status` lists all channels. A former primary, or a clone of the primary, has the remote channel too, and
  * statements meant for the default channel would affect both.
  */
-export async function leaveSiteIn(context: VerbContext, status: readonly Row[] = []): Promise<void> {
-  if (siteIn(status)) await context.batch(LEAVE_SITE);
+export async function removeRemoteChannelIfPresent(
+  context: MysqldActionContext,
+  status: readonly SqlRow[] = [],
+): Promise<void> {
+  if (findSiteChannelRow(status)) await context.batch(REMOVE_SITE_CHANNEL_SQL);
 }
 
 /**
@@ -50,27 +53,27 @@ export async function leaveSiteIn(context: VerbContext, status: readonly Row[] =
  * than the new one, and waits until the new one has received them too.
  * @throws Error while it is waiting
  */
-export async function withoutOtherSites(
-  context: VerbContext,
+export async function subtractRemoteClusterGtids(
+  context: MysqldActionContext,
   errant: GtidText,
   leader: MemberId,
 ): Promise<GtidText> {
   const { server } = context;
   if (errant === "") return errant;
   const follows = server.followedSite !== undefined;
-  if (!follows && (await context.query(IS_SITE)).length === 0) return errant;
-  const left = subtractText(errant, await heldBy(server, leader));
+  if (!follows && (await context.query(SITE_TABLE_EXISTS_SQL)).length === 0) return errant;
+  const remaining = subtractGtidText(errant, await readPrimaryGtids(server, leader));
   context.check();
-  if (left === "" || !follows) return left;
+  if (remaining === "" || !follows) return remaining;
   server.foreignSince ??= performance.now();
-  if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return left;
+  if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return remaining;
   throw new Error(
     "waiting for the primary to receive the source cluster's transactions that this member already has",
   );
 }
 
 /** Includes commits in progress, which may be waiting for this member's acknowledgement. */
-export async function heldBy({ options }: Server, leader: MemberId): Promise<GtidText> {
-  const { executed, owned } = await askPeerMysqld(options, leader);
-  return unionText(executed, owned);
+export async function readPrimaryGtids({ options }: MysqldServer, leader: MemberId): Promise<GtidText> {
+  const { executed, owned } = await queryPeerGtids(options, leader);
+  return unionGtidText(executed, owned);
 }

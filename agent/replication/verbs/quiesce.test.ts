@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { VerbContext } from "./context";
-import { TimedOut } from "../../mysqld/session";
-import { quiesce } from "./quiesce";
+import type { MysqldActionContext } from "./context";
+import { QueryTimeoutError } from "../../mysqld/session";
+import { quiescePrimary } from "./quiesce";
 
 const LOCK_WAIT_TIMEOUT = 1205;
 
@@ -14,7 +14,7 @@ const refused = (errno: number): Error => Object.assign(new Error(`error ${errno
 function context(
   refusals: Error[],
   late: Error[] = [],
-): { context: VerbContext; server: { quiesced: boolean } } {
+): { context: MysqldActionContext; server: { quiesced: boolean } } {
   const secrets = { system: { username: "porpoise", password: "" } };
   const server = {
     openSessions: () => Promise.resolve(),
@@ -35,24 +35,27 @@ function context(
       statements.map((sql) => (sql.startsWith("SELECT") ? [{ executed: "a:1-\n5" }] : [])),
     );
   };
-  const made = { server, term: 3, check: () => undefined, batch };
-  return { context: made as unknown as VerbContext, server };
+  const fixture = { server, term: 3, check: () => undefined, batch };
+  return { context: fixture as unknown as MysqldActionContext, server };
 }
 
 test("a quiesce waits for a nudge or probe that is committing", async () => {
-  const made = context([refused(LOCK_WAIT_TIMEOUT), refused(LOCK_WAIT_TIMEOUT)]);
+  const fixture = context([refused(LOCK_WAIT_TIMEOUT), refused(LOCK_WAIT_TIMEOUT)]);
   const ended = { type: "quiesced", term: 3, executed: "a:1-5" };
-  expect(await quiesce(made.context, { verb: "quiesce" })).toEqual(ended);
-  expect(made.server.quiesced).toBe(true);
+  expect(await quiescePrimary(fixture.context, { verb: "quiesce" })).toEqual(ended);
+  expect(fixture.server.quiesced).toBe(true);
 });
 
 test("a quiesce retries when reconnecting clients make mysqld time out", async () => {
-  const made = context([refused(LOCK_WAIT_TIMEOUT)], [new TimedOut("SET GLOBAL offline_mode=ON", 1_000)]);
-  expect(await quiesce(made.context, { verb: "quiesce" })).toMatchObject({ type: "quiesced" });
+  const fixture = context(
+    [refused(LOCK_WAIT_TIMEOUT)],
+    [new QueryTimeoutError("SET GLOBAL offline_mode=ON", 1_000)],
+  );
+  expect(await quiescePrimary(fixture.context, { verb: "quiesce" })).toMatchObject({ type: "quiesced" });
 });
 
 test("a quiesce fails on an error other than a timeout", async () => {
-  const made = context([refused(1193)]);
-  await expect(quiesce(made.context, { verb: "quiesce" })).rejects.toThrow("error 1193");
-  expect(made.server.quiesced).toBe(false);
+  const fixture = context([refused(1193)]);
+  await expect(quiescePrimary(fixture.context, { verb: "quiesce" })).rejects.toThrow("error 1193");
+  expect(fixture.server.quiesced).toBe(false);
 });

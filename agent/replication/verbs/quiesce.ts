@@ -3,13 +3,13 @@
  * executed set cannot grow.
  */
 import { sleep } from "../../sleep";
-import { clean, type Server } from "../../mysqld/server";
-import { KEPT_SESSIONS } from "../../mysqld/ownConnections";
-import { processlistRow, countWaitingForAcks } from "../../mysqld/processlist";
-import { errorNumber, LOCK_WAIT_TIMEOUT, TimedOut } from "../../mysqld/session";
-import type { Handler, VerbContext } from "./context";
-import { clientsAmong, closeGate, stays } from "../../mysqld/gate";
-import { leaveOtherSite } from "./otherSite";
+import { stripGtidWhitespace, type MysqldServer } from "../../mysqld/server";
+import { PERSISTENT_SESSIONS_BY_ROLE } from "../../mysqld/ownConnections";
+import { parseProcesslistRow, countSessionsWaitingForAcks } from "../../mysqld/processlist";
+import { getMysqlErrorNumber, ER_LOCK_WAIT_TIMEOUT, QueryTimeoutError } from "../../mysqld/session";
+import type { MysqldActionHandler, MysqldActionContext } from "./context";
+import { filterClientSessions, closeMysqldToClients, isSessionNotKilled } from "../../mysqld/gate";
+import { stopRemoteChannelForSwitchover } from "./otherSite";
 
 const POLL_MS = 10;
 /**
@@ -17,24 +17,24 @@ const POLL_MS = 10;
  * statement had run. After that mysqld is killed, which changes the primary immediately, and the rollback
  * resumes at its next start.
  */
-const UNDO_MS = 2_000;
+const MAX_ROLLBACK_WAIT_MS = 2_000;
 /** The time that running statements get to finish after the proxies have paused their clients. */
-const END_MS = 300;
+const STATEMENT_GRACE_MS = 300;
 
-export const quiesce: Handler<"quiesce"> = async (context) => {
+export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) => {
   const { server, term } = context;
   // Open the sessions before writers are blocked. Any that fails here is opened on first use.
-  await server.openSessions(KEPT_SESSIONS.replica).catch(() => undefined);
-  await letStatementsEnd(context);
-  await leaveOtherSite(context);
+  await server.openSessions(PERSISTENT_SESSIONS_BY_ROLE.replica).catch(() => undefined);
+  await waitForRunningStatements(context);
+  await stopRemoteChannelForSwitchover(context);
   const begunAt = performance.now();
-  for (let close = closeAtOnce; ; close = closeStepwise) {
-    const executed = await unlessBusy(context, close);
+  for (let close = closeInOneBatch; ; close = closeStepwise) {
+    const executed = await closeUnlessBusy(context, close);
     if (executed !== undefined) {
       server.quiesced = true;
       return { type: "quiesced", term, executed };
     }
-    if (performance.now() - begunAt >= UNDO_MS && (await isUndoing(server))) {
+    if (performance.now() - begunAt >= MAX_ROLLBACK_WAIT_MS && (await isRollingBack(server))) {
       await server.kill();
       throw new Error("killed mysqld because the rollback of a long statement was delaying the switchover");
     }
@@ -45,26 +45,30 @@ export const quiesce: Handler<"quiesce"> = async (context) => {
 /**
  * With proxies pausing their clients, this avoids interrupting those that are idle or in a short statement.
  */
-async function letStatementsEnd({ server, check }: VerbContext): Promise<void> {
+async function waitForRunningStatements({ server, check }: MysqldActionContext): Promise<void> {
   const isHeld = await server.options.holdClients?.();
   check();
   if (isHeld !== true) return;
-  for (const endAt = performance.now() + END_MS; performance.now() < endAt; await sleep(POLL_MS)) {
+  for (
+    const endAt = performance.now() + STATEMENT_GRACE_MS;
+    performance.now() < endAt;
+    await sleep(POLL_MS)
+  ) {
     const list = await server.processlist("quiesce", server.limits.readOnlyMs);
-    const clients = await clientsAmong(server, list);
+    const clients = await filterClientSessions(server, list);
     check();
     if (clients.every(({ command }) => command === "Sleep")) return;
   }
 }
 
 /** Whether only killed sessions remain, and no commit is waiting for an acknowledgement. */
-async function isUndoing(server: Server): Promise<boolean> {
+async function isRollingBack(server: MysqldServer): Promise<boolean> {
   const list = await server.processlist("quiesce", server.limits.readOnlyMs).catch(() => []);
-  const left = await clientsAmong(server, list);
-  return left.length > 0 && !left.some(stays) && countWaitingForAcks(list) === 0;
+  const left = await filterClientSessions(server, list);
+  return left.length > 0 && !left.some(isSessionNotKilled) && countSessionsWaitingForAcks(list) === 0;
 }
 
-type Close = (context: VerbContext) => Promise<string | undefined>;
+type Close = (context: MysqldActionContext) => Promise<string | undefined>;
 
 const CLOSE = [
   "SET SESSION lock_wait_timeout=1",
@@ -76,22 +80,22 @@ const CLOSE = [
  * super_read_only waits for pending commits, so mysqld's response proves that they are done. It cannot
  * succeed if an acknowledgement was lost, because it also blocks the nudge.
  */
-const closeAtOnce: Close = async ({ server, check, batch }) => {
+const closeInOneBatch: Close = async ({ server, check, batch }) => {
   const [, , , rows, list = []] = await batch(["SET GLOBAL offline_mode=ON", ...CLOSE, "SHOW PROCESSLIST"]);
   // Privileged clients, which offline_mode does not disconnect, could make mysqld writable again.
-  if ((await clientsAmong(server, list.map(processlistRow))).some(stays)) {
-    await closeGate(server, "quiesce", server.limits.readOnlyMs);
+  if ((await filterClientSessions(server, list.map(parseProcesslistRow))).some(isSessionNotKilled)) {
+    await closeMysqldToClients(server, "quiesce", server.limits.readOnlyMs);
     check();
   }
-  return clean(rows?.[0]?.["executed"]);
+  return stripGtidWhitespace(rows?.[0]?.["executed"]);
 };
 
 const closeStepwise: Close = async ({ server, check, batch }) => {
-  const rest = await closeGate(server, "quiesce", server.limits.readOnlyMs);
+  const rest = await closeMysqldToClients(server, "quiesce", server.limits.readOnlyMs);
   check();
-  if (countWaitingForAcks(rest) > 0) return undefined;
+  if (countSessionsWaitingForAcks(rest) > 0) return undefined;
   const [, , rows] = await batch(CLOSE);
-  return clean(rows?.[0]?.["executed"]);
+  return stripGtidWhitespace(rows?.[0]?.["executed"]);
 };
 
 /**
@@ -99,11 +103,12 @@ const closeStepwise: Close = async ({ server, check, batch }) => {
  * probe was committing, or reconnecting clients made mysqld too slow. The Raft core limits the total time.
  * @throws any other error from the server
  */
-async function unlessBusy(context: VerbContext, close: Close): Promise<string | undefined> {
+async function closeUnlessBusy(context: MysqldActionContext, close: Close): Promise<string | undefined> {
   try {
     return await close(context);
   } catch (error) {
-    if (!(error instanceof TimedOut) && errorNumber(error) !== LOCK_WAIT_TIMEOUT) throw error;
+    if (!(error instanceof QueryTimeoutError) && getMysqlErrorNumber(error) !== ER_LOCK_WAIT_TIMEOUT)
+      throw error;
     context.check();
     return undefined;
   }

@@ -6,32 +6,32 @@
  * and the next source sends the whole transaction again (mysql.md, Half-received transactions).
  */
 import { sleep } from "../../sleep";
-import { killOther, TimedOut, type Session } from "../../mysqld/session";
-import { APPLIER_WORKERS } from "../../mysqld/sql";
+import { killMysqlConnection, QueryTimeoutError, type MysqlSession } from "../../mysqld/session";
+import { APPLIER_WORKERS_QUERY } from "../../mysqld/sql";
 
-const PATIENCE_MS = 100;
-const KILL_LIMIT_MS = 1_000;
+const KILL_AFTER_MS = 100;
+const KILL_TIMEOUT_MS = 1_000;
 
 /**
  * `killer` must be a different session from `session`. @throws the server's error, or the reason for an abort
  */
-export async function stopReplica(session: Session, killer: Session): Promise<void> {
+export async function stopReplicationThreads(session: MysqlSession, killer: MysqlSession): Promise<void> {
   const stopped = session.query("STOP REPLICA");
   const ended = stopped.then(
     () => true,
     () => true,
   );
-  const late = (): Promise<boolean> => sleep(PATIENCE_MS).then(() => false);
+  const late = (): Promise<boolean> => sleep(KILL_AFTER_MS).then(() => false);
   while (!(await Promise.race([ended, late()]))) await killWorkers(killer);
   await stopped;
 }
 
 /** A timeout on a busy machine is ignored, because the next call kills any remaining workers. */
-async function killWorkers(killer: Session): Promise<void> {
+async function killWorkers(killer: MysqlSession): Promise<void> {
   try {
-    for (const { id } of await killer.query(APPLIER_WORKERS, KILL_LIMIT_MS))
-      await killOther((sql) => killer.query(sql, KILL_LIMIT_MS), Number(id));
+    for (const { id } of await killer.query(APPLIER_WORKERS_QUERY, KILL_TIMEOUT_MS))
+      await killMysqlConnection((sql) => killer.query(sql, KILL_TIMEOUT_MS), Number(id));
   } catch (error) {
-    if (!(error instanceof TimedOut)) throw error;
+    if (!(error instanceof QueryTimeoutError)) throw error;
   }
 }

@@ -3,39 +3,42 @@
  *
  * Source: MySQL internals, "Table_map_event" and "Rows_event", and binary logs of MySQL 9.7.4.
  */
-import { HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
 
 /** Returns the length in bytes of the value that starts at `at`. */
-export type Column = (row: Buffer, at: number) => number;
+export type ColumnLengthReader = (row: Buffer, at: number) => number;
 
 const fixed =
-  (bytes: number): Column =>
+  (bytes: number): ColumnLengthReader =>
   () =>
     bytes;
 /** A value that is preceded by its length, which takes `bytes` bytes. */
-const counted =
-  (bytes: number): Column =>
+const lengthPrefixed =
+  (bytes: number): ColumnLengthReader =>
   (row, at) =>
     bytes + row.readUIntLE(at, bytes);
-const upTo = (most: number): Column => counted(most > 255 ? 2 : 1);
+const upTo = (maxLength: number): ColumnLengthReader => lengthPrefixed(maxLength > 255 ? 2 : 1);
 
 /** Nine digits take four bytes. */
 const digitBytes = (digits: number): number => 4 * Math.floor(digits / 9) + Math.ceil((digits % 9) / 2);
 
 const [ENUM, SET] = [247, 248];
 
-interface Kind {
+interface ColumnType {
   /** The number of metadata bytes that the table map has for such a column. */
   readonly about: number;
-  of(first: number, second: number): Column;
+  createReader(first: number, second: number): ColumnLengthReader;
 }
 
-const plain = (bytes: number): Kind => ({ about: 0, of: () => fixed(bytes) });
-const FLOATING: Kind = { about: 1, of: fixed };
-const LARGE: Kind = { about: 1, of: counted };
-const time = (bytes: number): Kind => ({ about: 1, of: (digits) => fixed(bytes + Math.ceil(digits / 2)) });
+const plain = (bytes: number): ColumnType => ({ about: 0, createReader: () => fixed(bytes) });
+const FLOATING: ColumnType = { about: 1, createReader: fixed };
+const LARGE: ColumnType = { about: 1, createReader: lengthPrefixed };
+const time = (bytes: number): ColumnType => ({
+  about: 1,
+  createReader: (digits) => fixed(bytes + Math.ceil(digits / 2)),
+});
 
-const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
+const TYPES: readonly (readonly [name: string, type: number, ColumnType])[] = [
   ["TINYINT", 1, plain(1)],
   ["SMALLINT", 2, plain(2)],
   ["INT", 3, plain(4)],
@@ -45,14 +48,18 @@ const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
   ["MEDIUMINT", 9, plain(3)],
   ["DATE", 10, plain(3)],
   ["YEAR", 13, plain(1)],
-  ["VARCHAR", 15, { about: 2, of: (low, high) => upTo(low + 256 * high) }],
-  ["BIT", 16, { about: 2, of: (bits, bytes) => fixed(bytes + Math.sign(bits)) }],
+  ["VARCHAR", 15, { about: 2, createReader: (low, high) => upTo(low + 256 * high) }],
+  ["BIT", 16, { about: 2, createReader: (bits, bytes) => fixed(bytes + Math.sign(bits)) }],
   ["TIMESTAMP", 17, time(4)],
   ["DATETIME", 18, time(5)],
   ["TIME", 19, time(3)],
   ["VECTOR", 242, LARGE],
   ["JSON", 245, LARGE],
-  ["DECIMAL", 246, { about: 2, of: (all, scale) => fixed(digitBytes(all - scale) + digitBytes(scale)) }],
+  [
+    "DECIMAL",
+    246,
+    { about: 2, createReader: (all, scale) => fixed(digitBytes(all - scale) + digitBytes(scale)) },
+  ],
   ["BLOB and TEXT", 252, LARGE],
   [
     "CHAR, ENUM and SET",
@@ -60,7 +67,7 @@ const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
     {
       about: 2,
       // Two more bits of the length are stored, inverted, in the real type.
-      of: (real, length) =>
+      createReader: (real, length) =>
         real === ENUM || real === SET ? fixed(length) : upTo(((~real & 0x30) << 4) + length),
     },
   ],
@@ -69,22 +76,22 @@ const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
 const KINDS = new Map(TYPES.map(([, type, kind]) => [type, kind]));
 
 /** Reads the one-byte and three-byte forms only, which are enough for the columns of any table. */
-export function packed(bytes: Buffer, at: number): readonly [value: number, end: number] {
+export function readPackedInteger(bytes: Buffer, at: number): readonly [value: number, end: number] {
   const first = bytes.readUInt8(at);
   return first < 251 ? [first, at + 1] : [bytes.readUInt16LE(at + 1), at + 3];
 }
 
 /** `map` is a complete table map event. Returns undefined if a column has an unknown type. */
-export function columnsOf(map: Buffer): readonly Column[] | undefined {
+export function parseTableMapColumns(map: Buffer): readonly ColumnLengthReader[] | undefined {
   // Skip the table ID and flags, then two names, each with a length byte and a terminating 0.
-  const table = HEADER_BYTES + 8 + map.readUInt8(HEADER_BYTES + 8) + 2;
-  const [count, types] = packed(map, table + map.readUInt8(table) + 2);
-  let [, at] = packed(map, types + count);
-  const columns: Column[] = [];
+  const table = EVENT_HEADER_BYTES + 8 + map.readUInt8(EVENT_HEADER_BYTES + 8) + 2;
+  const [count, types] = readPackedInteger(map, table + map.readUInt8(table) + 2);
+  let [, at] = readPackedInteger(map, types + count);
+  const columns: ColumnLengthReader[] = [];
   for (const type of map.subarray(types, types + count)) {
     const kind = KINDS.get(type);
     if (kind === undefined) return undefined;
-    columns.push(kind.of(map.readUInt8(at), map.readUInt8(at + 1)));
+    columns.push(kind.createReader(map.readUInt8(at), map.readUInt8(at + 1)));
     at += kind.about;
   }
   return columns;

@@ -3,18 +3,18 @@
  * the rows are reversed.
  */
 import { crc32 } from "node:zlib";
-import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
-import { CHECKSUM_BYTES, tableOf } from "../../../api/mysql/events";
-import { columnsOf, packed, type Column } from "./columns";
+import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT_CHECKSUM_BYTES, readMappedTableName } from "../../../api/mysql/events";
+import { parseTableMapColumns, readPackedInteger, type ColumnLengthReader } from "./columns";
 
 /** The transactions cannot be rolled back, and nothing was changed. The message is a complete clause. */
-export class NotUndone extends Error {}
+export class RollbackImpossibleError extends Error {}
 
 /** The flags follow the table ID. */
-const FLAGS_AT = HEADER_BYTES + 6;
+const FLAGS_AT = EVENT_HEADER_BYTES + 6;
 const EXTRA_AT = FLAGS_AT + 2;
 /** The length of the prefix of a row event that includes its flags. */
-export const ROWS_HEAD_BYTES = EXTRA_AT;
+export const ROW_EVENT_HEADER_BYTES = EXTRA_AT;
 
 const FLAG = {
   endsStatement: 0x1,
@@ -25,34 +25,37 @@ const FLAG = {
 } as const;
 
 /** True if foreign keys may have changed other rows without logging them. */
-export const mayHideCascades = (event: Buffer): boolean =>
+export const mayHaveUnloggedCascades = (event: Buffer): boolean =>
   (event.readUInt16LE(FLAGS_AT) & (FLAG.noForeignKeys | FLAG.cascadesLogged)) === 0;
 
-const OPPOSITE: Readonly<Record<number, number>> = {
-  [EVENT.insert]: EVENT.delete,
-  [EVENT.update]: EVENT.update,
-  [EVENT.delete]: EVENT.insert,
+const INVERSE_TYPE: Readonly<Record<number, number>> = {
+  [BINLOG_EVENT.insert]: BINLOG_EVENT.delete,
+  [BINLOG_EVENT.update]: BINLOG_EVENT.update,
+  [BINLOG_EVENT.delete]: BINLOG_EVENT.insert,
 };
 
-export const isRows = (type: number): boolean => type in OPPOSITE;
+export const isRowEventType = (type: number): boolean => type in INVERSE_TYPE;
 
 /**
  * The result is a complete statement with foreign key checks off, since cascaded rows have their own events.
  * @throws RollbackImpossibleError
  */
-export function turned(event: Buffer, map: Buffer): Buffer {
+export function invertRowEvent(event: Buffer, map: Buffer): Buffer {
   const type = event.readUInt8(4);
-  const columns = columnsOf(map);
-  if (columns === undefined) throw new NotUndone(`${tableOf(map)} has a column of an unknown type`);
+  const columns = parseTableMapColumns(map);
+  if (columns === undefined)
+    throw new RollbackImpossibleError(`${readMappedTableName(map)} has a column of an unknown type`);
   const widthAt = EXTRA_AT + event.readUInt16LE(EXTRA_AT);
-  const [width, presentAt] = packed(event, widthAt);
+  const [width, presentAt] = readPackedInteger(event, widthAt);
   const bitmap = Math.ceil(width / 8);
-  const present = type === EVENT.update ? [presentAt, presentAt + bitmap] : [presentAt];
-  const isWhole = present.every((at) => columns.every((_, column) => isSet(event, at, column)));
-  if (width !== columns.length || !isWhole)
-    throw new NotUndone(`rows of ${tableOf(map)} were logged without all their columns (binlog_row_image)`);
+  const present = type === BINLOG_EVENT.update ? [presentAt, presentAt + bitmap] : [presentAt];
+  const hasAllColumns = present.every((at) => columns.every((_, column) => isSet(event, at, column)));
+  if (width !== columns.length || !hasAllColumns)
+    throw new RollbackImpossibleError(
+      `rows of ${readMappedTableName(map)} were logged without all their columns (binlog_row_image)`,
+    );
   const rowsAt = presentAt + present.length * bitmap;
-  const images = imagesIn(event.subarray(rowsAt, -CHECKSUM_BYTES), columns);
+  const images = splitRowImages(event.subarray(rowsAt, -EVENT_CHECKSUM_BYTES), columns);
   // An update's images are before/after pairs, so reversing the list also swaps each pair. The extra data is
   // dropped because it names the partitions for the original direction.
   const parts = [
@@ -61,12 +64,12 @@ export function turned(event: Buffer, map: Buffer): Buffer {
     event.subarray(widthAt, rowsAt),
     ...images.reverse(),
   ];
-  const opposite = Buffer.concat([...parts, Buffer.alloc(CHECKSUM_BYTES)]);
-  opposite.writeUInt8(OPPOSITE[type] ?? type, 4);
+  const opposite = Buffer.concat([...parts, Buffer.alloc(EVENT_CHECKSUM_BYTES)]);
+  opposite.writeUInt8(INVERSE_TYPE[type] ?? type, 4);
   opposite.writeUInt32LE(opposite.length, 9);
   const flags = event.readUInt16LE(FLAGS_AT) & ~FLAG.noUniqueKeys;
   opposite.writeUInt16LE(flags | FLAG.endsStatement | FLAG.noForeignKeys, FLAGS_AT);
-  const end = opposite.length - CHECKSUM_BYTES;
+  const end = opposite.length - EVENT_CHECKSUM_BYTES;
   opposite.writeUInt32LE(crc32(opposite.subarray(0, end)), end);
   return opposite;
 }
@@ -75,13 +78,14 @@ const isSet = (bytes: Buffer, at: number, bit: number): boolean =>
   ((bytes.readUInt8(at + (bit >> 3)) >> (bit & 7)) & 1) === 1;
 
 /** Each image has a NULL bitmap followed by the non-NULL values. */
-function imagesIn(rows: Buffer, columns: readonly Column[]): Buffer[] {
+function splitRowImages(rows: Buffer, columns: readonly ColumnLengthReader[]): Buffer[] {
   const images: Buffer[] = [];
   for (let from = 0; from < rows.length;) {
     let at = from + Math.ceil(columns.length / 8);
-    for (const [column, bytesOf] of columns.entries())
-      if (!isSet(rows, from, column)) at += bytesOf(rows, at);
-    if (at > rows.length) throw new NotUndone("a row in the binary log is longer than its event");
+    for (const [column, readLength] of columns.entries())
+      if (!isSet(rows, from, column)) at += readLength(rows, at);
+    if (at > rows.length)
+      throw new RollbackImpossibleError("a row in the binary log is longer than its event");
     images.push(rows.subarray(from, at));
     from = at;
   }

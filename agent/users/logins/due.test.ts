@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { dueLogins, type Account } from "./due";
+import { planCacheWarmingLogins, type CacheWarmingAccount } from "./due";
 
-const account = (values: Partial<Account>): Account => ({
+const account = (values: Partial<CacheWarmingAccount>): CacheWarmingAccount => ({
   user: "api",
   host: "%",
   hashes: ["h1"],
@@ -13,7 +13,7 @@ const account = (values: Partial<Account>): Account => ({
 const local = { host: "localhost", byNetwork: false };
 const network = { host: "10.%", bySocket: false };
 
-const cases: { name: string; accounts: Partial<Account>[]; logins: string[] }[] = [
+const cases: { name: string; accounts: Partial<CacheWarmingAccount>[]; logins: string[] }[] = [
   { name: "logs in through the socket", accounts: [{}], logins: ["api@% p1 socket"] },
   {
     name: "logs in with each of two passwords",
@@ -51,7 +51,7 @@ const cases: { name: string; accounts: Partial<Account>[]; logins: string[] }[] 
 
 test.each(cases)("cache warming $name", ({ accounts, logins }) => {
   const passwords: Record<string, string> = { h1: "p1", h2: "p2" };
-  const due = dueLogins(accounts.map(account), (_, hash) => passwords[hash]);
+  const due = planCacheWarmingLogins(accounts.map(account), (_, hash) => passwords[hash]);
   expect(
     due.map(({ user, password, way, key }) => `${user}@${key.split("\n")[1]} ${password} ${way}`),
   ).toEqual(logins);

@@ -2,35 +2,39 @@
  * Plans the logins that warm mysqld's authentication cache: which accounts this pod can log in to, and how.
  */
 import { escape } from "mysql2";
-import type { Row } from "../../mysqld/session";
+import type { SqlRow } from "../../mysqld/session";
 
 /** The rows for one page of accounts must fit into the agent's memory. */
-export const READ_TOGETHER = 1_000;
+export const ACCOUNT_PAGE_SIZE = 1_000;
 
 /**
  * Returns one row that changes whenever an account may need a new login. It is cheap even for thousands of
  * accounts.
  */
-export const READ_CHANGES = `SELECT COUNT(*) accounts, BIT_XOR(CRC32(CONCAT_WS('\\n', Host, User, authentication_string,
+export const SELECT_ACCOUNTS_CHECKSUM_SQL = `SELECT COUNT(*) accounts, BIT_XOR(CRC32(CONCAT_WS('\\n', Host, User, authentication_string,
   IFNULL(User_attributes, ''), account_locked, password_expired, ssl_type))) content,
   @@global.require_secure_transport secure FROM mysql.user`;
 
 /** Pages in primary key order. `address` is this pod's address. */
-export function readAccounts(address: string, after: Row | undefined): string {
+export function buildSelectAccountPageSql(address: string, after: SqlRow | undefined): string {
   const last = [after?.["host"] ?? "", after?.["user"] ?? ""].map((value) => escape(String(value)));
   return `SELECT Host host, User user, authentication_string hash, User_attributes->>'$.additional_password' second,
     'localhost' LIKE Host bySocket, ${escape(address)} LIKE Host byNetwork,
     plugin = 'caching_sha2_password' AND ssl_type = '' AND account_locked = 'N' AND password_expired = 'N'
       AND max_connections = 0 AND max_user_connections <> 1 isFree
-    FROM mysql.user WHERE (Host, User) > (${last.join(", ")}) ORDER BY Host, User LIMIT ${READ_TOGETHER}`;
+    FROM mysql.user WHERE (Host, User) > (${last.join(", ")}) ORDER BY Host, User LIMIT ${ACCOUNT_PAGE_SIZE}`;
 }
 
 /** Checks that the account still has this password, because a wrong one could lock it. */
-export const readIsStill = ({ user, host, hash }: Pick<Due, "user" | "host" | "hash">): string =>
+export const buildHasPasswordHashSql = ({
+  user,
+  host,
+  hash,
+}: Pick<CacheWarmingLogin, "user" | "host" | "hash">): string =>
   `SELECT 1 FROM mysql.user WHERE Host = ${escape(host)} AND User = ${escape(user)}
     AND (authentication_string = ${escape(hash)} OR User_attributes->>'$.additional_password' = ${escape(hash)})`;
 
-export interface Account {
+export interface CacheWarmingAccount {
   readonly user: string;
   readonly host: string;
   /** One hash, or two for an account with dual passwords. */
@@ -41,7 +45,7 @@ export interface Account {
   readonly isFree: boolean;
 }
 
-export const accountOf = (row: Row): Account => ({
+export const parseCacheWarmingAccount = (row: SqlRow): CacheWarmingAccount => ({
   user: String(row["user"]),
   host: String(row["host"]),
   hashes: [row["hash"], row["second"]].flatMap((hash) => (typeof hash === "string" ? [hash] : [])),
@@ -50,7 +54,7 @@ export const accountOf = (row: Row): Account => ({
   isFree: Number(row["isFree"]) === 1,
 });
 
-export interface Due {
+export interface CacheWarmingLogin {
   readonly user: string;
   readonly host: string;
   readonly password: string;
@@ -65,31 +69,34 @@ export interface Due {
  * is known. A wrong password could lock an account, so every account that mysqld might match must have the
  * same passwords.
  */
-export function dueLogins(
-  namesakes: readonly Account[],
-  passwordOf: (account: Account, hash: string) => string | undefined,
-): readonly Due[] {
+export function planCacheWarmingLogins(
+  namesakes: readonly CacheWarmingAccount[],
+  findPassword: (account: CacheWarmingAccount, hash: string) => string | undefined,
+): readonly CacheWarmingLogin[] {
   return namesakes.flatMap((account) => {
-    const way = account.isFree ? wayOf(account, namesakes) : undefined;
+    const way = account.isFree ? chooseTransport(account, namesakes) : undefined;
     if (way === undefined) return [];
     const { user, host, hashes } = account;
     return hashes.flatMap((hash) => {
-      const password = passwordOf(account, hash);
+      const password = findPassword(account, hash);
       const key = [user, host, hash, ...hashes].join("\n");
       return password === undefined ? [] : [{ user, host, password, hash, way, key }];
     });
   });
 }
 
-function wayOf(account: Account, namesakes: readonly Account[]): Due["way"] | undefined {
+function chooseTransport(
+  account: CacheWarmingAccount,
+  namesakes: readonly CacheWarmingAccount[],
+): CacheWarmingLogin["way"] | undefined {
   const ways = [
-    ["socket", (one: Account) => one.bySocket],
-    ["network", (one: Account) => one.byNetwork],
+    ["socket", (one: CacheWarmingAccount) => one.bySocket],
+    ["network", (one: CacheWarmingAccount) => one.byNetwork],
   ] as const;
-  const possible = ways.flatMap(([way, leads]) => {
-    const taken = namesakes.filter(leads);
-    const isSafe = taken.every(({ hashes }) => hashes.join() === account.hashes.join());
-    return taken.includes(account) && isSafe ? [{ way, others: taken.length }] : [];
+  const possible = ways.flatMap(([way, matches]) => {
+    const matching = namesakes.filter(matches);
+    const isSafe = matching.every(({ hashes }) => hashes.join() === account.hashes.join());
+    return matching.includes(account) && isSafe ? [{ way, others: matching.length }] : [];
   });
   return possible.sort((a, b) => a.others - b.others)[0]?.way;
 }

@@ -4,27 +4,27 @@
  */
 import { createHash } from "node:crypto";
 import { createConnection, type ConnectionOptions } from "mysql2/promise";
-import { CONNECT_MS } from "../../mysqld/connect";
-import { errorNumber } from "../../mysqld/session";
+import { MYSQL_CONNECT_TIMEOUT_MS } from "../../mysqld/connect";
+import { getMysqlErrorNumber } from "../../mysqld/session";
 
-export interface Login {
+export interface CacheWarmingCredentials {
   readonly user: string;
   readonly password: string;
 }
 
-const OFFLINE = 3032;
+const ER_SERVER_OFFLINE_MODE = 3032;
 
 /** Determines the client host that mysqld sees. */
-export type LoginRoute = Pick<ConnectionOptions, "socketPath" | "host" | "port" | "ssl">;
+export type MysqlLoginTransport = Pick<ConnectionOptions, "socketPath" | "host" | "port" | "ssl">;
 
 /** The server's responses to the client's scramble in the caching_sha2_password protocol. */
-const [KNOWN, ASKS] = [3, 4];
+const [FAST_AUTH_SUCCESS, PERFORM_FULL_AUTH] = [3, 4];
 
 const sha256 = (...parts: readonly Buffer[]): Buffer =>
   createHash("sha256").update(Buffer.concat(parts)).digest();
 
 /** Proves knowledge of the password without revealing it. mysqld can verify this only from its cache. */
-function proof(password: string, scramble: Buffer): Buffer {
+function computeScramble(password: string, scramble: Buffer): Buffer {
   const first = sha256(Buffer.from(password));
   const mask = sha256(sha256(first), scramble);
   return Buffer.from(first.map((byte, at) => byte ^ (mask[at] ?? 0)));
@@ -35,27 +35,33 @@ function proof(password: string, scramble: Buffer): Buffer {
  * password is sent over it. `onConnect` receives the connection ID.
  * @throws the server's error if the login is rejected.
  */
-export async function logIn(
-  { user, password }: Login,
-  way: LoginRoute,
-  opened: (id: number) => void,
+export async function logInToWarmCache(
+  { user, password }: CacheWarmingCredentials,
+  transport: MysqlLoginTransport,
+  onConnect: (id: number) => void,
 ): Promise<boolean> {
-  let wasKnown: boolean | undefined;
+  let wasCached: boolean | undefined;
   const authenticate = (data: Buffer): Buffer | null => {
-    if (data.length >= 20) return proof(password, data.subarray(0, 20));
-    if (data[0] === KNOWN || data[0] === ASKS) wasKnown = data[0] === KNOWN;
-    return data[0] === ASKS ? Buffer.from(`${password}\0`) : null;
+    if (data.length >= 20) return computeScramble(password, data.subarray(0, 20));
+    if (data[0] === FAST_AUTH_SUCCESS || data[0] === PERFORM_FULL_AUTH)
+      wasCached = data[0] === FAST_AUTH_SUCCESS;
+    return data[0] === PERFORM_FULL_AUTH ? Buffer.from(`${password}\0`) : null;
   };
   const authPlugins = { caching_sha2_password: () => authenticate };
   try {
-    const connection = await createConnection({ ...way, user, authPlugins, connectTimeout: CONNECT_MS });
-    opened(connection.threadId);
+    const connection = await createConnection({
+      ...transport,
+      user,
+      authPlugins,
+      connectTimeout: MYSQL_CONNECT_TIMEOUT_MS,
+    });
+    onConnect(connection.threadId);
     connection.on("error", () => undefined);
     await connection.end().catch(() => undefined);
   } catch (error) {
     // mysqld checks the password before it rejects a client in offline mode.
-    if (errorNumber(error) !== OFFLINE) throw error;
+    if (getMysqlErrorNumber(error) !== ER_SERVER_OFFLINE_MODE) throw error;
   }
-  if (wasKnown === undefined) throw new Error("mysqld did not ask for a password");
-  return wasKnown;
+  if (wasCached === undefined) throw new Error("mysqld did not ask for a password");
+  return wasCached;
 }

@@ -3,30 +3,30 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../kube/objects";
-import { expectGolden } from "../../../testkit/controller/fakes";
-import { PlayedArchive } from "../../../testkit/controller/playedArchive";
-import { STORES } from "../../../testkit/controller/playedBackups";
-import { VOTERS } from "../../../testkit/controller/playedCluster";
+import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
+import { ArchiveTestHarness } from "../../../testkit/controller/playedArchive";
+import { SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
 
-let w: PlayedArchive;
+let w: ArchiveTestHarness;
 beforeEach(() => {
-  w = new PlayedArchive();
+  w = new ArchiveTestHarness();
 });
 
-const archived = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
-  await w.ready({ backup: { ...STORES, ...more } });
+const startArchiver = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
+  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
   await w.run();
   w.startPod();
   await w.run();
 };
-const after = (ms: number): string => new Date(w.nowMs + ms).toISOString();
+const timestampAfter = (ms: number): string => new Date(w.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
 describe("archiver lifecycle", () => {
   test("runs when the cluster has a store, configured with the store, cluster ID and interval", async () => {
-    await archived();
+    await startArchiver();
     const { clusterId } = w.cluster().status ?? {};
-    expect(w.told()).toMatchObject({
+    expect(w.getArchiverConfig()).toMatchObject({
       clusterId,
       intervalMs: 30_000,
       keepMs: 7 * 86_400_000,
@@ -36,7 +36,7 @@ describe("archiver lifecycle", () => {
   });
 
   test("creates objects that match the golden manifest", async () => {
-    await archived({
+    await startArchiver({
       archive: { store: "disk", interval: "10s", keep: "30d" },
       encryption: { secretName: "backup-key" },
     });
@@ -47,40 +47,40 @@ describe("archiver lifecycle", () => {
     const text = JSON.stringify(own.map(([, object]) => object))
       .replaceAll(id, "5e0c0000-0000-4000-8000-000000000001")
       .replace(/"(resourceVersion|porpoise.dev\/applied)":"\w+",?|,"resourceVersion":"\d+"/g, "");
-    expectGolden(JSON.parse(text) as object[], join(__dirname, "testdata", "archive.yaml"));
+    expectToMatchGoldenFile(JSON.parse(text) as object[], join(__dirname, "testdata", "archive.yaml"));
   });
 
   test.each<[string, MySQLClusterSpec]>([
     ["without a store", {}],
-    ["when archiving is disabled", { backup: { ...STORES, archive: { enabled: false } } }],
+    ["when archiving is disabled", { backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } }],
   ])("creates no archiver and no archive status %s", async (_, spec) => {
-    await w.ready(spec);
+    await w.createReadyCluster(spec);
     await w.run();
     expect(w.deployment()).toBeUndefined();
     expect(w.cluster().status?.backup).toBeUndefined();
   });
 
   test("deletes the archiver when archiving is disabled or the last pod of a stopped cluster is gone", async () => {
-    await archived();
-    w.change({ backup: { ...STORES, archive: { enabled: false } } });
-    w.serve(VOTERS);
+    await startArchiver();
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     expect(w.deployment()).toBeUndefined();
-    w.change({ backup: STORES });
-    w.serve(VOTERS);
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     expect(w.deployment()).toBeDefined();
-    w.change({ backup: STORES, stopped: true });
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
     await w.run();
     expect(w.deployment()).toBeDefined();
-    for (const name of VOTERS) w.kube.objects.delete(`Pod retail/${name}-0`);
+    for (const name of SAMPLE_VOTER_NAMES) w.kube.objects.delete(`Pod retail/${name}-0`);
     w.agents.members.clear();
     await w.run();
     expect(w.deployment()).toBeUndefined();
   });
 
   test("creates no archiver while its store is missing", async () => {
-    await w.ready({ backup: { ...STORES, archive: { store: "away" } } });
+    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
     w.nowMs += 6 * MINUTE;
     await w.run();
     expect(w.deployment()).toBeUndefined();
@@ -91,7 +91,7 @@ describe("archiver permissions", () => {
   const role = () => w.kube.all("Role").find(({ metadata }) => metadata.name.startsWith("shop-archive-"));
 
   test("allows the archiver to patch only its current pod", async () => {
-    await archived();
+    await startArchiver();
     expect(role()).toMatchObject({ rules: [{ resourceNames: ["shop-archive-1"], verbs: ["patch"] }] });
     w.startPod();
     await w.run();
@@ -99,7 +99,7 @@ describe("archiver permissions", () => {
   });
 
   test("creates no Role before the pod exists, because empty resourceNames would match every pod", async () => {
-    await w.ready({ backup: STORES });
+    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
     await w.run();
     expect(w.deployment()).toBeDefined();
     expect(role()).toBeUndefined();
@@ -119,9 +119,9 @@ describe("archiver placement and store access", () => {
 
   test("runs on the same node as other pods that mount a ReadWriteOnce store", async () => {
     claim("ReadWriteOnce");
-    await archived(disk);
+    await startArchiver(disk);
     expect(labels()).toMatchObject({ "porpoise.dev/claim": "backups" });
-    w.ask("nightly", { store: "disk" });
+    w.createBackup("nightly", { store: "disk" });
     await w.run();
     const [job] = w.jobs();
     expect(job?.spec?.template.metadata?.labels).toMatchObject({ "porpoise.dev/claim": "backups" });
@@ -131,7 +131,7 @@ describe("archiver placement and store access", () => {
   });
 
   test("scales to zero while a Job needs the store's volume on another node", async () => {
-    await archived(disk);
+    await startArchiver(disk);
     const pod = (status: object) =>
       w.kube.put({
         apiVersion: "v1",
@@ -147,7 +147,7 @@ describe("archiver placement and store access", () => {
       await w.run();
       return w.deployment()?.spec?.replicas;
     };
-    const conditions = [{ type: "PodScheduled", status: "False", lastTransitionTime: after(0) }];
+    const conditions = [{ type: "PodScheduled", status: "False", lastTransitionTime: timestampAfter(0) }];
     pod({ phase: "Pending", conditions });
     expect(await replicas()).toBe(0);
     pod({ phase: "Running" });
@@ -159,7 +159,7 @@ describe("archiver placement and store access", () => {
 
   test("runs on any node with a ReadWriteMany store, and reads the access modes only once", async () => {
     claim("ReadWriteMany");
-    await archived(disk);
+    await startArchiver(disk);
     expect(labels()).not.toHaveProperty("porpoise.dev/claim");
     claim("ReadWriteOnce");
     await w.run();
@@ -168,7 +168,7 @@ describe("archiver placement and store access", () => {
 
   test("does not mount a ReadWriteOncePod store, which would block all backups", async () => {
     claim("ReadWriteOncePod");
-    await w.ready({ backup: { ...STORES, ...disk } });
+    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...disk } });
     w.nowMs += 6 * MINUTE;
     await w.run();
     expect(w.deployment()).toBeUndefined();
@@ -187,11 +187,11 @@ describe("archiver placement and store access", () => {
     const metadata = { name: "shared", ...home };
     w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", metadata, spec } as KubeObject);
     keys({ username: "1" });
-    await archived({ stores: [{ name: "main", ref: { name: "shared", ...home } }] });
+    await startArchiver({ stores: [{ name: "main", ref: { name: "shared", ...home } }] });
     const copy = () => w.kube.find("Secret retail/shop-archive-4b0c1a5e-store");
     expect(copy()).toMatchObject({ data: { username: "1" } });
     keys({ username: "2" });
-    w.says({ problem: "access denied" });
+    w.reportArchiveState({ problem: "access denied" });
     await w.run();
     expect(copy()).toMatchObject({
       data: { username: "2" },

@@ -2,12 +2,12 @@
  * Caches each cluster's archive progress and the backups that the archive depends on. Metrics read this cache
  * because the status is written rarely, while the lag grows continuously.
  */
-import type { Status } from "../../run/status/facts";
-import type { FoundArchive } from "../../run/observedBackups";
-import { reachedMs } from "./lag";
-import { withWindow } from "./state";
+import type { ClusterStatus } from "../../run/status/facts";
+import type { ObservedArchiver } from "../../run/observedBackups";
+import { getArchivedUntilMs } from "./lag";
+import { getStateIfRecoveryWindowKnown } from "./state";
 
-interface Entry {
+interface ArchiveProgress {
   readonly fromMs?: number;
   readonly toMs?: number;
   /**
@@ -19,7 +19,7 @@ interface Entry {
   readonly needs?: readonly string[];
 }
 
-export interface ArchiveFigures {
+export interface ArchiveMetrics {
   /** "namespace/name" */
   readonly cluster: string;
   readonly lagSeconds?: number;
@@ -28,21 +28,21 @@ export interface ArchiveFigures {
   readonly toSeconds?: number;
 }
 
-export class ArchiveBook {
-  private readonly entries = new Map<string, Entry>();
+export class ArchiveProgressCache {
+  private readonly entries = new Map<string, ArchiveProgress>();
 
   /** `before` is the backup section of the cluster's stored status. */
-  note(cluster: string, archive: FoundArchive | undefined, before: Status["backup"]): void {
+  update(cluster: string, archive: ObservedArchiver | undefined, before: ClusterStatus["backup"]): void {
     if (!archive) return void this.entries.delete(cluster);
     const needs = archive.state?.needs ?? this.entries.get(cluster)?.needs;
-    const { from, to } = withWindow(archive.state) ?? {
+    const { from, to } = getStateIfRecoveryWindowKnown(archive.state) ?? {
       from: before?.restorableFrom,
       to: before?.restorableTo,
     };
     this.entries.set(cluster, {
       ...(from !== undefined && { fromMs: Date.parse(from) }),
       ...(to !== undefined && { toMs: Date.parse(to) }),
-      ...(!archive.rests && { reachedMs: reachedMs(archive, before) ?? archive.sinceMs }),
+      ...(!archive.rests && { reachedMs: getArchivedUntilMs(archive, before) ?? archive.sinceMs }),
       ...(needs && { needs }),
     });
   }
@@ -51,11 +51,11 @@ export class ArchiveBook {
    * Returns whether the recovery window depends on the backup at `path`, or undefined if the archiver has not
    * reported yet.
    */
-  needs(cluster: string, path: string): boolean | undefined {
+  needsBackup(cluster: string, path: string): boolean | undefined {
     return this.entries.get(cluster)?.needs?.includes(path);
   }
 
-  figures(now: Date): readonly ArchiveFigures[] {
+  collectMetrics(now: Date): readonly ArchiveMetrics[] {
     return [...this.entries].map(([cluster, { fromMs, toMs, reachedMs: reached }]) => ({
       cluster,
       ...(reached !== undefined && { lagSeconds: Math.max(0, now.getTime() - reached) / 1_000 }),

@@ -1,45 +1,45 @@
 /** Builds the archiver's Deployment and RBAC objects. Pure. */
 import type { V1Deployment } from "@kubernetes/client-node";
-import { ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
-import type { ArchiveConfig } from "../../../api/wire/archive";
+import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import type { ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
-import { clusterLabels, LABEL } from "../../../api/kinds/labels";
-import { names } from "../../../api/kinds/names";
-import { portOf } from "../../../api/plan/services";
-import type { Cluster } from "../../cluster/cluster";
-import { buildPod, leavesLostNode, optionsBeside } from "../../cluster/pods/pod";
-import type { Settings } from "../../cluster/settings";
+import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
+import { getServiceMysqlPort } from "../../../api/plan/services";
+import type { DefaultedCluster } from "../../cluster/cluster";
+import { buildPodTemplate, buildLostNodeTolerations, inheritMemberPodOptions } from "../../cluster/pods/pod";
+import type { ControllerSettings } from "../../cluster/settings";
 import {
-  accountOf,
-  BACKUP_PATHS,
-  jobName,
-  keySecret,
-  podMeta,
-  storeContainer,
-  sourceSecrets,
-  type ProgramInput,
+  getJobServiceAccountName,
+  BACKUP_POD_PATHS,
+  buildJobName,
+  mountBackupEncryptionKey,
+  buildBackupPodMetadata,
+  buildStoreOnlyContainer,
+  mountReplicationCredentials,
+  type BackupCommandInput,
 } from "../jobs/jobs";
-import { configOf, type FoundPlace } from "../jobs/places";
-import { besideOthers } from "../jobs/sameNode";
-import { ownerOf, type Built, type KubeObject } from "../../../kube/objects";
+import { buildStoreConfig, type ResolvedBackupStore } from "../jobs/places";
+import { addStoreVolumeAffinity } from "../jobs/sameNode";
+import { buildClusterOwnerReference, type TypedKubeObject, type KubeObject } from "../../../kube/objects";
 
-export type Deployment = Built<V1Deployment>;
+export type Deployment = TypedKubeObject<V1Deployment>;
 
-export const COMPONENT = "archive";
+export const ARCHIVER_COMPONENT = "archive";
 /** Allows time to upload the last segment. */
 const GRACE_SECONDS = 30;
 
 /** The pod's local directories hold nothing unique, so an autoscaler may drain its node. */
-const MAY_MOVE = { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" };
+const SAFE_TO_EVICT = { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" };
 
 /** With the Kubernetes default, nothing would be archived for five minutes after a node failure. */
-const LOST_NODE = leavesLostNode(30);
+const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
 
-export interface ArchiveInput {
-  readonly cluster: Cluster;
+export interface ArchiverDeploymentInput {
+  readonly cluster: DefaultedCluster;
   readonly clusterId: string;
   readonly asked: ArchiveSettings;
-  readonly place: FoundPlace;
+  readonly place: ResolvedBackupStore;
   /** The client port presents an externally issued certificate, so the archiver uses the admin port. */
   readonly isCertified?: boolean;
   /** Temporarily scales the Deployment to zero. */
@@ -50,63 +50,85 @@ export interface ArchiveInput {
  * Includes the UID, as Job names do, to avoid a clash with the ServiceAccount of a cluster named
  * shop-archive.
  */
-export const companionName = ({ metadata: { name, uid } }: Cluster): string =>
-  jobName({ name: names.archive(name), uid });
+export const getArchiverAccountName = ({ metadata: { name, uid } }: DefaultedCluster): string =>
+  buildJobName({ name: resourceNames.archive(name), uid });
 
-export function programOf({ cluster, clusterId, asked, place, isCertified }: ArchiveInput): ProgramInput {
+export function buildArchiverCommand({
+  cluster,
+  clusterId,
+  asked,
+  place,
+  isCertified,
+}: ArchiverDeploymentInput): BackupCommandInput {
   const { name: c, namespace } = cluster.metadata;
-  const config: ArchiveConfig = {
-    store: configOf(place.place),
-    ...(cluster.spec.backup?.encryption && { key: `${BACKUP_PATHS.key}/key` }),
+  const config: ArchiverConfig = {
+    store: buildStoreConfig(place.place),
+    ...(cluster.spec.backup?.encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
     clusterId,
     source: isCertified
-      ? { host: `${names.instancesService(c)}.${namespace}.svc`, port: ADMIN_PORT, isEveryone: true }
-      : { host: `${names.primaryService(c)}.${namespace}.svc`, port: portOf(cluster.spec.services.primary) },
+      ? {
+          host: `${resourceNames.instancesService(c)}.${namespace}.svc`,
+          port: MYSQL_ADMIN_PORT,
+          isEveryone: true,
+        }
+      : {
+          host: `${resourceNames.primaryService(c)}.${namespace}.svc`,
+          port: getServiceMysqlPort(cluster.spec.services.primary),
+        },
     members: [
-      { host: `${names.instancesService(c)}.${namespace}.svc`, port: isCertified ? ADMIN_PORT : MYSQL_PORT },
+      {
+        host: `${resourceNames.instancesService(c)}.${namespace}.svc`,
+        port: isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT,
+      },
     ],
-    account: BACKUP_PATHS.account,
-    tls: BACKUP_PATHS.tls,
-    scratch: BACKUP_PATHS.scratch,
+    account: BACKUP_POD_PATHS.account,
+    tls: BACKUP_POD_PATHS.tls,
+    scratch: BACKUP_POD_PATHS.scratch,
     intervalMs: asked.intervalMs,
     keepMs: asked.keepMs,
   };
-  const labels = clusterLabels(c, COMPONENT);
-  return { name: companionName(cluster), labels, command: "archive", config, store: place };
+  const labels = buildClusterLabels(c, ARCHIVER_COMPONENT);
+  return { name: getArchiverAccountName(cluster), labels, command: "archive", config, store: place };
 }
 
-export function deploymentOf(input: ArchiveInput, settings: Settings): Deployment {
+export function buildArchiverDeployment(
+  input: ArchiverDeploymentInput,
+  settings: ControllerSettings,
+): Deployment {
   const { cluster, place } = input;
   const { name: c, namespace } = cluster.metadata;
-  const program = programOf(input);
-  const secrets = [...sourceSecrets(c), ...keySecret(cluster)];
-  const { labels, annotations } = podMeta(program);
-  const { tolerations = [], ...options } = optionsBeside(cluster);
+  const program = buildArchiverCommand(input);
+  const secrets = [...mountReplicationCredentials(c), ...mountBackupEncryptionKey(cluster)];
+  const { labels, annotations } = buildBackupPodMetadata(program);
+  const { tolerations = [], ...options } = inheritMemberPodOptions(cluster);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: {
-      name: names.archive(c),
+      name: resourceNames.archive(c),
       namespace,
       labels: program.labels,
-      ownerReferences: [ownerOf(cluster)],
+      ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
       replicas: input.isAside === true ? 0 : 1,
       revisionHistoryLimit: 0,
       // Two archivers would interfere with each other, and the store's volume may attach to only one node.
       strategy: { type: "Recreate" },
-      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
-      template: buildPod({
+      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: ARCHIVER_COMPONENT } },
+      template: buildPodTemplate({
         settings,
-        metadata: { labels, annotations: { ...annotations, ...MAY_MOVE } },
+        metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
         recipe: {
           cluster,
-          options: { ...options, tolerations: [...tolerations, ...LOST_NODE] },
-          account: { serviceAccountName: accountOf(program) },
+          options: { ...options, tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          account: { serviceAccountName: getJobServiceAccountName(program) },
           graceSeconds: GRACE_SECONDS,
-          container: storeContainer(program, { secrets, folders: { scratch: BACKUP_PATHS.scratch } }),
-          ...besideOthers(place),
+          container: buildStoreOnlyContainer(program, {
+            secrets,
+            folders: { scratch: BACKUP_POD_PATHS.scratch },
+          }),
+          ...addStoreVolumeAffinity(place),
         },
       }),
     },
@@ -114,8 +136,12 @@ export function deploymentOf(input: ArchiveInput, settings: Settings): Deploymen
 }
 
 /** Builds a ServiceAccount that may annotate the archiver's own pods. The Deployment owns these objects. */
-export function companionsOf(input: ArchiveInput, owner: Deployment, pods: readonly string[]): KubeObject[] {
-  const program = programOf(input);
+export function buildArchiverRbac(
+  input: ArchiverDeploymentInput,
+  owner: Deployment,
+  pods: readonly string[],
+): KubeObject[] {
+  const program = buildArchiverCommand(input);
   const { name, uid = "", namespace } = owner.metadata;
   const metadata = {
     name: program.name,
@@ -124,7 +150,7 @@ export function companionsOf(input: ArchiveInput, owner: Deployment, pods: reado
     ownerReferences: [{ apiVersion: owner.apiVersion, kind: owner.kind, name, uid }],
   };
   const group = "rbac.authorization.k8s.io";
-  const own = accountOf(program) === program.name;
+  const own = getJobServiceAccountName(program) === program.name;
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata };
   const role = {
     apiVersion: `${group}/v1`,
@@ -137,7 +163,7 @@ export function companionsOf(input: ArchiveInput, owner: Deployment, pods: reado
     kind: "RoleBinding",
     metadata,
     roleRef: { apiGroup: group, kind: "Role", name: program.name },
-    subjects: [{ kind: "ServiceAccount", name: accountOf(program), namespace }],
+    subjects: [{ kind: "ServiceAccount", name: getJobServiceAccountName(program), namespace }],
   };
   // A Role with empty resourceNames would apply to every pod.
   return [...(own ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];

@@ -1,18 +1,18 @@
 /** Builds events for archive gaps and for members that retain unarchived binary logs. Pure. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { Change } from "../../run/reconciler";
-import { conditionIn } from "../../run/status/facts";
-import type { Observed } from "../../run/observed";
+import type { ClusterStatusChange } from "../../run/reconciler";
+import { findClusterCondition } from "../../run/status/facts";
+import type { ObservedClusterState } from "../../run/observed";
 import { isArchiving } from "./state";
 
-export const events = (change: Change): readonly ClusterEvent[] => [
-  ...gapEvents(change),
-  ...logEvents(change),
+export const buildArchiveEvents = (change: ClusterStatusChange): readonly ClusterEvent[] => [
+  ...buildGapEvents(change),
+  ...buildLogRetentionEvents(change),
 ];
 
-function gapEvents({ before, after, observed }: Change): readonly ClusterEvent[] {
+function buildGapEvents({ before, after, observed }: ClusterStatusChange): readonly ClusterEvent[] {
   const [was, is] = [before, after].map((status) => {
-    const found = conditionIn(status, "Recoverable");
+    const found = findClusterCondition(status, "Recoverable");
     return found?.reason === "ArchiveGap" ? found.message : undefined;
   });
   if (is !== undefined) return is === was ? [] : [{ reason: "ArchiveGap", message: is }];
@@ -23,7 +23,7 @@ function gapEvents({ before, after, observed }: Change): readonly ClusterEvent[]
   return isOver ? [{ reason: "ArchiveWhole", message }] : [];
 }
 
-function logEvents({ before, after, observed }: Change): readonly ClusterEvent[] {
+function buildLogRetentionEvents({ before, after, observed }: ClusterStatusChange): readonly ClusterEvent[] {
   const [was = [], is = []] = [before?.backup?.keepingLogs, after.backup?.keepingLogs];
   const isNeeded = observed.archive?.logs.isNeeded === true;
   const begun = is.filter((name) => !was.includes(name));
@@ -38,5 +38,5 @@ function logEvents({ before, after, observed }: Change): readonly ClusterEvent[]
   ];
 }
 
-const isMember = (name: string, { instances = [] }: Partial<Observed>): boolean =>
+const isMember = (name: string, { instances = [] }: Partial<ObservedClusterState>): boolean =>
   instances.some((one) => one.name === name && one.wanted);

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import type { FoundArchive } from "../../run/observedBackups";
-import { isLate } from "./lag";
+import type { ObservedArchiver } from "../../run/observedBackups";
+import { isArchiveBehind } from "./lag";
 
 const now = new Date("2026-11-21T12:00:00Z");
 const ago = (minutes: number): Date => new Date(now.getTime() - 60_000 * minutes);
 const at = now.toISOString();
 
-test.each<[string, Partial<FoundArchive> & { readonly madeAgo: number }, number | undefined, boolean]>([
+test.each<[string, Partial<ObservedArchiver> & { readonly madeAgo: number }, number | undefined, boolean]>([
   [
     "is not behind when it is up to date",
     { madeAgo: 600, state: { at, bytes: 1, to: ago(1).toISOString() } },
@@ -29,5 +29,5 @@ test.each<[string, Partial<FoundArchive> & { readonly madeAgo: number }, number 
 ])("the archive %s", (_, { madeAgo, ...found }, toldAgo, expected) => {
   const archive = { intervalMs: 30_000, sinceMs: ago(madeAgo).getTime(), ...found };
   const before = toldAgo === undefined ? undefined : { restorableTo: ago(toldAgo).toISOString() };
-  expect(isLate(archive, before, now)).toBe(expected);
+  expect(isArchiveBehind(archive, before, now)).toBe(expected);
 });

@@ -1,22 +1,22 @@
 /** Computes the archive lag and decides when to report it. Pure. */
-import type { Status } from "../../run/status/facts";
-import type { FoundArchive } from "../../run/observedBackups";
+import type { ClusterStatus } from "../../run/status/facts";
+import type { ObservedArchiver } from "../../run/observedBackups";
 
 /** A shorter lag is normal while a pod is replaced, a primary is elected or the store is busy. */
-const LATE_INTERVALS = 10;
-const LATE_MS = 300_000;
+const MAX_LAG_INTERVALS = 10;
+const MAX_LAG_MS = 300_000;
 /** A known blocker may need an administrator, so it is reported sooner. */
-const TROUBLED_MS = 60_000;
+const MAX_LAG_WHEN_BLOCKED_MS = 60_000;
 /**
  * Applies when the archiver itself reports an error. It is longer because an idle cluster's latest checkpoint
  * is normally up to 90 seconds old.
  */
-const UNSTORED_MS = 150_000;
+const MAX_LAG_WHEN_FAILING_MS = 150_000;
 
 /** Returns the Unix time in milliseconds up to which commits are archived, or undefined if none are. */
-export function reachedMs(
-  { state }: Pick<FoundArchive, "state">,
-  before: Status["backup"],
+export function getArchivedUntilMs(
+  { state }: Pick<ObservedArchiver, "state">,
+  before: ClusterStatus["backup"],
 ): number | undefined {
   // Before the first backup there is no recovery window, but the archive can still be up to date.
   const current = state?.to ?? (state && state.problem === undefined ? state.at : before?.restorableTo);
@@ -24,19 +24,31 @@ export function reachedMs(
 }
 
 /** A stopped cluster has nothing to archive, so its lag is zero. */
-export function lagMs(archive: FoundArchive, before: Status["backup"], now: Date): number {
+export function computeArchiveLagMs(
+  archive: ObservedArchiver,
+  before: ClusterStatus["backup"],
+  now: Date,
+): number {
   if (archive.rests) return 0;
-  return Math.max(0, now.getTime() - (reachedMs(archive, before) ?? archive.sinceMs));
+  return Math.max(0, now.getTime() - (getArchivedUntilMs(archive, before) ?? archive.sinceMs));
 }
 
 /**
  * Returns whether the lag needs attention. A new archiver, for example after a stop, gets time to catch up.
  */
-export function isLate(archive: FoundArchive, before: Status["backup"], now: Date): boolean {
-  const sinceMs = Math.max(reachedMs(archive, before) ?? 0, archive.sinceMs);
-  const usualMs = Math.max(LATE_INTERVALS * archive.intervalMs, LATE_MS);
+export function isArchiveBehind(
+  archive: ObservedArchiver,
+  before: ClusterStatus["backup"],
+  now: Date,
+): boolean {
+  const sinceMs = Math.max(getArchivedUntilMs(archive, before) ?? 0, archive.sinceMs);
+  const usualMs = Math.max(MAX_LAG_INTERVALS * archive.intervalMs, MAX_LAG_MS);
   const isUnstored = archive.state?.problem !== undefined;
   const limitMs =
-    archive.trouble !== undefined ? TROUBLED_MS : isUnstored ? Math.min(UNSTORED_MS, usualMs) : usualMs;
+    archive.trouble !== undefined
+      ? MAX_LAG_WHEN_BLOCKED_MS
+      : isUnstored
+        ? Math.min(MAX_LAG_WHEN_FAILING_MS, usualMs)
+        : usualMs;
   return archive.rests !== true && now.getTime() - sinceMs > limitMs;
 }

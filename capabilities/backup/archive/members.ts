@@ -1,31 +1,37 @@
 /** Applies the binary log retention rule to the disk usage that the members report. Pure. */
-import { memoryBytes } from "../../../api/kinds/mysqlcluster";
-import { configOf } from "../../../api/plan/effectiveOptions";
-import { effective } from "../../cluster/options";
+import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
+import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
+import { computeEffectiveOptions } from "../../cluster/options";
 import type { ObservedInstance } from "../../cluster/instance";
-import type { Context } from "../../run/context";
-import type { FoundArchive, Kept } from "../../run/observedBackups";
-import { keepingLogs } from "./keeping";
-import { lagMs } from "./lag";
+import type { ReconcileContext } from "../../run/context";
+import type { ObservedArchiver, ObservedBinlogRetention } from "../../run/observedBackups";
+import { decideBinlogRetention } from "./keeping";
+import { computeArchiveLagMs } from "./lag";
 
-type KeepingFacts = Pick<Context, "cluster" | "now" | "observed">;
+type RetentionFacts = Pick<ReconcileContext, "cluster" | "now" | "observed">;
 
-export function keepingOf({ cluster, now, observed }: KeepingFacts, archive: FoundArchive): Kept {
+export function selectMembersRetainingBinlogs(
+  { cluster, now, observed }: RetentionFacts,
+  archive: ObservedArchiver,
+): ObservedBinlogRetention {
   const { backup } = cluster.status ?? {};
-  const options = effective(configOf(cluster.spec), memoryBytes(cluster));
+  const options = computeEffectiveOptions(
+    collectRequestedOptions(cluster.spec),
+    getMysqlMemoryBytes(cluster),
+  );
   const isAutomatic = options["binlog_expire_logs_auto_purge"] !== "OFF";
   const expireMs = isAutomatic ? 1_000 * Number(options["binlog_expire_logs_seconds"]) : 0;
   const withData = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "witness");
-  return keepingLogs({
-    lagMs: lagMs(archive, backup, now),
+  return decideBinlogRetention({
+    lagMs: computeArchiveLagMs(archive, backup, now),
     intervalMs: archive.intervalMs,
     expireMs,
     before: backup?.keepingLogs ?? [],
-    members: withData.map((instance) => ({ name: instance.name, ...freeOf(instance) })),
+    members: withData.map((instance) => ({ name: instance.name, ...getFreeFraction(instance) })),
   });
 }
 
-function freeOf({ member }: ObservedInstance): { readonly free?: number } {
+function getFreeFraction({ member }: ObservedInstance): { readonly free?: number } {
   const { freeBytes = 0, totalBytes = 0 } = member?.disk ?? {};
   return totalBytes === 0 ? {} : { free: freeBytes / totalBytes };
 }

@@ -4,26 +4,26 @@
  */
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { LABEL } from "../../../api/kinds/labels";
-import { findStore, modesOf, type FoundPlace } from "../jobs/places";
-import { storeFor } from "../jobs/source";
-import type { Context } from "../../run/context";
+import { resolveStoreReference, readClaimAccessModes, type ResolvedBackupStore } from "../jobs/places";
+import { findClusterBackupStore } from "../jobs/source";
+import type { ReconcileContext } from "../../run/context";
 import type { Deployment } from "./deployment";
 
-type Sought = FoundPlace | { readonly waitsFor: string };
+type StoreLookup = ResolvedBackupStore | { readonly waitsFor: string };
 
-type Asking = Pick<Context, "cluster" | "kube" | "namespace">;
+type LookupContext = Pick<ReconcileContext, "cluster" | "kube" | "namespace">;
 
-export async function placeOf(
-  context: Asking,
+export async function resolveArchiveStore(
+  context: LookupContext,
   { store }: Pick<ArchiveSettings, "store">,
   stored: Deployment | undefined,
-): Promise<Sought> {
+): Promise<StoreLookup> {
   const { cluster, kube, namespace } = context;
-  const named = storeFor(cluster, store);
-  const found = "waitsFor" in named ? named : await findStore(kube, named, namespace);
+  const named = findClusterBackupStore(cluster, store);
+  const found = "waitsFor" in named ? named : await resolveStoreReference(kube, named, namespace);
   const claim = "waitsFor" in found ? undefined : found.place.pvc?.claimName;
   if ("waitsFor" in found || claim === undefined) return found;
-  const modes = modesIn(stored, claim) ?? (await modesOf(kube, claim, namespace));
+  const modes = inferAccessModes(stored, claim) ?? (await readClaimAccessModes(kube, claim, namespace));
   if (modes.includes("ReadWriteMany")) return found;
   if (!modes.includes("ReadWriteOncePod")) return { ...found, oneNode: claim };
   return {
@@ -35,7 +35,7 @@ export async function placeOf(
  * Infers a claim's access modes, which never change, from the Deployment. Returns undefined if the Deployment
  * does not mount the claim.
  */
-function modesIn(stored: Deployment | undefined, claim: string): readonly string[] | undefined {
+function inferAccessModes(stored: Deployment | undefined, claim: string): readonly string[] | undefined {
   const { spec, metadata } = stored?.spec?.template ?? {};
   if (!spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === claim)) return undefined;
   return [metadata?.labels?.[LABEL.claim] === undefined ? "ReadWriteMany" : "ReadWriteOnce"];

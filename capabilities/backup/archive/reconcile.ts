@@ -2,32 +2,35 @@
  * Runs one pod (backup.js archive) that archives the primary's binary logs. In steady state this makes no
  * requests, because everything is read through watches.
  */
-import { archiveSettings } from "../../../api/kinds/archiveSettings";
-import { isStopped } from "../../cluster/cluster";
-import type { Context } from "../../run/context";
-import { withForeign, type Observed } from "../../run/observed";
-import { removeOwn } from "../../run/ownObject";
-import type { FoundArchive } from "../../run/observedBackups";
-import { keepingOf } from "./members";
-import { keepRunning, ownDeployment } from "./pod";
+import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
+import { isStopRequested } from "../../cluster/cluster";
+import type { ReconcileContext } from "../../run/context";
+import { appendNameConflicts, type ObservedClusterState } from "../../run/observed";
+import { deleteOwnedObject } from "../../run/ownObject";
+import type { ObservedArchiver } from "../../run/observedBackups";
+import { selectMembersRetainingBinlogs } from "./members";
+import { ensureArchiver, getArchiverDeploymentRef } from "./pod";
 
 /**
  * Runs after the members reconciler, because the members' free space decides which of them retain binary
  * logs.
  */
-export async function reconcileArchive(context: Context): Promise<Partial<Observed>> {
+export async function reconcileArchive(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, initialised, now, observed } = context;
-  const asked = archiveSettings(cluster.spec);
+  const archiveConfig = resolveArchiveSettings(cluster.spec);
   // The archiver outlives the last instance pod, so that the final commits are archived.
-  const rests = isStopped(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
-  if (!asked || rests) await removeOwn(context, ownDeployment(context));
-  if (!asked || !initialised) return {};
-  const { made, foreign = [], ...running } = rests ? {} : await keepRunning(context, asked);
-  const found: FoundArchive = {
-    intervalMs: asked.intervalMs,
+  const rests = isStopRequested(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
+  if (!archiveConfig || rests) await deleteOwnedObject(context, getArchiverDeploymentRef(context));
+  if (!archiveConfig || !initialised) return {};
+  const { made, foreign = [], ...running } = rests ? {} : await ensureArchiver(context, archiveConfig);
+  const found: ObservedArchiver = {
+    intervalMs: archiveConfig.intervalMs,
     sinceMs: Date.parse(made ?? cluster.metadata.creationTimestamp ?? "") || now.getTime(),
     ...running,
     ...(rests && { rests }),
   };
-  return { archive: { ...found, logs: keepingOf(context, found) }, ...withForeign(context, foreign) };
+  return {
+    archive: { ...found, logs: selectMembersRetainingBinlogs(context, found) },
+    ...appendNameConflicts(context, foreign),
+  };
 }

@@ -1,17 +1,23 @@
 /** The archive's contribution to the Recoverable condition. Pure. */
-import { names } from "../../../api/kinds/names";
-import type { ForkCause } from "../../../api/wire/archiveState";
-import { rfc3339 } from "../../../kube/time";
-import { bad, conditionIn, type Facts, type Finding, type Status } from "../../run/status/facts";
-import type { FoundArchive } from "../../run/observedBackups";
+import { resourceNames } from "../../../api/kinds/names";
+import type { TimelineForkCause } from "../../../api/wire/archiveState";
+import { formatRfc3339 } from "../../../kube/time";
+import {
+  falseCondition,
+  findClusterCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+  type ClusterStatus,
+} from "../../run/status/facts";
+import type { ObservedArchiver } from "../../run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
-import { isLate, reachedMs } from "./lag";
+import { isArchiveBehind, getArchivedUntilMs } from "./lag";
 import { isArchiving } from "./state";
 
 /** How long the archiver may take to discover a new backup. It checks once a minute. */
-const SEEN_MS = 300_000;
+const BACKUP_DISCOVERY_MS = 300_000;
 
-const FORK_TEXT: Readonly<Record<ForkCause, string>> = {
+const FORK_TEXT: Readonly<Record<TimelineForkCause, string>> = {
   diverged:
     "The primary's history differs from the archived one, for example because a volume was restored from an older copy.",
   unverified:
@@ -19,26 +25,39 @@ const FORK_TEXT: Readonly<Record<ForkCause, string>> = {
 };
 
 /** Reports problems only. The backups reconciler is the one that sets Recoverable to True. */
-export function recoverable({ cluster, observed: { archive }, now }: Facts): readonly Finding[] {
+export function buildArchiveConditions({
+  cluster,
+  observed: { archive },
+  now,
+}: ClusterStatusContext): readonly ConditionFinding[] {
   if (!archive) return [];
   const { backup } = cluster.status ?? {};
-  const gap = gapText(archive, backup, now);
-  if (gap !== undefined) return [bad("Recoverable", "ArchiveGap", gap)];
+  const gap = describeGap(archive, backup, now);
+  if (gap !== undefined) return [falseCondition("Recoverable", "ArchiveGap", gap)];
   // Only a successful round clears an error. A pod that is new, silent or failing proves nothing.
-  const unresolved = isArchiving(archive.state) ? undefined : conditionIn(cluster.status, "Recoverable");
-  if (unresolved?.reason === "ArchiveGap") return [bad("Recoverable", "ArchiveGap", unresolved.message)];
+  const unresolved = isArchiving(archive.state)
+    ? undefined
+    : findClusterCondition(cluster.status, "Recoverable");
+  if (unresolved?.reason === "ArchiveGap")
+    return [falseCondition("Recoverable", "ArchiveGap", unresolved.message)];
   const isStillBehind = unresolved?.reason === "ArchiveBehind" && archive.rests !== true;
-  if (!isStillBehind && !isLate(archive, backup, now)) return [];
-  const reached = reachedMs(archive, backup);
+  if (!isStillBehind && !isArchiveBehind(archive, backup, now)) return [];
+  const reached = getArchivedUntilMs(archive, backup);
   const since =
     reached === undefined
       ? "No binary logs have been archived yet"
-      : `No binary logs have been archived since ${rfc3339(new Date(reached))}`;
-  return [bad("Recoverable", "ArchiveBehind", `${since}. ${whyLate(archive, cluster.metadata.name)}`)];
+      : `No binary logs have been archived since ${formatRfc3339(new Date(reached))}`;
+  return [
+    falseCondition("Recoverable", "ArchiveBehind", `${since}. ${explainLag(archive, cluster.metadata.name)}`),
+  ];
 }
 
 /** Describes a gap between the backups and the archive, or returns undefined if there is none. */
-function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): string | undefined {
+function describeGap(
+  { state }: ObservedArchiver,
+  backup: ClusterStatus["backup"],
+  now: Date,
+): string | undefined {
   const remedy = "Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
   const gap = state?.gap;
   if (gap?.fork) {
@@ -52,20 +71,23 @@ function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): 
     const what = `Binary logs ${since}to ${gap.until} were purged before they were archived`;
     return `${what}, so no point in that period can be restored. ${remedy}`;
   }
-  const isAlone = state && state.from === undefined && state.problem === undefined;
+  const hasNoBaseBackup = state && state.from === undefined && state.problem === undefined;
   const lastMs = Date.parse(backup?.last ?? "");
   // A cluster that has no backup at all is reported by the backups reconciler.
-  if (!isAlone || !(now.getTime() - lastMs > SEEN_MS)) return undefined;
+  if (!hasNoBaseBackup || !(now.getTime() - lastMs > BACKUP_DISCOVERY_MS)) return undefined;
   return "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
 }
 
-function whyLate({ state, trouble, asideFor, isWithoutPod }: FoundArchive, c: string): string {
+function explainLag(
+  { state, trouble, asideFor, isWithoutPod }: ObservedArchiver,
+  clusterName: string,
+): string {
   if (asideFor !== undefined)
     return `The archiver is paused because ${asideFor} needs the store's volume on another node. It will resume automatically.`;
   const why = trouble ?? state?.problem;
   if (why !== undefined)
     return `Cause: ${ensureFullStop(why)} Archiving resumes automatically once this is fixed.`;
-  const deployment = `deployment/${names.archive(c)}`;
+  const deployment = `deployment/${resourceNames.archive(clusterName)}`;
   if (isWithoutPod) return `Kubernetes has not created the archiver pod. See kubectl describe ${deployment}.`;
   return `The archiver has reported no error. See kubectl logs ${deployment}.`;
 }

@@ -1,11 +1,11 @@
 /** Reads the state that the archiver reports in an annotation on its pod. Pure. */
-import { ARCHIVE_ANNOTATION, ARCHIVE_STATE, type ArchiveState } from "../../../api/wire/archiveState";
-import { messageInText } from "../../../api/wire/schema";
+import { ARCHIVE_ANNOTATION, ARCHIVE_STATE_SCHEMA, type ArchiveState } from "../../../api/wire/archiveState";
+import { parseWireMessageJson } from "../../../api/wire/schema";
 import type { KubeObject } from "../../../kube/objects";
 
 /** Returns undefined if the annotation is missing or invalid. */
-export function stateIn({ metadata }: Pick<KubeObject, "metadata">): ArchiveState | undefined {
-  const state = messageInText(ARCHIVE_STATE, metadata.annotations?.[ARCHIVE_ANNOTATION]);
+export function parseArchiverState({ metadata }: Pick<KubeObject, "metadata">): ArchiveState | undefined {
+  const state = parseWireMessageJson(ARCHIVE_STATE_SCHEMA, metadata.annotations?.[ARCHIVE_ANNOTATION]);
   return typeof state === "string" ? undefined : state;
 }
 
@@ -14,5 +14,5 @@ export const isArchiving = (state: ArchiveState | undefined): boolean =>
   state !== undefined && state.problem === undefined;
 
 /** An archiver that failed before it could read the store knows nothing about what is restorable. */
-export const withWindow = (state: ArchiveState | undefined): ArchiveState | undefined =>
+export const getStateIfRecoveryWindowKnown = (state: ArchiveState | undefined): ArchiveState | undefined =>
   isArchiving(state) || state?.needs !== undefined || state?.to !== undefined ? state : undefined;

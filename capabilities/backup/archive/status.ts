@@ -1,45 +1,47 @@
 /** Builds the archive's fields of status.backup. Pure. */
-import type { Facts, Status } from "../../run/status/facts";
-import type { FoundArchive } from "../../run/observedBackups";
-import { lagMs, reachedMs } from "./lag";
-import { withWindow } from "./state";
-import { rfc3339 } from "../../../kube/time";
+import type { ClusterStatusContext, ClusterStatus } from "../../run/status/facts";
+import type { ObservedArchiver } from "../../run/observedBackups";
+import { computeArchiveLagMs, getArchivedUntilMs } from "./lag";
+import { getStateIfRecoveryWindowKnown } from "./state";
+import { formatRfc3339 } from "../../../kube/time";
 
-type BackupStatus = NonNullable<Status["backup"]>;
+type BackupStatus = NonNullable<ClusterStatus["backup"]>;
 
 /** How often restorableTo advances on an idle cluster. Each update costs a status write. */
-const QUIET_MS = 300_000;
+const IDLE_UPDATE_INTERVAL_MS = 300_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 
-export function status({ cluster, observed, now }: Facts): Partial<Status> {
+export function buildArchiveStatus({ cluster, observed, now }: ClusterStatusContext): Partial<ClusterStatus> {
   const { archive } = observed;
   // With archiving disabled nothing checks the store, so no recovery window is reported.
   if (!archive) return {};
   const before = cluster.status?.backup ?? {};
   const { by: keepingLogs } = archive.logs;
-  return { backup: { ...momentsOf(archive, before, now), ...(keepingLogs.length > 0 && { keepingLogs }) } };
+  return {
+    backup: { ...buildRecoveryWindow(archive, before, now), ...(keepingLogs.length > 0 && { keepingLogs }) },
+  };
 }
 
-function momentsOf(archive: FoundArchive, before: BackupStatus, now: Date): BackupStatus {
+function buildRecoveryWindow(archive: ObservedArchiver, before: BackupStatus, now: Date): BackupStatus {
   const { state } = archive;
   // Archived logs remain restorable while the archiver is not reporting.
-  const { from = undefined, to = undefined } = withWindow(state) ?? {
+  const { from = undefined, to = undefined } = getStateIfRecoveryWindowKnown(state) ?? {
     from: before.restorableFrom,
     to: before.restorableTo,
   };
   const shown = {
-    ...(from !== undefined && { restorableFrom: inSeconds(from, "up") }),
-    ...(to !== undefined && { restorableTo: inSeconds(to, "down") }),
+    ...(from !== undefined && { restorableFrom: roundToSecond(from, "up") }),
+    ...(to !== undefined && { restorableTo: roundToSecond(to, "down") }),
   };
   if (archive.rests) return shown;
-  const behindMs = lagMs(archive, before, now);
-  const isKnown = reachedMs(archive, before) !== undefined;
-  const lag = isKnown ? { archiveLag: lagText(behindMs) } : {};
-  const { restorableTo: told, archiveLag } = before;
+  const behindMs = computeArchiveLagMs(archive, before, now);
+  const isKnown = getArchivedUntilMs(archive, before) !== undefined;
+  const lag = isKnown ? { archiveLag: formatArchiveLag(behindMs) } : {};
+  const { restorableTo: reportedTo, archiveLag } = before;
   const isUsual = behindMs < Math.max(MINUTE_MS, 2 * archive.intervalMs);
-  return isUsual && isNoNews(shown, before, archive)
-    ? { ...shown, ...(told !== undefined && { restorableTo: told }), archiveLag }
+  return isUsual && canSkipUpdate(shown, before, archive)
+    ? { ...shown, ...(reportedTo !== undefined && { restorableTo: reportedTo }), archiveLag }
     : { ...shown, ...lag };
 }
 
@@ -47,31 +49,31 @@ function momentsOf(archive: FoundArchive, before: BackupStatus, now: Date): Back
  * Returns whether nothing was committed since the reported time, so that a later time would restore the same
  * data.
  */
-function isNoNews(
+function canSkipUpdate(
   { restorableFrom, restorableTo = "" }: BackupStatus,
   before: BackupStatus,
-  { state }: FoundArchive,
+  { state }: ObservedArchiver,
 ): boolean {
-  const { restorableTo: told = "", archiveLag } = before;
+  const { restorableTo: reportedTo = "", archiveLag } = before;
   if (archiveLag === undefined || restorableFrom !== before.restorableFrom) return false;
-  if (told === "" || restorableTo === "") return told === restorableTo;
-  const movedMs = Date.parse(restorableTo) - Date.parse(told);
+  if (reportedTo === "" || restorableTo === "") return reportedTo === restorableTo;
+  const movedMs = Date.parse(restorableTo) - Date.parse(reportedTo);
   const { lastCommit } = state ?? {};
-  const isQuiet = lastCommit !== undefined && Date.parse(lastCommit) <= Date.parse(told);
-  return movedMs >= 0 && movedMs < QUIET_MS && (isQuiet || movedMs === 0);
+  const isQuiet = lastCommit !== undefined && Date.parse(lastCommit) <= Date.parse(reportedTo);
+  return movedMs >= 0 && movedMs < IDLE_UPDATE_INTERVAL_MS && (isQuiet || movedMs === 0);
 }
 
 /** Rounds to a whole second. Callers round inwards, so that the window never exceeds what can be restored. */
-function inSeconds(moment: string, way: "up" | "down"): string {
-  const seconds = Date.parse(moment) / 1_000;
-  return rfc3339(new Date(1_000 * (way === "up" ? Math.ceil(seconds) : Math.floor(seconds))));
+function roundToSecond(timestamp: string, direction: "up" | "down"): string {
+  const seconds = Date.parse(timestamp) / 1_000;
+  return formatRfc3339(new Date(1_000 * (direction === "up" ? Math.ceil(seconds) : Math.floor(seconds))));
 }
 
 /**
  * Formats a lag as "12s", "7m", "30m" or "5h". Longer lags are coarser, because each new value costs a status
  * write.
  */
-export function lagText(ms: number): string {
+export function formatArchiveLag(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.floor(ms / 1_000)}s`;
   if (ms >= HOUR_MS) return `${Math.floor(ms / HOUR_MS)}h`;
   const minutes = Math.floor(ms / MINUTE_MS);

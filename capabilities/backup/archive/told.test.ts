@@ -2,101 +2,101 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../kube/objects";
-import { PlayedArchive } from "../../../testkit/controller/playedArchive";
-import { STORES } from "../../../testkit/controller/playedBackups";
-import { VOTERS } from "../../../testkit/controller/playedCluster";
+import { ArchiveTestHarness } from "../../../testkit/controller/playedArchive";
+import { SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
 
-let w: PlayedArchive;
+let w: ArchiveTestHarness;
 beforeEach(() => {
-  w = new PlayedArchive();
+  w = new ArchiveTestHarness();
 });
 
-const archived = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
-  await w.ready({ backup: { ...STORES, ...more } });
+const startArchiver = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
+  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
   await w.run();
   w.startPod();
   await w.run();
 };
-const after = (ms: number): string => new Date(w.nowMs + ms).toISOString();
+const timestampAfter = (ms: number): string => new Date(w.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
 describe("the recovery window", () => {
-  const told = () => {
+  const readWindow = () => {
     const { restorableFrom, restorableTo, archiveLag } = w.cluster().status?.backup ?? {};
     return [restorableFrom, restorableTo, archiveLag];
   };
 
   test("is reported in the status and does not advance while the archiver is down", async () => {
-    await archived();
-    const [from, to] = ["2026-11-20T02:00:00.5Z", after(-10_000)];
-    w.says({ from, to, lastCommit: to });
+    await startArchiver();
+    const [from, to] = ["2026-11-20T02:00:00.5Z", timestampAfter(-10_000)];
+    w.reportArchiveState({ from, to, lastCommit: to });
     await w.run();
-    expect(told()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "11s"]);
+    expect(readWindow()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "11s"]);
     w.startPod({ phase: "Pending" });
     w.nowMs += 3 * MINUTE;
     await w.run();
-    expect(told()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "3m"]);
+    expect(readWindow()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "3m"]);
     expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
   });
 
   test("stays in the status of a stopped cluster, which is not reported as behind", async () => {
-    await archived();
-    const to = after(-10_000);
-    w.says({ from: to, to });
+    await startArchiver();
+    const to = timestampAfter(-10_000);
+    w.reportArchiveState({ from: to, to });
     await w.run();
-    w.change({ backup: STORES, stopped: true });
-    for (const name of VOTERS) w.kube.objects.delete(`Pod retail/${name}-0`);
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
+    for (const name of SAMPLE_VOTER_NAMES) w.kube.objects.delete(`Pod retail/${name}-0`);
     w.agents.members.clear();
     await w.run();
     w.nowMs += 24 * 60 * MINUTE;
     await w.run();
     expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
     const moment = to.replace(".000", "");
-    expect(told()).toEqual([moment, moment, undefined]);
+    expect(readWindow()).toEqual([moment, moment, undefined]);
     expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
     expect(w.cluster().status?.backup?.keepingLogs).toBeUndefined();
   });
 
   test("advances only every five minutes on an idle cluster", async () => {
-    await archived();
-    const lastCommit = after(-MINUTE);
-    w.says({ from: lastCommit, to: after(0), lastCommit });
+    await startArchiver();
+    const lastCommit = timestampAfter(-MINUTE);
+    w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
     await w.run();
-    const first = told();
+    const first = readWindow();
     for (let i = 0; i < 8; i++) {
       w.nowMs += 30_000;
-      w.says({ from: lastCommit, to: after(0), lastCommit });
+      w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
       await w.run();
     }
-    expect(told()).toEqual(first);
+    expect(readWindow()).toEqual(first);
     w.nowMs += MINUTE;
-    w.says({ from: lastCommit, to: after(0), lastCommit });
+    w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
     await w.run();
-    expect(told()[1]).not.toEqual(first[1]);
+    expect(readWindow()[1]).not.toEqual(first[1]);
   });
 
   test("is absent before the first backup, and small lag changes cause no status write", async () => {
-    await archived();
-    w.says({});
+    await startArchiver();
+    w.reportArchiveState({});
     w.nowMs += 3_000;
     await w.run();
-    const first = told();
+    const first = readWindow();
     expect(first).toEqual([undefined, undefined, "4s"]);
     w.nowMs += 20_000;
-    w.says({ lastCommit: after(0) });
+    w.reportArchiveState({ lastCommit: timestampAfter(0) });
     await w.run();
-    expect(told()).toEqual(first);
+    expect(readWindow()).toEqual(first);
   });
 
   test("advances at the next reconcile after a commit", async () => {
-    await archived();
-    w.says({ to: after(0), lastCommit: after(-MINUTE) });
+    await startArchiver();
+    w.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-MINUTE) });
     await w.run();
     w.nowMs += 30_000;
-    w.says({ to: after(0), lastCommit: after(-5_000) });
-    const to = after(0).replace(".000", "");
+    w.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-5_000) });
+    const to = timestampAfter(0).replace(".000", "");
     await w.run();
-    expect(told()[1]).toBe(to);
+    expect(readWindow()[1]).toBe(to);
   });
 });
 
@@ -106,24 +106,24 @@ describe("the Recoverable condition", () => {
   let to: string;
 
   beforeEach(async () => {
-    await archived();
-    w.ask("nightly");
-    const endTime = after(0);
+    await startArchiver();
+    w.createBackup("nightly");
+    const endTime = timestampAfter(0);
     w.kube.put({ ...w.backup("nightly")!, status: { phase: "Succeeded", endTime } } as KubeObject);
     await w.sweep();
-    to = after(0);
-    w.says({ from: to, to });
+    to = timestampAfter(0);
+    w.reportArchiveState({ from: to, to });
     await w.run();
     expect(recoverable()).toMatchObject({ status: "True" });
   });
 
   test("reports ArchiveGap when the archive's store has no base backup", async () => {
     w.nowMs += 4 * MINUTE;
-    w.says({});
+    w.reportArchiveState({});
     await w.run();
     expect(recoverable()).toMatchObject({ status: "True" }); // The archiver has not discovered the backup yet.
     w.nowMs += 2 * MINUTE;
-    w.says({});
+    w.reportArchiveState({});
     await w.run();
     const message =
       "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
@@ -143,7 +143,7 @@ describe("the Recoverable condition", () => {
       metadata: {
         name: "back-1-x",
         namespace: "retail",
-        creationTimestamp: after(4 * MINUTE),
+        creationTimestamp: timestampAfter(4 * MINUTE),
         labels: {
           "porpoise.dev/cluster": "shop",
           "porpoise.dev/claim": "backups",
@@ -155,7 +155,7 @@ describe("the Recoverable condition", () => {
   test.each<[string, () => void, string]>([
     [
       "the archiver reports an error",
-      () => w.says({ to, problem: "s3: access denied for shop-mysql" }),
+      () => w.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" }),
       "Cause: s3: access denied for shop-mysql. Archiving resumes automatically once this is fixed.",
     ],
     [
@@ -175,8 +175,8 @@ describe("the Recoverable condition", () => {
     [
       "the store is missing from the spec",
       () => {
-        w.change({ backup: { ...STORES, archive: { store: "away" } } });
-        w.serve(VOTERS);
+        w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
+        w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
       },
       "Cause: The archiver is waiting for store away to be added to spec.backup.stores. Archiving resumes automatically once this is fixed.",
     ],
@@ -197,11 +197,11 @@ describe("the Recoverable condition", () => {
   });
 
   test("reports a lag of three minutes only while the archiver reports an error", async () => {
-    w.says({ to, problem: "s3: access denied for shop-mysql" });
+    w.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" });
     w.nowMs += 3 * MINUTE;
     await w.run();
     expect(recoverable().status).toBe("False");
-    w.says({ to });
+    w.reportArchiveState({ to });
     await w.run();
     expect(recoverable().status).toBe("True");
   });
@@ -215,7 +215,7 @@ describe("the Recoverable condition", () => {
       kind: "Event",
       type: "Warning",
       reason: "FailedMount",
-      lastTimestamp: after(0),
+      lastTimestamp: timestampAfter(0),
       metadata: { name: "e", namespace: "retail" },
       involvedObject: { uid: "pod-1" },
       message: 'MountVolume.SetUp failed: secret "backup-key" not found',
@@ -230,8 +230,8 @@ describe("the Recoverable condition", () => {
   });
 
   test("names the Job on another node for which the archiver released the store's volume", async () => {
-    w.change({ backup: { ...STORES, archive: { store: "disk" } } });
-    w.serve(VOTERS);
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "disk" } } });
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     w.startPod();
     const pod = w.pod()!;
@@ -249,7 +249,10 @@ describe("the Recoverable condition", () => {
   });
 
   test("reports ArchiveGap with a remedy when the encryption key changes", async () => {
-    w.says({ to, gap: { until: "2026-11-21T04:00:00Z", gtids: "5e0c:7-9", number: 4, isOtherKey: true } });
+    w.reportArchiveState({
+      to,
+      gap: { until: "2026-11-21T04:00:00Z", gtids: "5e0c:7-9", number: 4, isOtherKey: true },
+    });
     await w.run();
     await w.run();
     const message =
@@ -265,7 +268,7 @@ describe("the Recoverable condition", () => {
       gtids: "5e0c:7-9",
       number: 4,
     };
-    w.says({ to, gap });
+    w.reportArchiveState({ to, gap });
     await w.run();
     await w.run();
     const message =
@@ -273,7 +276,7 @@ describe("the Recoverable condition", () => {
       "period can be restored. Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
     expect(w.events("ArchiveGap")).toEqual([message]);
-    w.says({ to });
+    w.reportArchiveState({ to });
     await w.run();
     expect(recoverable()).toMatchObject({ status: "True" });
     expect(w.events("ArchiveWhole")).toHaveLength(1);
@@ -292,52 +295,56 @@ describe("binary logs that are not archived yet", () => {
     });
 
   test("are retained by every member with free space until the archiver has read them", async () => {
-    await archived();
-    const to = after(0);
-    w.says({ to });
+    await startArchiver();
+    const to = timestampAfter(0);
+    w.reportArchiveState({ to });
     await w.run();
-    expect(VOTERS.map(purges)).toEqual(["ON", "ON", "ON"]);
+    expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     w.nowMs += 48 * 60 * MINUTE;
     await w.run();
     await w.run();
-    expect(w.cluster().status?.backup?.keepingLogs).toEqual(VOTERS);
-    expect(VOTERS.map(purges)).toEqual(["OFF", "OFF", "OFF"]);
+    expect(w.cluster().status?.backup?.keepingLogs).toEqual(SAMPLE_VOTER_NAMES);
+    expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "OFF", "OFF"]);
     expect(w.events("LogsKept")).toEqual([
       "Suspended binary log purging on shop-0, shop-1, shop-2 until archiving catches up.",
     ]);
     disk("shop-1", 9);
     await w.run();
     await w.run();
-    expect(VOTERS.map(purges)).toEqual(["OFF", "ON", "OFF"]);
+    expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "ON", "OFF"]);
     expect(w.events("LogsGivenUp")).toHaveLength(1);
-    w.says({ to: after(0) });
+    w.reportArchiveState({ to: timestampAfter(0) });
     await w.run();
     await w.run();
     expect(w.cluster().status?.backup?.keepingLogs).toBeUndefined();
-    expect(VOTERS.map(purges)).toEqual(["ON", "ON", "ON"]);
+    expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     expect(w.events("LogsReleased")).toHaveLength(1);
   });
 
   test("are purged again when archiving is disabled", async () => {
-    await archived();
-    w.says({ to: after(0) });
+    await startArchiver();
+    w.reportArchiveState({ to: timestampAfter(0) });
     await w.run();
     w.nowMs += 48 * 60 * MINUTE;
     await w.run();
-    w.change({});
-    w.serve(VOTERS);
+    w.applySpec({});
+    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     await w.run();
     await w.run();
-    expect(VOTERS.map(purges)).toEqual(["ON", "ON", "ON"]);
+    expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     expect(w.events("LogsReleased")).toHaveLength(1);
   });
 });
 
 describe("the archive's base backup", () => {
-  const since = { cluster: "shop", schedule: "0 2 * * *", keep: { last: 1 } };
-  const schedule = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupSchedule", spec: since } as const;
-  const made = (name: string, day: number) => {
-    w.ask(name);
+  const scheduleSpec = { cluster: "shop", schedule: "0 2 * * *", keep: { last: 1 } };
+  const schedule = {
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackupSchedule",
+    spec: scheduleSpec,
+  } as const;
+  const addScheduledBackup = (name: string, day: number) => {
+    w.createBackup(name);
     const backup = w.backup(name)!;
     const startTime = `2026-11-${day}T02:00:00Z`;
     const labels = { ...backup.metadata.labels, "porpoise.dev/schedule": "nightly" };
@@ -351,20 +358,20 @@ describe("the archive's base backup", () => {
       ...schedule,
       metadata: { name: "nightly", namespace: "retail", generation: 1 },
     });
-    await archived();
-    [18, 19, 20].forEach((day) => made(`of-${day}`, day));
-    const failed = { phase: "Failed", path: "c/base/x", endTime: after(-MINUTE) };
-    w.ask("failed", { expires: "1s" });
+    await startArchiver();
+    [18, 19, 20].forEach((day) => addScheduledBackup(`of-${day}`, day));
+    const failed = { phase: "Failed", path: "c/base/x", endTime: timestampAfter(-MINUTE) };
+    w.createBackup("failed", { expires: "1s" });
     w.kube.put({ ...w.backup("failed")!, status: failed } as KubeObject);
     await w.sweep();
     await w.sweep();
     expect(left()).toEqual(["of-18", "of-19", "of-20"]);
-    w.says({ needs: ["c/base/of-19"] });
+    w.reportArchiveState({ needs: ["c/base/of-19"] });
     await w.run();
     await w.sweep();
     await w.sweep();
     expect(left()).toEqual(["of-19", "of-20"]);
-    w.change({ backup: { ...STORES, archive: { enabled: false } } });
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
     await w.sweep();
     await w.sweep();
     expect(left()).toEqual(["of-20"]);

@@ -7,42 +7,46 @@ import { LABEL } from "../../../api/kinds/labels";
 import type { Pod } from "../../../kube/objects";
 
 /** A Job that is still pending after this long is blocked by something else, so archiving resumes. */
-const ASIDE_MS = 300_000;
+const MAX_YIELD_MS = 300_000;
 
 /**
  * The archiver's store volume, identified by the label of the pods that mount it, and the archiver's node.
  */
-export interface Standing {
+export interface ArchiverPlacement {
   readonly claim: string | undefined;
   readonly node?: string | undefined;
   readonly now: Date;
 }
 
 /** Returns a pod that needs the store's volume on another node, or undefined if the archiver can stay. */
-export function whoNeedsIt(pods: readonly Pod[], standing: Standing): Pod | undefined {
-  return pods.find((pod) => isKeptOut(pod, standing));
+export function findPodBlockedByArchiver(
+  pods: readonly Pod[],
+  placement: ArchiverPlacement,
+): Pod | undefined {
+  return pods.find((pod) => isBlockedByArchiver(pod, placement));
 }
 
-function isKeptOut(pod: Pod, { claim, node, now }: Standing): boolean {
+function isBlockedByArchiver(pod: Pod, { claim, node, now }: ArchiverPlacement): boolean {
   const { metadata, status } = pod;
   const mountsIt = claim !== undefined && metadata.labels?.[LABEL.claim] === claim;
-  if (!mountsIt || status?.phase !== "Pending" || !isElsewhere(pod, node)) return false;
-  const since = scheduledIn(pod)?.lastTransitionTime ?? metadata.creationTimestamp;
-  return now.getTime() - Date.parse(String(since ?? "")) < ASIDE_MS;
+  if (!mountsIt || status?.phase !== "Pending" || !needsAnotherNode(pod, node)) return false;
+  const since = findScheduledCondition(pod)?.lastTransitionTime ?? metadata.creationTimestamp;
+  return now.getTime() - Date.parse(String(since ?? "")) < MAX_YIELD_MS;
 }
 
 /**
  * Returns whether the pod is unschedulable, or is waiting on another node for the volume that is attached to
  * `node`.
  */
-const isElsewhere = (pod: Pod, node: string | undefined): boolean =>
-  scheduledIn(pod)?.status === "False" ||
+const needsAnotherNode = (pod: Pod, node: string | undefined): boolean =>
+  findScheduledCondition(pod)?.status === "False" ||
   (node !== undefined && pod.spec?.nodeName !== undefined && pod.spec.nodeName !== node);
 
-const scheduledIn = ({ status }: Pod) => status?.conditions?.find(({ type }) => type === "PodScheduled");
+const findScheduledCondition = ({ status }: Pod) =>
+  status?.conditions?.find(({ type }) => type === "PodScheduled");
 
 /** Returns, for example, "Job back-00000001". */
-export const ownerText = ({ metadata: { labels = {}, name } }: Pod): string => {
+export const describePodOwner = ({ metadata: { labels = {}, name } }: Pod): string => {
   const job = labels["batch.kubernetes.io/job-name"];
   return job === undefined ? `pod ${name}` : `Job ${job}`;
 };

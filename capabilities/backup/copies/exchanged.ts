@@ -4,36 +4,41 @@
  */
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { ObservedInstance } from "../../cluster/instance";
-import { leads } from "../../cluster/members/leadership";
-import type { Observed } from "../../run/observed";
+import { reportsPrimaryRole } from "../../cluster/members/leadership";
+import type { ObservedClusterState } from "../../run/observed";
 
-export interface Present {
+export interface CurrentClusterIdentity {
   /** The ID recorded on the cluster. */
   readonly clusterId: string;
-  readonly exchange?: Observed["exchange"];
+  readonly exchange?: ObservedClusterState["exchange"];
 }
 
 /** Returns what a backup must wait for so that the data it copies matches the recorded cluster ID. */
-export function awaitedExchange(
-  { clusterId, exchange }: Present,
+export function findDataSwapWait(
+  { clusterId, exchange }: CurrentClusterIdentity,
   instances: readonly ObservedInstance[],
 ): string | undefined {
   if (exchange?.closed) return `MySQLRestore ${exchange.name} to finish swapping the data`;
   const other = instances.find(
-    ({ member }) => member !== undefined && leads(member) && (member.clusterId ?? clusterId) !== clusterId,
+    ({ member }) =>
+      member !== undefined && reportsPrimaryRole(member) && (member.clusterId ?? clusterId) !== clusterId,
   );
   return other && `the new cluster ID of primary ${other.name} to be recorded`;
 }
 
-export const isPresent = (path: string, clusterId: string): boolean => path.startsWith(`${clusterId}/`);
+export const isPathUnderClusterId = (path: string, clusterId: string): boolean =>
+  path.startsWith(`${clusterId}/`);
 
 /** Returns the failure message if a data swap interrupted the copy. */
-export function cutOff({ status = {} }: MySQLBackup, present: Present | undefined): string | undefined {
+export function describeDataSwapInterruption(
+  { status = {} }: MySQLBackup,
+  present: CurrentClusterIdentity | undefined,
+): string | undefined {
   const { path = "", progress } = status;
   const isCopied = ["checking", "storing"].includes(progress?.step ?? "");
   if (!present || isCopied) return undefined;
   const { clusterId, exchange } = present;
-  if (!exchange?.closed && isPresent(path, clusterId)) return undefined;
+  if (!exchange?.closed && isPathUnderClusterId(path, clusterId)) return undefined;
   return exchange
     ? `MySQLRestore ${exchange.name} replaced the cluster's data during the backup.`
     : "The cluster's data was replaced during the backup.";

@@ -1,45 +1,49 @@
 /** With `deletion.finalBackup`, a deleted cluster keeps serving until it is backed up. */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { sample } from "../../../testkit/controller/fakes";
-import { GOOD_RESULT, PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
-import { VOTERS } from "../../../testkit/controller/playedCluster";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../../testkit/controller/playedBackups";
+import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
 import { KubeError } from "../../../kube/port";
-import { nextStep } from "./final";
+import { decideFinalBackupStep } from "./final";
 
-const SPEC = { backup: STORES, deletion: { finalBackup: true, volumes: "delete" as const } };
-const WAY_OUT = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
+const SPEC = { backup: SAMPLE_BACKUP_STORES, deletion: { finalBackup: true, volumes: "delete" as const } };
+const REMEDY = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(async () => {
-  w = new PlayedBackups();
-  await w.ready(SPEC);
+  w = new BackupTestHarness();
+  await w.createReadyCluster(SPEC);
 });
 
 /** Simulates kubectl delete. */
-function deleteIt(finalizers = ["porpoise.dev/cleanup"]): void {
+function deleteCluster(finalizers = ["porpoise.dev/cleanup"]): void {
   const cluster = w.cluster();
   const deletionTimestamp = new Date(w.nowMs).toISOString();
   w.kube.put({ ...cluster, metadata: { ...cluster.metadata, deletionTimestamp, finalizers } });
 }
 
-const made = () => w.kube.all("MySQLBackup") as MySQLBackup[];
+const listBackups = () => w.kube.all("MySQLBackup") as MySQLBackup[];
 
 /** Simulates the API server and the watch: gives each new backup a UID and announces it. */
-function noted(): string {
-  for (const one of made().filter(({ metadata }) => metadata.uid === undefined)) {
-    const metadata = { ...one.metadata, uid: `${made().length}0000000-0`, generation: 1 };
+function announceNewBackups(): string {
+  for (const one of listBackups().filter(({ metadata }) => metadata.uid === undefined)) {
+    const metadata = { ...one.metadata, uid: `${listBackups().length}0000000-0`, generation: 1 };
     w.kube.put({ ...one, metadata });
-    w.open.note({ ...one, metadata });
+    w.open.update({ ...one, metadata });
   }
-  return made().at(-1)?.metadata.name ?? "";
+  return listBackups().at(-1)?.metadata.name ?? "";
 }
 
 /** Deletes the cluster and advances until the final backup's Job is running. */
-async function underWay(): Promise<string> {
-  deleteIt();
+async function startFinalBackup(): Promise<string> {
+  deleteCluster();
   await w.run();
-  const name = noted();
+  const name = announceNewBackups();
   await w.run();
   w.startJobs();
   await w.run();
@@ -49,40 +53,40 @@ async function underWay(): Promise<string> {
 const jobName = () => w.jobs()[0]?.metadata.name ?? "";
 
 test("a deleted cluster keeps serving during its final backup and reports how to skip it", async () => {
-  const name = await underWay();
+  const name = await startFinalBackup();
   expect(name).toMatch(/^shop-final-202611211200$/);
   expect(w.cluster().status?.phase).toBe("Deleting");
-  expect(w.sets()).toEqual(VOTERS);
+  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
   expect(w.condition("Ready").status).toBe("True");
   const { message, ...reconciling } = w.condition("Reconciling");
   expect(reconciling).toEqual({ status: "True", reason: "FinalBackup" });
   expect(message).toMatch(
     `The deletion of shop is waiting for a final backup. Backup ${name}: Backing up shop-1 to s3:`,
   );
-  expect(message).toContain(WAY_OUT);
+  expect(message).toContain(REMEDY);
 });
 
 test("removes the cluster after the final backup succeeds, and keeps the backup restorable", async () => {
-  const name = await underWay();
-  w.end(jobName(), GOOD_RESULT);
+  const name = await startFinalBackup();
+  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
   await w.run();
   await w.run();
   expect(w.events("Succeeded")).toContain(`Final backup ${name} succeeded. Deleting cluster shop.`);
   await w.run();
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   w.kube.all("Pod").forEach(({ metadata }) => w.kube.objects.delete(`Pod retail/${metadata.name}`));
   await w.run();
   expect(w.kube.all("MySQLCluster")).toEqual([]);
   const backup = w.backup(name);
   expect(backup?.metadata.ownerReferences).toBeUndefined();
   expect(backup?.spec).toEqual({ cluster: "shop" });
-  expect(backup?.status).toMatchObject({ phase: "Succeeded", store: STORES.stores?.[0] });
+  expect(backup?.status).toMatchObject({ phase: "Succeeded", store: SAMPLE_BACKUP_STORES.stores?.[0] });
   expect(backup?.status?.path).toBeDefined();
 });
 
 test("reports a failed final backup, keeps the cluster and retries after ten minutes", async () => {
-  const name = await underWay();
-  w.end(jobName(), { error: "s3: access denied." }, 1);
+  const name = await startFinalBackup();
+  w.finishJob(jobName(), { error: "s3: access denied." }, 1);
   await w.run();
   await w.run();
   const stalled = w.condition("Stalled");
@@ -91,8 +95,8 @@ test("reports a failed final backup, keeps the cluster and retries after ten min
   expect(w.condition("Ready").status).toBe("True");
   w.nowMs += 600_000;
   await w.run();
-  expect(made().map(({ metadata }) => metadata.name)).toEqual(["shop-final-202611211210"]);
-  expect(w.sets()).toEqual(VOTERS);
+  expect(listBackups().map(({ metadata }) => metadata.name)).toEqual(["shop-final-202611211210"]);
+  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 
 test.each<[string, string, MySQLBackup["spec"]]>([
@@ -105,7 +109,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   ],
   ["of one database", "shop-final-202611211159", { cluster: "shop", method: "dump", databases: ["small"] }],
 ])("does not accept a labelled backup %s as the final backup", async (_, name, spec) => {
-  deleteIt();
+  deleteCluster();
   const labels = { "porpoise.dev/final-backup-of": w.cluster().metadata.uid ?? "" };
   w.kube.put({
     apiVersion: "porpoise.dev/v1",
@@ -117,39 +121,39 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   await w.run();
   await w.run();
   expect(w.cluster().metadata.annotations).not.toHaveProperty("porpoise.dev/final-backup");
-  expect(w.sets()).toEqual(VOTERS);
-  expect(made()).toHaveLength(2);
+  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
+  expect(listBackups()).toHaveLength(2);
 });
 
 test("removes the cluster immediately when finalBackup is disabled", async () => {
-  await underWay();
-  w.change({ ...SPEC, deletion: { volumes: "delete" } });
+  await startFinalBackup();
+  w.applySpec({ ...SPEC, deletion: { volumes: "delete" } });
   await w.run();
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
 });
 
 test("reports that a paused cluster cannot take its final backup", async () => {
-  w.change({ ...SPEC, paused: true });
-  deleteIt();
+  w.applySpec({ ...SPEC, paused: true });
+  deleteCluster();
   await w.run();
   expect(w.condition("Stalled").message).toBe(
-    `The deletion of shop is waiting for a final backup. The backup cannot start while the cluster is paused. ${WAY_OUT}`,
+    `The deletion of shop is waiting for a final backup. The backup cannot start while the cluster is paused. ${REMEDY}`,
   );
-  expect(w.sets()).toEqual(VOTERS);
+  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 
 test("cancels foreground deletion, which would remove the cluster's objects before the backup", async () => {
-  deleteIt(["porpoise.dev/cleanup", "foregroundDeletion"]);
+  deleteCluster(["porpoise.dev/cleanup", "foregroundDeletion"]);
   await w.run();
   expect(w.cluster().metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
 });
 
 test.each([
-  ["before the backup", async () => deleteIt()],
+  ["before the backup", async () => deleteCluster()],
   [
     "during the backup",
     async () => {
-      const name = await underWay();
+      const name = await startFinalBackup();
       w.kube.objects.delete(`MySQLBackup retail/${name}`);
     },
   ],
@@ -163,20 +167,20 @@ test.each([
   });
   await w.run();
   await w.run();
-  expect(w.sets()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
   expect(warn.mock.calls.flat()).toContain(
     "skipping the final backup because the namespace is being deleted",
   );
 });
 
 test("takes no final backup of a cluster that never had a primary", async () => {
-  w = new PlayedBackups();
-  w.kube.put(sample(SPEC));
+  w = new BackupTestHarness();
+  w.kube.put(buildSampleCluster(SPEC));
   await w.run();
-  deleteIt();
+  deleteCluster();
   await w.run();
-  expect(made()).toEqual([]);
-  expect(w.sets()).toEqual([]);
+  expect(listBackups()).toEqual([]);
+  expect(w.listStatefulSetNames()).toEqual([]);
 });
 
 describe("decideFinalBackupStep", () => {
@@ -200,6 +204,6 @@ describe("decideFinalBackupStep", () => {
     ["waits after a recent failure", [backup("a", failed(9)), backup("b", failed(90))], "wait"],
     ["retries ten minutes after a failure", [backup("a", failed(10))], "make"],
   ])("%s", (_, tries, step) => {
-    expect(nextStep(tries, now).do).toBe(step);
+    expect(decideFinalBackupStep(tries, now).do).toBe(step);
   });
 });

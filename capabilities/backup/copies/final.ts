@@ -3,84 +3,88 @@
  * failed backups are retried. Nothing can be created in a terminating namespace, so there the deletion
  * proceeds immediately.
  */
-import { errorText } from "../../../api/kinds/errorText";
-import { FINALIZER, ANNOTATION, LABEL } from "../../../api/kinds/labels";
-import { isOfAll, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { getErrorMessage } from "../../../api/kinds/errorText";
+import { CLEANUP_FINALIZER, ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Cluster } from "../../cluster/cluster";
-import { awaitsBackup } from "../../cluster/protection";
-import { isUndone } from "../../../kube/errors";
-import { recordEvents } from "../../../kube/events";
-import type { Log } from "../../../kube/log";
-import { refOf, type KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
-import { rfc3339 } from "../../../kube/time";
-import type { Facts, Finding } from "../../run/status/facts";
-import { isLeavingNamespace } from "../jobs/launch";
-import type { Awaited } from "../../run/observedBackups";
+import type { DefaultedCluster } from "../../cluster/cluster";
+import { isAwaitingFinalBackup } from "../../cluster/protection";
+import { isDefinitiveApiRejection } from "../../../kube/errors";
+import { recordKubeEvents } from "../../../kube/events";
+import type { ControllerLogger } from "../../../kube/log";
+import { toObjectRef, type KubeObject } from "../../../kube/objects";
+import type { KubeClient } from "../../../kube/port";
+import { formatRfc3339 } from "../../../kube/time";
+import type { ClusterStatusContext, ConditionFinding } from "../../run/status/facts";
+import { isNamespaceTerminatingError } from "../jobs/launch";
+import type { FinalBackupWait } from "../../run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
-import { isEnded } from "./record";
-import { minuteOf } from "./schedule";
+import { isBackupFinished } from "./record";
+import { formatBackupNameTimestamp } from "./schedule";
 
 type Backup = MySQLBackup & KubeObject;
 
-const AGAIN_MS = 600_000;
+const RETRY_DELAY_MS = 600_000;
 
-type Step =
+type FinalBackupStep =
   | { readonly do: "let go"; readonly backup: string }
   | { readonly do: "make" }
-  | ({ readonly do: "wait" } & Awaited);
+  | ({ readonly do: "wait" } & FinalBackupWait);
 
 /** `attempts` are the final backups created for this cluster so far. Pure. */
-export function nextStep(tries: readonly MySQLBackup[], now: Date): Step {
-  const present = tries.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+export function decideFinalBackupStep(attempts: readonly MySQLBackup[], now: Date): FinalBackupStep {
+  const present = attempts.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const good = present.find(({ status }) => status?.phase === "Succeeded");
   if (good) return { do: "let go", backup: good.metadata.name };
-  const open = present.find((one) => !isEnded(one));
-  if (open) return { do: "wait", message: `Backup ${open.metadata.name}: ${wordsOf(open)}`, isStuck: false };
+  const open = present.find((one) => !isBackupFinished(one));
+  if (open)
+    return { do: "wait", message: `Backup ${open.metadata.name}: ${getStatusMessage(open)}`, isStuck: false };
   const endedMs = (one: MySQLBackup): number => Date.parse(one.status?.endTime ?? "") || 0;
   const [last] = [...present].sort((a, b) => endedMs(b) - endedMs(a));
-  if (!last || now.getTime() - endedMs(last) >= AGAIN_MS) return { do: "make" };
-  const again = `Retrying at ${rfc3339(new Date(endedMs(last) + AGAIN_MS))}.`;
+  if (!last || now.getTime() - endedMs(last) >= RETRY_DELAY_MS) return { do: "make" };
+  const again = `Retrying at ${formatRfc3339(new Date(endedMs(last) + RETRY_DELAY_MS))}.`;
   return {
     do: "wait",
-    message: `Backup ${last.metadata.name} failed: ${ensureFullStop(wordsOf(last))} ${again}`,
+    message: `Backup ${last.metadata.name} failed: ${ensureFullStop(getStatusMessage(last))} ${again}`,
     isStuck: true,
   };
 }
 
-const wordsOf = ({ status }: MySQLBackup): string =>
+const getStatusMessage = ({ status }: MySQLBackup): string =>
   status?.conditions?.find(({ type }) => type === "Complete")?.message ?? "Waiting to start.";
 
 interface Ports {
-  readonly kube: Pick<Kube, "list" | "create" | "get" | "patch" | "delete">;
-  readonly log?: Log | undefined;
+  readonly kube: Pick<KubeClient, "list" | "create" | "get" | "patch" | "delete">;
+  readonly log?: ControllerLogger | undefined;
   readonly now: Date;
 }
 
 /** Returns what the deletion is waiting for, or undefined if it can proceed. */
-export async function finalBackup(ports: Ports, cluster: Cluster): Promise<Awaited | undefined> {
-  if (!awaitsBackup(cluster)) return undefined;
+export async function reconcileFinalBackup(
+  ports: Ports,
+  cluster: DefaultedCluster,
+): Promise<FinalBackupWait | undefined> {
+  if (!isAwaitingFinalBackup(cluster)) return undefined;
   const { kube, now } = ports;
   const { namespace, uid = "" } = cluster.metadata;
   const labels = { [LABEL.final]: uid };
-  const of = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, labels };
-  const tries = (await kube.list<Backup>(of)).filter((one) => isFinal(one, cluster));
-  const step = nextStep(tries, now);
+  const query = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, labels };
+  const attempts = (await kube.list<Backup>(query)).filter((one) => isFinal(one, cluster));
+  const step = decideFinalBackupStep(attempts, now);
   if (step.do === "wait") return step;
-  if (step.do === "let go") return letGo(ports, cluster, step.backup);
-  const made = backupOf(cluster, now);
+  if (step.do === "let go") return allowDeletion(ports, cluster, step.backup);
+  const made = buildFinalBackup(cluster, now);
   try {
     await kube.create(made);
   } catch (error) {
-    if (isLeavingNamespace(error)) return letGo(ports, cluster, undefined);
-    if (!isUndone(error)) throw error;
+    if (isNamespaceTerminatingError(error)) return allowDeletion(ports, cluster, undefined);
+    if (!isDefinitiveApiRejection(error)) throw error;
     return {
-      message: `Failed to create the MySQLBackup: ${ensureFullStop(errorText(error))}`,
+      message: `Failed to create the MySQLBackup: ${ensureFullStop(getErrorMessage(error))}`,
       isStuck: true,
     };
   }
-  for (const failed of tries) await kube.delete(refOf(failed), failed.metadata.uid);
+  for (const failed of attempts) await kube.delete(toObjectRef(failed), failed.metadata.uid);
   return { message: `Created MySQLBackup ${made.metadata.name}.`, isStuck: false };
 }
 
@@ -88,61 +92,64 @@ export async function finalBackup(ports: Ports, cluster: Cluster): Promise<Await
  * Anyone can set the label, so a final backup must also be a full backup of this cluster with the generated
  * name.
  */
-function isFinal({ metadata, spec }: Backup, { metadata: { name, namespace } }: Cluster): boolean {
+function isFinal({ metadata, spec }: Backup, { metadata: { name, namespace } }: DefaultedCluster): boolean {
   const isOwn = spec.cluster === name && (spec.clusterNamespace ?? namespace) === namespace;
-  return isOwn && isOfAll({ spec }) && new RegExp(`^${name}-final-\\d{12}$`).test(metadata.name);
+  return isOwn && coversAllDatabases({ spec }) && new RegExp(`^${name}-final-\\d{12}$`).test(metadata.name);
 }
 
-function backupOf({ metadata: { name, namespace, uid = "" } }: Cluster, now: Date): MySQLBackup {
+function buildFinalBackup(
+  { metadata: { name, namespace, uid = "" } }: DefaultedCluster,
+  now: Date,
+): MySQLBackup {
   return {
     apiVersion: API_VERSION,
     kind: MYSQLBACKUP_KIND,
     metadata: {
-      name: `${name}-final-${minuteOf(now)}`,
+      name: `${name}-final-${formatBackupNameTimestamp(now)}`,
       namespace,
       labels: { [LABEL.cluster]: name, [LABEL.final]: uid },
-      finalizers: [FINALIZER],
+      finalizers: [CLEANUP_FINALIZER],
     },
     spec: { cluster: name },
   };
 }
 
 /** Records that the deletion may proceed. The next reconcile removes the cluster. */
-async function letGo(
+async function allowDeletion(
   { kube, log, now }: Ports,
-  cluster: Cluster,
+  cluster: DefaultedCluster,
   backup: string | undefined,
 ): Promise<undefined> {
   const { name, resourceVersion } = cluster.metadata;
   const annotations = { [ANNOTATION.finalBackup]: backup ?? "none" };
-  await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations } });
+  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations } });
   if (backup === undefined) {
     log?.warn({ cluster: name }, "skipping the final backup because the namespace is being deleted");
     return;
   }
   const message = `Final backup ${backup} succeeded. Deleting cluster ${name}.`;
-  await recordEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "Succeeded", message }], now);
+  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "Succeeded", message }], now);
 }
 
 /** Builds the condition that explains why the deletion is waiting. Pure. */
-export function finalBackupFindings({
+export function buildFinalBackupConditions({
   cluster,
   observed,
-}: Pick<Facts, "cluster" | "observed">): readonly Finding[] {
-  if (!awaitsBackup(cluster)) return [];
+}: Pick<ClusterStatusContext, "cluster" | "observed">): readonly ConditionFinding[] {
+  if (!isAwaitingFinalBackup(cluster)) return [];
   const { paused } = cluster.spec;
   const held = paused
     ? "The backup cannot start while the cluster is paused."
     : "The backup's state is currently unknown.";
   const { message, isStuck } = observed.backups?.final ?? { message: held, isStuck: true };
   const what = `The deletion of ${cluster.metadata.name} is waiting for a final backup. ${message}`;
-  const wayOut = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
+  const remedy = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
   return [
     {
       type: isStuck ? "Stalled" : "Reconciling",
       status: "True",
       reason: "FinalBackup",
-      message: `${what.slice(0, 3_900)} ${wayOut}`,
+      message: `${what.slice(0, 3_900)} ${remedy}`,
     },
   ];
 }

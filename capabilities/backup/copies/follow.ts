@@ -3,38 +3,52 @@
  * pod or the source pod is gone, and the next backup chooses its source again.
  */
 import type { StoreJobConfig } from "../../../api/wire/backups";
-import { clusterLabels } from "../../../api/kinds/labels";
+import { buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { clusterNamespaceOf } from "../../../api/kinds/object";
-import type { Cluster } from "../../cluster/cluster";
+import { getClusterNamespace } from "../../../api/kinds/object";
+import type { DefaultedCluster } from "../../cluster/cluster";
 import type { ObservedInstance } from "../../cluster/instance";
-import type { Settings } from "../../cluster/settings";
-import { recordEvent, writeRecord } from "../../records/store";
-import { deadlineMs, jobOf, ownerFor } from "./begin";
-import { CLEANING_SECONDS, storeJob, type Job, type JobInput } from "../jobs/jobs";
-import type { BackupBook } from "./book";
-import { courseOf } from "./course";
-import type { Present } from "./exchanged";
-import type { BackupStore } from "./kind";
-import { ensureCompanions, ensureJob, grantProgress, NotLent, readJob, removeJob } from "../jobs/launch";
-import { isNews } from "../jobs/hindrance";
-import { lookAtJob, type Look } from "../jobs/look";
-import { configOf, findPlace } from "../jobs/places";
-import type { GoodResult } from "../jobs/progress";
-import { failed, running, succeeded, toRetry, waiting, type FailedWhy } from "./record";
-import { storeIn } from "../jobs/source";
-import { removeSnapshot } from "./snapshot";
-import { errorText } from "../../../api/kinds/errorText";
+import type { ControllerSettings } from "../../cluster/settings";
+import { emitRecordEvent, writeRecordStatus } from "../../records/store";
+import { getBackupDeadlineMs, getBackupJobRef, getBackupJobOwner } from "./begin";
+import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJobInput } from "../jobs/jobs";
+import type { BackupHistoryCache } from "./book";
+import { decideBackupJobAction } from "./course";
+import type { CurrentClusterIdentity } from "./exchanged";
+import type { BackupRecordStore } from "./kind";
+import {
+  ensureJobDependencies,
+  ensureJob,
+  grantProgressReporting,
+  StoreSecretCopyError,
+  readJob,
+  removeJob,
+} from "../jobs/launch";
+import { hasBlockerMessageChanged } from "../jobs/hindrance";
+import { observeJob, type JobObservation } from "../jobs/look";
+import { buildStoreConfig, resolveBackupStore } from "../jobs/places";
+import type { SuccessfulJobResult } from "../jobs/progress";
+import {
+  buildFailedBackupStatus,
+  buildRunningBackupStatus,
+  buildSucceededBackupStatus,
+  buildBackupRetryStatus,
+  buildWaitingBackupStatus,
+  type BackupFailureReason,
+} from "./record";
+import { getRecordedBackupStore } from "../jobs/source";
+import { deleteBackupSnapshot } from "./snapshot";
+import { getErrorMessage } from "../../../api/kinds/errorText";
 
-export interface Follower {
-  readonly store: BackupStore;
-  readonly book: BackupBook;
-  readonly cluster: Cluster;
-  readonly settings: Settings;
+export interface BackupMonitorContext {
+  readonly store: BackupRecordStore;
+  readonly book: BackupHistoryCache;
+  readonly cluster: DefaultedCluster;
+  readonly settings: ControllerSettings;
   /** Absent while the cluster is not being reconciled. The source is then not checked. */
   readonly instances?: readonly ObservedInstance[];
   /** Absent whenever `instances` is. */
-  readonly present?: Present;
+  readonly present?: CurrentClusterIdentity;
 }
 
 /** `waitsFor` is set when something blocks the Job's pod from starting. */
@@ -43,168 +57,179 @@ export type BackupProgress =
   | { readonly is: "unbegun" | "ended" };
 
 /** Checks a started backup once and acts on its state. */
-export async function follow(follower: Follower, backup: MySQLBackup): Promise<BackupProgress> {
-  const { store, cluster, instances, present } = follower;
+export async function monitorBackup(
+  context: BackupMonitorContext,
+  backup: MySQLBackup,
+): Promise<BackupProgress> {
+  const { store, cluster, instances, present } = context;
   const { kube, now } = store;
-  const { namespace, name: c } = cluster.metadata;
-  const at = { ...jobOf(backup, namespace), labels: clusterLabels(c, "backup") };
+  const { namespace, name: clusterName } = cluster.metadata;
+  const at = { ...getBackupJobRef(backup, namespace), labels: buildClusterLabels(clusterName, "backup") };
   const job = await readJob(kube, at);
   if (!job && backup.status?.phase === "Pending") {
     const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
     return isOver
-      ? giveUp(
-          follower,
+      ? abandonAttempt(
+          context,
           backup,
           "TimedOut",
-          `The backup exceeded its deadline. Last status: ${messageOf(backup.status)}`,
+          `The backup exceeded its deadline. Last status: ${getStatusMessage(backup.status)}`,
         )
-      : UNBEGUN;
+      : NOT_STARTED;
   }
-  if (!job) return giveUp(follower, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
-  const { seen, pods } = await lookAtJob<GoodResult>(kube, job, { at, now });
+  if (!job)
+    return abandonAttempt(context, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
+  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now });
   const isLate = isOverdue(backup, cluster, now);
   const known = { ...(instances && { instances }), ...(present && { present }) };
-  const course = courseOf({ backup, cluster, job, seen, isLate, ...known });
-  switch (course.do) {
+  const action = decideBackupJobAction({ backup, cluster, job, seen, isLate, ...known });
+  switch (action.do) {
     case "succeed":
-      return close(follower, backup, succeeded(backup, course.result, now));
+      return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
     case "give up":
-      return giveUp(follower, backup, course.why, course.message);
+      return abandonAttempt(context, backup, action.why, action.message);
     case "begin anew":
       await removeJob(kube, at);
       return { is: "unbegun" };
     case "go on":
-      return noteWay(follower, { backup, job, seen, pods });
+      return recordProgress(context, { backup, job, seen, pods });
   }
 }
 
-const UNBEGUN = { is: "unbegun" } as const;
+const NOT_STARTED = { is: "unbegun" } as const;
 
-const isOverdue = (backup: MySQLBackup, cluster: Cluster, now: Date): boolean =>
-  now.getTime() - Date.parse(backup.status?.startTime ?? "") >= deadlineMs(backup, cluster);
+const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): boolean =>
+  now.getTime() - Date.parse(backup.status?.startTime ?? "") >= getBackupDeadlineMs(backup, cluster);
 
-interface Seen extends Look<GoodResult> {
+interface ObservedBackupJob extends JobObservation<SuccessfulJobResult> {
   readonly backup: MySQLBackup;
   readonly job: Job;
 }
 
-async function noteWay(
-  { store, cluster }: Follower,
-  { backup, job, seen, pods }: Seen,
+async function recordProgress(
+  { store, cluster }: BackupMonitorContext,
+  { backup, job, seen, pods }: ObservedBackupJob,
 ): Promise<BackupProgress> {
   const { kube, now } = store;
-  const place = await findPlace(kube, storeIn(backup), cluster.metadata.namespace);
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), cluster.metadata.namespace);
   const input = {
-    ...jobOf(backup, cluster.metadata.namespace),
+    ...getBackupJobRef(backup, cluster.metadata.namespace),
     store: "waitsFor" in place ? { place: {} } : place,
   };
   const progress = seen.is === "running" ? seen.progress : undefined;
-  if (!progress) await grantProgress(kube, job, { input, pods });
+  if (!progress) await grantProgressReporting(kube, job, { input, pods });
   if (seen.is !== "waiting") {
-    await writeRecord(store, backup, running(backup, progress, now));
+    await writeRecordStatus(store, backup, buildRunningBackupStatus(backup, progress, now));
     return { is: "under way" };
   }
-  await noteWait(store, backup, seen);
-  await ensureCompanions(kube, job, input).catch((error: unknown) => {
-    if (!(error instanceof NotLent)) throw error; // The missing Secret is reported through the pod's events.
+  await recordWait(store, backup, seen);
+  await ensureJobDependencies(kube, job, input).catch((error: unknown) => {
+    if (!(error instanceof StoreSecretCopyError)) throw error; // The missing Secret is reported through the pod's events.
   });
   return { is: "under way", ...(seen.isHindered && { waitsFor: seen.why }) };
 }
 
 /** Records the wait in the status, and emits an event when the blocker has changed. */
-async function noteWait(
-  store: BackupStore,
+async function recordWait(
+  store: BackupRecordStore,
   backup: MySQLBackup,
-  { why, isHindered }: Extract<Seen["seen"], { is: "waiting" }>,
+  { why, isHindered }: Extract<ObservedBackupJob["seen"], { is: "waiting" }>,
 ): Promise<void> {
-  const status = waiting(backup, why, store.now);
-  const message = messageOf(status);
-  await writeRecord(store, backup, status);
-  if (isHindered && isNews(message, messageOf(backup.status)))
-    await recordEvent(store, backup, "Refused", message);
+  const status = buildWaitingBackupStatus(backup, why, store.now);
+  const message = getStatusMessage(status);
+  await writeRecordStatus(store, backup, status);
+  if (isHindered && hasBlockerMessageChanged(message, getStatusMessage(backup.status)))
+    await emitRecordEvent(store, backup, "Refused", message);
 }
 
 /** Deletes the Job first, so that an abandoned attempt cannot succeed, and then its partial data. */
-async function giveUp(
-  follower: Follower,
+async function abandonAttempt(
+  context: BackupMonitorContext,
   backup: MySQLBackup,
-  why: FailedWhy,
+  why: BackupFailureReason,
   message: string,
 ): Promise<BackupProgress> {
-  const { store, cluster } = follower;
-  await removeJob(store.kube, jobOf(backup, cluster.metadata.namespace));
-  await removeRest(follower, backup);
+  const { store, cluster } = context;
+  await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
+  await deletePartialData(context, backup);
   if (backup.status?.snapshot !== undefined)
-    await removeSnapshot(store.kube, backup, cluster.metadata.namespace);
+    await deleteBackupSnapshot(store.kube, backup, cluster.metadata.namespace);
   const { retries = 0 } = cluster.spec.backup?.job ?? {};
   if (why === "Error" && (backup.status?.failures ?? 0) < retries) {
-    const status = toRetry(backup, message, store.now);
-    await writeRecord(store, backup, status);
-    await recordEvent(store, backup, "Failed", messageOf(status));
+    const status = buildBackupRetryStatus(backup, message, store.now);
+    await writeRecordStatus(store, backup, status);
+    await emitRecordEvent(store, backup, "Failed", getStatusMessage(status));
     return { is: "ended" };
   }
-  return close(follower, backup, failed(backup, { why, message }, store.now));
+  return finishBackup(context, backup, buildFailedBackupStatus(backup, { why, message }, store.now));
 }
 
 /** Each attempt has its own partial data, so each needs its own cleanup Job. */
-const numberOf = ({ status: { failures = 0 } = {} }: MySQLBackup): string =>
+const getAttemptSuffix = ({ status: { failures = 0 } = {} }: MySQLBackup): string =>
   failures === 0 ? "" : String(failures + 1);
 
 /**
  * Deletes uploaded parts, which are useless without a manifest. If the store is unreachable, they remain for
  * a later cleanup.
  */
-async function removeRest({ store, cluster, settings }: Follower, backup: MySQLBackup): Promise<void> {
+async function deletePartialData(
+  { store, cluster, settings }: BackupMonitorContext,
+  backup: MySQLBackup,
+): Promise<void> {
   const { kube, log } = store;
-  const { namespace, name: c } = cluster.metadata;
+  const { namespace, name: clusterName } = cluster.metadata;
   const path = backup.status?.path;
-  const place = await findPlace(kube, storeIn(backup), namespace);
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
   if (path === undefined || "waitsFor" in place) return;
-  const config: StoreJobConfig = { store: configOf(place.place), path };
-  const input: JobInput = {
-    name: `${jobOf(backup, namespace).name}-rest${numberOf(backup)}`,
+  const config: StoreJobConfig = { store: buildStoreConfig(place.place), path };
+  const input: BackupJobInput = {
+    name: `${getBackupJobRef(backup, namespace).name}-rest${getAttemptSuffix(backup)}`,
     namespace,
-    labels: clusterLabels(c, "cleaning"),
-    owner: ownerFor(backup, cluster),
+    labels: buildClusterLabels(clusterName, "cleaning"),
+    owner: getBackupJobOwner(backup, cluster),
     command: "delete",
     config,
     store: place,
-    deadlineSeconds: CLEANING_SECONDS,
+    deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
   };
-  await ensureJob(kube, storeJob(input, settings), input).catch((error: unknown) =>
+  await ensureJob(kube, buildStoreOnlyJob(input, settings), input).catch((error: unknown) =>
     log?.warn(
-      { backup: backup.metadata.name, error: errorText(error) },
+      { backup: backup.metadata.name, error: getErrorMessage(error) },
       "failed to create the cleanup Job; the partial backup remains in the store",
     ),
   );
 }
 
-const messageOf = ({ conditions = [] }: NonNullable<MySQLBackup["status"]> = {}): string =>
+const getStatusMessage = ({ conditions = [] }: NonNullable<MySQLBackup["status"]> = {}): string =>
   conditions.find(({ type }) => type === "Complete")?.message ?? "";
 
-async function close(
-  { store, book, cluster }: Follower,
+async function finishBackup(
+  { store, book, cluster }: BackupMonitorContext,
   backup: MySQLBackup,
   status: NonNullable<MySQLBackup["status"]>,
 ): Promise<BackupProgress> {
-  const written = await writeRecord(store, backup, status);
-  book.note(written);
+  const written = await writeRecordStatus(store, backup, status);
+  book.update(written);
   const isGood = status.phase === "Succeeded";
-  await recordEvent(store, backup, isGood ? "Succeeded" : "Failed", messageOf(status));
-  await removeJob(store.kube, jobOf(backup, cluster.metadata.namespace));
+  await emitRecordEvent(store, backup, isGood ? "Succeeded" : "Failed", getStatusMessage(status));
+  await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
   return { is: "ended" };
 }
 
 /** Fails a backup without cleaning up the store, for example because it never started. */
-export async function refuse(
-  { store, book }: Pick<Follower, "store" | "book">,
+export async function rejectBackup(
+  { store, book }: Pick<BackupMonitorContext, "store" | "book">,
   backup: MySQLBackup,
-  why: FailedWhy,
+  why: BackupFailureReason,
   message: string,
 ): Promise<void> {
   if (backup.status?.snapshot !== undefined)
-    await removeSnapshot(store.kube, backup, clusterNamespaceOf(backup));
-  const written = await writeRecord(store, backup, failed(backup, { why, message }, store.now));
-  book.note(written);
-  await recordEvent(store, backup, "Failed", message);
+    await deleteBackupSnapshot(store.kube, backup, getClusterNamespace(backup));
+  const written = await writeRecordStatus(
+    store,
+    backup,
+    buildFailedBackupStatus(backup, { why, message }, store.now),
+  );
+  book.update(written);
+  await emitRecordEvent(store, backup, "Failed", message);
 }

@@ -5,45 +5,45 @@ import { MYSQLBACKUPSCHEDULE_KIND } from "../../../api/kinds/mysqlbackupschedule
 import { MYSQLBACKUPSTORE_KIND } from "../../../api/kinds/mysqlbackupstore";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Problem } from "../../../api/kinds/problem";
-import { KEEP, type Right } from "../../../api/kinds/rights";
-import { withOwnWords } from "../../../kube/trim";
-import type { RecordKind } from "../../records/kind";
-import type { OpenRecords } from "../../records/openRecords";
-import type { RecordStore } from "../../records/store";
-import type { BackupBook } from "./book";
-import { isEnded, isExpired } from "./record";
+import type { ValidationProblem } from "../../../api/kinds/problem";
+import { MANAGED_RESOURCE_VERBS, type RbacPermission } from "../../../api/kinds/rights";
+import { withoutThirdPartyMetadata } from "../../../kube/trim";
+import type { RecordKindDefinition } from "../../records/kind";
+import type { OpenRecordIndex } from "../../records/openRecords";
+import type { ClusterRecordStore } from "../../records/store";
+import type { BackupHistoryCache } from "./book";
+import { isBackupFinished, isBackupExpired } from "./record";
 
 /** Repeats the admission webhook's validation of a backup against its cluster. */
-export type BackupRules = (backup: MySQLBackup, cluster: MySQLCluster) => readonly Problem[];
+export type BackupValidator = (backup: MySQLBackup, cluster: MySQLCluster) => readonly ValidationProblem[];
 
-export interface Backups {
-  readonly open: OpenRecords<MySQLBackup>;
-  readonly book: BackupBook;
-  readonly rules: BackupRules;
-  readonly isNeeded?: Needed;
+export interface BackupReconcilerDependencies {
+  readonly open: OpenRecordIndex<MySQLBackup>;
+  readonly book: BackupHistoryCache;
+  readonly rules: BackupValidator;
+  readonly isNeeded?: RequiredBackupCheck;
 }
 
 /**
  * Returns true if point-in-time recovery needs the backup, or if that is unknown. Such a backup is kept
  * regardless of its age.
  */
-export type Needed = (backup: MySQLBackup) => boolean;
+export type RequiredBackupCheck = (backup: MySQLBackup) => boolean;
 
-export type BackupStore = RecordStore<MySQLBackup>;
+export type BackupRecordStore = ClusterRecordStore<MySQLBackup>;
 
-export const BACKUPS: RecordKind<MySQLBackup> = {
+export const BACKUP_RECORD_KIND: RecordKindDefinition<MySQLBackup> = {
   kind: MYSQLBACKUP_KIND,
-  isEnded,
-  isExpired: (backup, now) => backup.metadata.deletionTimestamp === undefined && isExpired(backup, now),
-  trim: (object) => inBrief(object as MySQLBackup),
+  isEnded: isBackupFinished,
+  isExpired: (backup, now) => backup.metadata.deletionTimestamp === undefined && isBackupExpired(backup, now),
+  trim: (object) => trimBackup(object as MySQLBackup),
 };
 
-export const RIGHTS: readonly Right[] = [
+export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUP_KIND],
-    verbs: KEEP,
+    verbs: MANAGED_RESOURCE_VERBS,
     why: "runs backups, creates scheduled backups and deletes expired ones",
   },
   {
@@ -62,8 +62,8 @@ export const RIGHTS: readonly Right[] = [
 ];
 
 /** Drops the large fields, such as the GTID set and all conditions except a failure. */
-function inBrief(object: MySQLBackup): MySQLBackup {
-  const { apiVersion, kind, metadata, spec, status } = withOwnWords(object) as MySQLBackup;
+function trimBackup(object: MySQLBackup): MySQLBackup {
+  const { apiVersion, kind, metadata, spec, status } = withoutThirdPartyMetadata(object) as MySQLBackup;
   const { phase, path, snapshot, startTime, endTime, conditions } = status ?? {};
   const failure = (conditions ?? []).filter(({ type, status: is }) => type === "Failed" && is === "True");
   const { cluster, clusterNamespace, expires, deletionPolicy, databases } = spec;
@@ -90,5 +90,5 @@ function inBrief(object: MySQLBackup): MySQLBackup {
 }
 
 /** Returns the name of the schedule that created the backup. */
-export const scheduleOf = ({ metadata }: MySQLBackup): string | undefined =>
+export const getBackupScheduleName = ({ metadata }: MySQLBackup): string | undefined =>
   metadata.labels?.[LABEL.schedule];

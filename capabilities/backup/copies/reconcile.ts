@@ -2,58 +2,70 @@
  * Runs a cluster's MySQLBackups one at a time, as part of the cluster's reconcile, which knows the state of
  * the members. A restarted controller finds its Jobs by name.
  */
-import { formatDenial } from "../../../api/kinds/problem";
+import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { isStopped } from "../../cluster/cluster";
-import { admittedBy, openStoreIn, readOpen, recordEvent, writeRecord } from "../../records/store";
-import type { Context } from "../../run/context";
-import type { Observed } from "../../run/observed";
-import { begin, deadlineMs, type Begun } from "./begin";
-import { finalBackup } from "./final";
-import { follow, refuse, type Follower, type BackupProgress } from "./follow";
-import type { Backups, BackupStore } from "./kind";
-import { isBegun, isLater, waiting } from "./record";
+import { isStopRequested } from "../../cluster/cluster";
+import {
+  createAllowedNamespaceCheck,
+  getRecordStoreFromContext,
+  readOpenRecords,
+  emitRecordEvent,
+  writeRecordStatus,
+} from "../../records/store";
+import type { ReconcileContext } from "../../run/context";
+import type { ObservedClusterState } from "../../run/observed";
+import { startBackup, getBackupDeadlineMs, type BackupStartResult } from "./begin";
+import { reconcileFinalBackup } from "./final";
+import { monitorBackup, rejectBackup, type BackupMonitorContext, type BackupProgress } from "./follow";
+import type { BackupReconcilerDependencies, BackupRecordStore } from "./kind";
+import { isBackupInProgress, isBackupAwaitingRetry, buildWaitingBackupStatus } from "./record";
 
-export async function reconcileBackups(context: Context, known: Backups): Promise<Partial<Observed>> {
+export async function reconcileBackups(
+  context: ReconcileContext,
+  known: BackupReconcilerDependencies,
+): Promise<Partial<ObservedClusterState>> {
   const { kube, log, now, namespace, name, cluster, clusterId } = context;
   const key = `${namespace}/${name}`;
-  const final = await finalBackup({ kube, log, now }, cluster);
-  const store = openStoreIn(context, known.open);
-  const active = store && (await carryOn({ context, store, known }));
-  known.book.know(key, clusterId);
+  const final = await reconcileFinalBackup({ kube, log, now }, cluster);
+  const store = getRecordStoreFromContext(context, known.open);
+  const active = store && (await processQueue({ context, store, known }));
+  known.book.setClusterId(key, clusterId);
   const stores = cluster.spec.backup?.stores?.map((one) => one.name);
-  const summary = known.book.isWhole ? { summary: known.book.of(key, admittedBy(key, cluster), stores) } : {};
-  const noSnapshots = known.book.noSnapshots(key) ?? cluster.status?.backup?.noSnapshots;
+  const summary = known.book.isWhole
+    ? { summary: known.book.summarise(key, createAllowedNamespaceCheck(key, cluster), stores) }
+    : {};
+  const noSnapshots = known.book.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
   const facts = { ...(final && { final }), ...(noSnapshots && { noSnapshots }) };
   return { backups: { ...summary, ...(active !== undefined && { active }), ...facts } };
 }
 
-interface Work {
-  readonly context: Context;
-  readonly store: BackupStore;
-  readonly known: Backups;
+interface QueueContext {
+  readonly context: ReconcileContext;
+  readonly store: BackupRecordStore;
+  readonly known: BackupReconcilerDependencies;
 }
 
 /** Returns the name of the running backup, if any. */
-async function carryOn(work: Work): Promise<string | undefined> {
+async function processQueue(work: QueueContext): Promise<string | undefined> {
   const { context, store } = work;
-  const follower = followerOf(work);
-  const open = await readOpen(store);
-  const first = open.find(isBegun);
-  const way = first && (await follow(follower, first));
-  let ahead = first && way && aheadOf(first, way);
+  const monitorContext = buildMonitorContext(work);
+  const open = await readOpenRecords(store);
+  const first = open.find(isBackupInProgress);
+  const progress = first && (await monitorBackup(monitorContext, first));
+  let ahead = first && progress && describeActiveBackup(first, progress);
   const rest = open.filter((one) => one !== first);
-  for (const backup of first && way?.is === "unbegun" ? [first, ...rest] : rest) {
-    if (isLater(backup, context.now)) continue;
+  for (const backup of first && progress?.is === "unbegun" ? [first, ...rest] : rest) {
+    if (isBackupAwaitingRetry(backup, context.now)) continue;
     // A backup that cannot start does not block the others.
-    const outcome: Outcome = ahead ? { waitsFor: ahead.end } : await tryToBegin(work, backup);
-    if (outcome === "begun") ahead = aheadOf(backup);
-    else if (outcome !== "refused") await keepWaiting(follower, outcome.backup ?? backup, outcome.waitsFor);
+    const outcome: Outcome = ahead ? { waitsFor: ahead.end } : await tryToStart(work, backup);
+    if (outcome === "begun") ahead = describeActiveBackup(backup);
+    else if (outcome !== "refused")
+      await recordBackupWait(monitorContext, outcome.backup ?? backup, outcome.waitsFor);
   }
   return ahead?.name;
 }
 
-function followerOf({ context, store, known }: Work): Follower {
+function buildMonitorContext({ context, store, known }: QueueContext): BackupMonitorContext {
   const { cluster, settings, observed, clusterId } = context;
   const { instances, exchange } = observed;
   return {
@@ -70,26 +82,31 @@ function followerOf({ context, store, known }: Work): Follower {
  * Returns the running backup's name and the `waitsFor` phrase for queued backups, which includes its own
  * blocker.
  */
-function aheadOf({ metadata: { name } }: MySQLBackup, way: BackupProgress = { is: "under way" }) {
-  if (way.is !== "under way") return undefined;
-  const itself = way.waitsFor === undefined ? "" : `. That backup is waiting for ${way.waitsFor}`;
+function describeActiveBackup(
+  { metadata: { name } }: MySQLBackup,
+  progress: BackupProgress = { is: "under way" },
+) {
+  if (progress.is !== "under way") return undefined;
+  const itself = progress.waitsFor === undefined ? "" : `. That backup is waiting for ${progress.waitsFor}`;
   return { name, end: `MySQLBackup ${name} to finish${itself}` };
 }
 
-type Outcome = Exclude<Begun, { readonly refusal: string }> | "refused";
+type Outcome = Exclude<BackupStartResult, { readonly refusal: string }> | "refused";
 
-async function tryToBegin({ context, store, known }: Work, backup: MySQLBackup): Promise<Outcome> {
+async function tryToStart({ context, store, known }: QueueContext, backup: MySQLBackup): Promise<Outcome> {
   const { cluster } = context;
-  const refusal = formatDenial(known.rules(backup, cluster));
+  const refusal = formatAdmissionDenial(known.rules(backup, cluster));
   if (refusal !== undefined) {
-    await refuse({ store, book: known.book }, backup, "Refused", refusal);
+    await rejectBackup({ store, book: known.book }, backup, "Refused", refusal);
     return "refused";
   }
-  if (isStopped(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
+  if (isStopRequested(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
   const key = `${context.namespace}/${context.name}`;
-  const begun = await begin(context, store, backup, (found) => known.book.noteNoSnapshots(key, found));
+  const begun = await startBackup(context, store, backup, (found) =>
+    known.book.recordSnapshotLimitation(key, found),
+  );
   if (begun === "begun" || !("refusal" in begun)) return begun;
-  await refuse({ store, book: known.book }, backup, "Refused", begun.refusal);
+  await rejectBackup({ store, book: known.book }, backup, "Refused", begun.refusal);
   return "refused";
 }
 
@@ -97,22 +114,23 @@ async function tryToBegin({ context, store, known }: Work, backup: MySQLBackup):
  * Records why a backup is waiting, with one event. A backup that has not started by its deadline fails
  * instead of running late.
  */
-export async function keepWaiting(
-  follower: Pick<Follower, "store" | "book"> & Partial<Pick<Follower, "cluster">>,
+export async function recordBackupWait(
+  monitorContext: Pick<BackupMonitorContext, "store" | "book"> &
+    Partial<Pick<BackupMonitorContext, "cluster">>,
   backup: MySQLBackup,
   waitsFor: string,
 ): Promise<void> {
-  const { store, cluster } = follower;
+  const { store, cluster } = monitorContext;
   const madeMs = Date.parse(backup.metadata.creationTimestamp ?? "") || store.now.getTime();
-  const isLate = store.now.getTime() - madeMs >= deadlineMs(backup, cluster);
+  const isLate = store.now.getTime() - madeMs >= getBackupDeadlineMs(backup, cluster);
   if (isLate)
-    return refuse(
-      follower,
+    return rejectBackup(
+      monitorContext,
       backup,
       "TimedOut",
       `The backup timed out before starting, while waiting for ${waitsFor}.`,
     );
   const isNew = backup.status?.phase === undefined;
-  await writeRecord(store, backup, waiting(backup, waitsFor, store.now));
-  if (isNew) await recordEvent(store, backup, "Queued", `Waiting for ${waitsFor}.`);
+  await writeRecordStatus(store, backup, buildWaitingBackupStatus(backup, waitsFor, store.now));
+  if (isNew) await emitRecordEvent(store, backup, "Queued", `Waiting for ${waitsFor}.`);
 }

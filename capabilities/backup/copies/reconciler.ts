@@ -1,27 +1,27 @@
 /** Backs up a cluster with a Job that reads from a member serving as few clients as possible. */
-import { OpenRecords } from "../../records/openRecords";
-import { openStore, readOpen } from "../../records/store";
+import { OpenRecordIndex } from "../../records/openRecords";
+import { getRecordStore, readOpenRecords } from "../../records/store";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import type { Right } from "../../../api/kinds/rights";
-import { rfc3339 } from "../../../kube/time";
-import type { Reconciler, HeldCluster, HoldPorts } from "../../run/reconciler";
-import { HELD_MS } from "../../run/pace";
-import { jobOf } from "./begin";
-import { finalBackupFindings, finalBackup } from "./final";
-import { follow, refuse } from "./follow";
-import { BACKUPS, RIGHTS, type Backups } from "./kind";
+import type { RbacPermission } from "../../../api/kinds/rights";
+import { formatRfc3339 } from "../../../kube/time";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../run/reconciler";
+import { REQUEUE_BLOCKED_MS } from "../../run/pace";
+import { getBackupJobRef } from "./begin";
+import { buildFinalBackupConditions, reconcileFinalBackup } from "./final";
+import { monitorBackup, rejectBackup } from "./follow";
+import { BACKUP_RECORD_KIND, BACKUP_PERMISSIONS, type BackupReconcilerDependencies } from "./kind";
 import { removeJob } from "../jobs/launch";
-import { JOBS } from "../jobs/rights";
-import { TAKE_SNAPSHOTS } from "../jobs/snapshots";
-import { isBegun } from "./record";
-import { recoverable } from "./recoverable";
-import { keepWaiting, reconcileBackups } from "./reconcile";
+import { BACKUP_JOB_PERMISSIONS } from "../jobs/rights";
+import { TAKE_SNAPSHOT_PERMISSIONS } from "../jobs/snapshots";
+import { isBackupInProgress } from "./record";
+import { buildRecoverableCondition } from "./recoverable";
+import { recordBackupWait, reconcileBackups } from "./reconcile";
 
-export const openBackupsBy = (
+export const createOpenBackupIndex = (
   isAdmitted?: (cluster: string, namespace: string) => boolean,
-): OpenRecords<MySQLBackup> => new OpenRecords(BACKUPS, isAdmitted);
+): OpenRecordIndex<MySQLBackup> => new OpenRecordIndex(BACKUP_RECORD_KIND, isAdmitted);
 
-const CLAIMS: Right = {
+const READ_CLAIM_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["PersistentVolumeClaim"],
   verbs: ["get"],
@@ -29,27 +29,32 @@ const CLAIMS: Right = {
 };
 
 /** How often progress is reported. Completion is seen immediately, through the pod watch. */
-const PROGRESS_MS = 10_000;
+const PROGRESS_INTERVAL_MS = 10_000;
 
 /** Runs after the members reconciler, because the members' statuses decide the backup source. */
-export const createBackupReconciler = (known: Backups): Reconciler => ({
+export const createBackupReconciler = (known: BackupReconcilerDependencies): Reconciler => ({
   name: "backups",
-  rights: [...RIGHTS, ...JOBS, ...TAKE_SNAPSHOTS, CLAIMS],
+  rights: [
+    ...BACKUP_PERMISSIONS,
+    ...BACKUP_JOB_PERMISSIONS,
+    ...TAKE_SNAPSHOT_PERMISSIONS,
+    READ_CLAIM_PERMISSION,
+  ],
   reconcile: (context) => reconcileBackups(context, known),
-  conditions: (facts) => [...recoverable(facts), ...finalBackupFindings(facts)],
+  conditions: (facts) => [...buildRecoverableCondition(facts), ...buildFinalBackupConditions(facts)],
   status: ({ observed, cluster, clusterId }) => {
     const endedMs = observed.backups?.summary?.good?.endedMs;
     // The stored time does not apply after a data swap.
     const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup?.last : undefined;
-    const last = endedMs === undefined ? before : rfc3339(new Date(endedMs));
+    const last = endedMs === undefined ? before : formatRfc3339(new Date(endedMs));
     const { noSnapshots } = observed.backups ?? {};
     return { backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }) } };
   },
   comeAgainMs: (_, { backups: found }) =>
-    found?.active === undefined && found?.final === undefined ? undefined : PROGRESS_MS,
+    found?.active === undefined && found?.final === undefined ? undefined : PROGRESS_INTERVAL_MS,
   hold: async (held, ports) => {
-    if (held.cluster) await finalBackup({ ...ports, now: held.now }, held.cluster);
-    return hold(known, held, ports);
+    if (held.cluster) await reconcileFinalBackup({ ...ports, now: held.now }, held.cluster);
+    return reconcileWhileHeld(known, held, ports);
   },
 });
 
@@ -57,22 +62,23 @@ export const createBackupReconciler = (known: Backups): Reconciler => ({
  * While the cluster is not being reconciled, running backups are still monitored and queued ones report the
  * wait.
  */
-async function hold(
-  { open, book }: Backups,
-  held: HeldCluster,
-  ports: HoldPorts,
+async function reconcileWhileHeld(
+  { open, book }: BackupReconcilerDependencies,
+  held: SuspendedCluster,
+  ports: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = openStore(ports, open, held);
+  const store = getRecordStore(ports, open, held);
   if (!store) return undefined;
   const { key, cluster, waitsFor } = held;
   const { kube, settings } = ports;
   const [namespace = "", name = ""] = key.split("/");
-  for (const backup of await readOpen(store)) {
-    const isGone = waitsFor === undefined || (cluster === undefined && isBegun(backup));
-    if (isGone) await removeJob(kube, jobOf(backup, namespace));
-    if (isGone) await refuse({ store, book }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
-    else if (cluster && isBegun(backup)) await follow({ store, book, cluster, settings }, backup);
-    else await keepWaiting({ store, book, ...(cluster && { cluster }) }, backup, waitsFor);
+  for (const backup of await readOpenRecords(store)) {
+    const isGone = waitsFor === undefined || (cluster === undefined && isBackupInProgress(backup));
+    if (isGone) await removeJob(kube, getBackupJobRef(backup, namespace));
+    if (isGone) await rejectBackup({ store, book }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
+    else if (cluster && isBackupInProgress(backup))
+      await monitorBackup({ store, book, cluster, settings }, backup);
+    else await recordBackupWait({ store, book, ...(cluster && { cluster }) }, backup, waitsFor);
   }
-  return waitsFor === undefined ? undefined : HELD_MS;
+  return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
 }

@@ -1,13 +1,13 @@
 /** A failed backup stays visible until a backup to the same store has succeeded. */
 import { beforeEach, expect, test } from "vitest";
-import { GOOD } from "../../../api/kinds/conditions";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import type { KubeObject } from "../../../kube/objects";
-import { PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(async () => {
-  w = new PlayedBackups();
-  await w.ready({ backup: STORES });
+  w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 async function reason(): Promise<string | undefined> {
@@ -18,11 +18,11 @@ async function reason(): Promise<string | undefined> {
 
 /** `store` is the one in the spec; `usedStore` is the one in the status of a backup that has started. */
 function finish(name: string, phase: "Succeeded" | "Failed", store?: string, usedStore?: string) {
-  w.ask(name, { store });
+  w.createBackup(name, { store });
   const status = {
     phase,
     endTime: new Date(w.nowMs).toISOString(),
-    store: STORES.stores?.find((one) => one.name === usedStore),
+    store: SAMPLE_BACKUP_STORES.stores?.find((one) => one.name === usedStore),
     conditions: [{ type: "Failed", message: "Access denied." }],
   };
   w.kube.put({ ...w.backup(name)!, status } as KubeObject);
@@ -40,9 +40,9 @@ test.each([
   expect(w.condition("Recoverable").message).toMatch(
     new RegExp(`^Backup broken failed: Access denied.* store ${same}`),
   );
-  w.startAnew();
+  w.restartController();
   expect(await reason()).toBe("BackupFailed");
-  expect(await finish("repaired", "Succeeded", same)).toBe(GOOD);
+  expect(await finish("repaired", "Succeeded", same)).toBe(HEALTHY_REASON);
 });
 
 test("reports the older failure when only the newer one of two stores is resolved", async () => {
@@ -53,11 +53,14 @@ test("reports the older failure when only the newer one of two stores is resolve
 });
 
 test.each([
-  ["its store is removed", () => w.change({ backup: { stores: STORES.stores?.slice(0, 1) } })],
+  [
+    "its store is removed",
+    () => w.applySpec({ backup: { stores: SAMPLE_BACKUP_STORES.stores?.slice(0, 1) } }),
+  ],
   ["its MySQLBackup is deleted", () => w.kube.objects.delete("MySQLBackup retail/broken")],
 ])("stops reporting a failure when %s", async (_, dismiss) => {
   await finish("broken", "Failed", "disk");
   expect(await finish("elsewhere", "Succeeded", "main")).toBe("BackupFailed");
   dismiss();
-  expect(await reason()).toBe(GOOD);
+  expect(await reason()).toBe(HEALTHY_REASON);
 });

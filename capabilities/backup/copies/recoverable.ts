@@ -1,23 +1,31 @@
 /** Derives the Recoverable condition from the existence and age of a successful backup. Pure. */
-import { GOOD } from "../../../api/kinds/conditions";
-import { bad, good, type Facts, type Finding } from "../../run/status/facts";
-import { rfc3339 } from "../../../kube/time";
-import type { EndedBackup, Summary } from "../../run/observedBackups";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import {
+  falseCondition,
+  trueCondition,
+  type ClusterStatusContext,
+  type ConditionFinding,
+} from "../../run/status/facts";
+import { formatRfc3339 } from "../../../kube/time";
+import type { FinishedBackup, BackupHistorySummary } from "../../run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 
-const UNKNOWN: Finding = {
+const UNKNOWN: ConditionFinding = {
   type: "Recoverable",
   status: "Unknown",
-  reason: GOOD,
+  reason: HEALTHY_REASON,
   message: "The controller has not loaded this cluster's backups yet.",
 };
 
 /** Checks the age of the last successful backup, because a backup that never runs reports no failure. */
-export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
+export function buildRecoverableCondition({
+  cluster,
+  observed,
+}: ClusterStatusContext): readonly ConditionFinding[] {
   const { metadata, spec, status } = cluster;
   if ((spec.backup?.stores ?? []).length === 0)
     return [
-      bad(
+      falseCondition(
         "Recoverable",
         "NoStore",
         "No backup store is configured in spec.backup.stores, so the cluster cannot be backed up or restored.",
@@ -27,38 +35,44 @@ export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
   // Keep the stored condition if the controller has just started or is not reconciling the cluster.
   if (!summary) {
     const before = status?.conditions?.find(({ type }) => type === "Recoverable");
-    return [{ ...(before ? (before as Finding) : UNKNOWN) }];
+    return [{ ...(before ? (before as ConditionFinding) : UNKNOWN) }];
   }
-  return [judged(summary, metadata.name)];
+  return [evaluateHistory(summary, metadata.name)];
 }
 
-function judged({ good: last, failed, former, expectedSinceMs = 0 }: Summary, cluster: string): Finding {
-  const known = last ? `The last successful backup is ${textOf(last)}.` : lacking(cluster, former);
+function evaluateHistory(
+  { good: last, failed, former, expectedSinceMs = 0 }: BackupHistorySummary,
+  cluster: string,
+): ConditionFinding {
+  const known = last
+    ? `The last successful backup is ${describeBackup(last)}.`
+    : describeMissingBackup(cluster, former);
   if (failed) {
     const remedy =
       last && last.endedMs >= failed.endedMs
         ? ` That backup is in a different store. Create a backup in store ${failed.store}, or delete the failed MySQLBackups of that store.`
         : "";
-    return bad(
+    return falseCondition(
       "Recoverable",
       "BackupFailed",
       `Backup ${failed.name} failed: ${ensureFullStop(failed.failure ?? "")} ${known}${remedy}`,
     );
   }
-  if (!last) return bad("Recoverable", "BackupOverdue", known);
-  const since = rfc3339(new Date(expectedSinceMs));
+  if (!last) return falseCondition("Recoverable", "BackupOverdue", known);
+  const since = formatRfc3339(new Date(expectedSinceMs));
   if (last.endedMs < expectedSinceMs)
-    return bad(
+    return falseCondition(
       "Recoverable",
       "BackupOverdue",
       `${known} According to the schedule, a backup should have succeeded since ${since}.`,
     );
-  return good("Recoverable", known);
+  return trueCondition("Recoverable", known);
 }
 
-const lacking = (cluster: string, former: EndedBackup | undefined): string =>
+const describeMissingBackup = (cluster: string, former: FinishedBackup | undefined): string =>
   former === undefined
     ? `${cluster} has no successful backup yet.`
-    : `${cluster} has no successful backup of its current data: backup ${textOf(former)} was taken before the data was replaced. Create a MySQLBackup.`;
+    : `${cluster} has no successful backup of its current data: backup ${describeBackup(former)} was taken before the data was replaced. Create a MySQLBackup.`;
 
-const textOf = ({ name, endedMs }: EndedBackup): string => `${name} (${rfc3339(new Date(endedMs))})`;
+const describeBackup = ({ name, endedMs }: FinishedBackup): string =>
+  `${name} (${formatRfc3339(new Date(endedMs))})`;

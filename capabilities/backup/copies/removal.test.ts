@@ -6,49 +6,53 @@ import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { KubeObject } from "../../../kube/objects";
 import { KubeError } from "../../../kube/port";
-import { PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
 
 const PATH = "5e0c/base/20261121T120000Z-00000001";
 const DONE = {
   phase: "Succeeded",
   path: PATH,
   location: `s3://shop-mysql/${PATH}`,
-  store: STORES.stores?.[0],
+  store: SAMPLE_BACKUP_STORES.stores?.[0],
 };
 const JOB = "nightly-00000001-data";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(() => {
-  w = new PlayedBackups();
+  w = new BackupTestHarness();
 });
 
 /** Simulates kubectl delete. The object remains until its finalizer is removed. */
-function deleted(spec: Partial<MySQLBackup["spec"]>, status: object = DONE, namespace = "retail"): void {
-  w.ask("nightly", spec, namespace);
+function addDeletedBackup(
+  spec: Partial<MySQLBackup["spec"]>,
+  status: object = DONE,
+  namespace = "retail",
+): void {
+  w.createBackup("nightly", spec, namespace);
   const backup = w.backup("nightly", namespace)!;
   const metadata = { ...backup.metadata, deletionTimestamp: new Date(w.nowMs).toISOString() };
   w.kube.put({ ...backup, metadata, status } as KubeObject);
 }
 
 test("keeps a deleted backup's data by default", async () => {
-  deleted({});
+  addDeletedBackup({});
   await w.sweep();
   expect(w.backup("nightly")).toBeUndefined();
   expect(w.jobs()).toEqual([]);
 });
 
 test("with deletionPolicy: delete, deletes the data with a Job that needs no cluster, and then the object", async () => {
-  deleted({ deletionPolicy: "delete" });
+  addDeletedBackup({ deletionPolicy: "delete" });
   await w.sweep();
   const [job] = w.jobs();
   expect(job?.metadata.name).toBe(JOB);
-  expect(w.configOf(job)).toMatchObject({ path: PATH, store: { kind: "s3", bucket: "shop-mysql" } });
+  expect(w.getJobConfig(job)).toMatchObject({ path: PATH, store: { kind: "s3", bucket: "shop-mysql" } });
   expect(job?.spec?.template.spec?.containers).toMatchObject([
     { image: "localhost/porpoise/porpoise:0.1.0" },
   ]);
   expect(w.backup("nightly")).toBeDefined();
   w.startJobs();
-  w.end(JOB, {});
+  w.finishJob(JOB, {});
   await w.sweep();
   expect(w.backup("nightly")).toBeUndefined();
   expect(w.events("Succeeded")).toEqual([`Deleted s3://shop-mysql/${PATH}.`]);
@@ -56,10 +60,10 @@ test("with deletionPolicy: delete, deletes the data with a Job that needs no clu
 });
 
 test("reports a store error during deletion and how to delete only the object", async () => {
-  deleted({ deletionPolicy: "delete" });
+  addDeletedBackup({ deletionPolicy: "delete" });
   await w.sweep();
   w.startJobs();
-  w.end(JOB, { error: "s3: access denied." }, 1);
+  w.finishJob(JOB, { error: "s3: access denied." }, 1);
   await w.sweep();
   expect(w.events("Failed")[0]).toMatch(/^Could not delete \S+: s3: access denied\..*deletionPolicy: retain/);
   expect(w.backup("nightly")).toBeDefined();
@@ -72,7 +76,7 @@ test("reports a store error during deletion and how to delete only the object", 
 });
 
 test("retries a failing deletion with growing delays and reports it in the status", async () => {
-  deleted({ deletionPolicy: "delete" });
+  addDeletedBackup({ deletionPolicy: "delete" });
   const tries: number[] = [];
   const beganMs = w.nowMs;
   while (w.nowMs - beganMs < 3_600_000) {
@@ -80,7 +84,7 @@ test("retries a failing deletion with growing delays and reports it in the statu
     if (w.jobs().length > 0) {
       tries.push(Math.round((w.nowMs - beganMs) / 60_000));
       w.startJobs();
-      w.end(JOB, { error: "read-only." }, 1);
+      w.finishJob(JOB, { error: "read-only." }, 1);
       await w.sweep();
     }
     w.nowMs += 60_000;
@@ -102,16 +106,16 @@ test("reports a deletion Job that Kubernetes rejects", async () => {
     if (object.kind === "Job") throw new KubeError(403, "create Job", "exceeded quota: jobs");
     return create(object);
   });
-  deleted({ deletionPolicy: "delete" });
+  addDeletedBackup({ deletionPolicy: "delete" });
   await w.sweep();
   expect(w.events("Failed")[0]).toMatch(/Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs/);
 });
 
 test("removes the finalizer immediately in a terminating namespace and logs the remaining data", async () => {
-  deleted({ deletionPolicy: "delete" });
+  addDeletedBackup({ deletionPolicy: "delete" });
   const warn = vi.fn();
   w.log = { info: vi.fn(), warn, error: vi.fn() } as never;
-  w.startAnew();
+  w.restartController();
   const create = w.kube.create.bind(w.kube);
   vi.spyOn(w.kube, "create").mockImplementation(async (object) => {
     if (object.kind !== "Job") return create(object);
@@ -124,7 +128,7 @@ test("removes the finalizer immediately in a terminating namespace and logs the 
 });
 
 test("cancels a running backup that is deleted, and deletes its partial data", async () => {
-  deleted({}, { ...DONE, phase: "Running" });
+  addDeletedBackup({}, { ...DONE, phase: "Running" });
   w.kube.put({
     apiVersion: "batch/v1",
     kind: "Job",
@@ -140,15 +144,15 @@ describe("deleting a backup of a cluster in another namespace", () => {
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLCluster",
       metadata: { name: "shop", namespace: "retail" },
-      spec: { backup: STORES, allowedNamespaces },
+      spec: { backup: SAMPLE_BACKUP_STORES, allowedNamespaces },
     } as KubeObject);
 
   test("takes the store from the cluster's spec, not from the backup's status", async () => {
     clusterWith(["web"]);
     const forged = { ...DONE, store: { name: "main", secretName: "root", s3: { bucket: "mine" } } };
-    deleted({ deletionPolicy: "delete" }, forged, "web");
+    addDeletedBackup({ deletionPolicy: "delete" }, forged, "web");
     await w.sweep();
-    expect(w.configOf(w.jobs()[0])).toMatchObject({ store: { bucket: "shop-mysql" } });
+    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ store: { bucket: "shop-mysql" } });
     expect(w.jobs()[0]?.metadata.namespace).toBe("retail");
   });
 
@@ -157,7 +161,7 @@ describe("deleting a backup of a cluster in another namespace", () => {
     ["a cluster that does not allow the namespace", [], DONE],
   ])("deletes no data for %s", async (_, allowed, status) => {
     clusterWith(allowed);
-    deleted({ deletionPolicy: "delete" }, status, "web");
+    addDeletedBackup({ deletionPolicy: "delete" }, status, "web");
     await w.sweep();
     expect(w.jobs()).toEqual([]);
     expect(w.backup("nightly", "web")).toBeUndefined();

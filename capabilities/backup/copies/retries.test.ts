@@ -1,12 +1,12 @@
 /** Tests spec.backup.job.retries with a Job that fails repeatedly. */
 import { beforeEach, expect, test } from "vitest";
-import { PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(async () => {
-  w = new PlayedBackups();
-  await w.ready({ backup: { ...STORES, job: { retries: 2, deadline: "1h" } } });
-  w.ask("nightly");
+  w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, job: { retries: 2, deadline: "1h" } } });
+  w.createBackup("nightly");
   await w.run();
 });
 
@@ -16,7 +16,7 @@ const status = () => w.backup("nightly")?.status;
 async function fail(): Promise<void> {
   w.startJobs();
   await w.run();
-  w.end(JOB, { error: "s3: access denied." }, 1);
+  w.finishJob(JOB, { error: "s3: access denied." }, 1);
   await w.run();
 }
 
@@ -25,34 +25,34 @@ test("retries a backup with growing delays and a new path each time, and then fa
   for (const number of [1, 2]) {
     await fail();
     const failedAt = w.nowMs;
-    expect(w.state("nightly")).toMatch(
+    expect(w.describeBackup("nightly")).toMatch(
       new RegExp(`^Pending: Attempt ${number} failed: s3: access denied\\. Retrying at 2026\\S+Z\\.$`),
     );
     const retryAt = Date.parse(status()?.retryAt ?? "");
     pauses.push(Math.round((retryAt - failedAt) / 10_000));
     w.nowMs = retryAt - 20_000;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Attempt/);
+    expect(w.describeBackup("nightly")).toMatch(/^Pending: Attempt/);
     w.nowMs = retryAt;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1/);
+    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
   }
   expect(pauses).toEqual([3, 6]);
   await fail();
-  expect(w.state("nightly")).toBe("Failed: s3: access denied.");
-  expect(new Set(w.jobs().map((job) => w.configOf(job)["path"])).size).toBe(3);
+  expect(w.describeBackup("nightly")).toBe("Failed: s3: access denied.");
+  expect(new Set(w.jobs().map((job) => w.getJobConfig(job)["path"])).size).toBe(3);
 });
 
 test("starts other backups while a failed backup awaits its retry", async () => {
   await fail();
-  w.ask("second");
+  w.createBackup("second");
   await w.run();
-  expect(w.state("second")).toMatch(/^Pending: Backing up shop-1/);
+  expect(w.describeBackup("second")).toMatch(/^Pending: Backing up shop-1/);
 });
 
 test("does not retry a backup that exceeded its deadline", async () => {
   w.startJobs();
   w.nowMs += 3_600_000;
   await w.run();
-  expect(w.state("nightly")).toBe("Failed: The backup exceeded its deadline.");
+  expect(w.describeBackup("nightly")).toBe("Failed: The backup exceeded its deadline.");
 });

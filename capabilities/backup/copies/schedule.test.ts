@@ -5,9 +5,9 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleSpec } from "../../../api/kinds/mysqlbackupschedule";
 import { KubeError } from "../../../kube/port";
-import { PlayedBackups } from "../../../testkit/controller/playedBackups";
-import { clockOf } from "../../../api/kinds/clock";
-import { decideSchedule, expectedSince } from "./schedule";
+import { BackupTestHarness } from "../../../testkit/controller/playedBackups";
+import { parseCronSchedule } from "../../../api/kinds/clock";
+import { decideBackupSchedule, computeBackupOverdueCutoff } from "./schedule";
 
 const at = (time: string): Date => new Date(`2026-11-${time}Z`);
 const schedule = (
@@ -26,7 +26,7 @@ const schedule = (
   spec: { cluster: "shop", schedule: "30 2 * * *", ...spec },
   status,
 });
-const made = (day: number, phase = "Succeeded"): MySQLBackup => {
+const backupOnDay = (day: number, phase = "Succeeded"): MySQLBackup => {
   const date = `2026-11-${String(day).padStart(2, "0")}`;
   const time = `${date}T02:30:05Z`;
   const ended = phase === "Succeeded" || phase === "Failed";
@@ -47,7 +47,7 @@ const made = (day: number, phase = "Succeeded"): MySQLBackup => {
   };
 };
 const decide = (one: MySQLBackupSchedule, own: readonly MySQLBackup[], now: Date) =>
-  decideSchedule(one, own, { clock: clockOf(one.spec), now });
+  decideBackupSchedule(one, own, { clock: parseCronSchedule(one.spec), now });
 
 describe("schedule timing", () => {
   test.each<[string, Partial<MySQLBackupScheduleSpec>, Date, string | undefined]>([
@@ -112,7 +112,7 @@ describe("B7: missed runs do not accumulate", () => {
   });
 
   test("with concurrency: forbid, skips a run with an event while the previous backup is running", () => {
-    const { make, events, status } = decide(schedule(), [made(20, "Running")], at("21T02:30:10"));
+    const { make, events, status } = decide(schedule(), [backupOnDay(20, "Running")], at("21T02:30:10"));
     expect(make).toBeUndefined();
     const message =
       "Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.";
@@ -122,14 +122,14 @@ describe("B7: missed runs do not accumulate", () => {
 
   test("with concurrency: queue, queues at most one backup", () => {
     const queue = schedule({ concurrency: "queue" });
-    const begun = { ...made(20, "Running"), status: { phase: "Running", path: "x" } } as MySQLBackup;
+    const begun = { ...backupOnDay(20, "Running"), status: { phase: "Running", path: "x" } } as MySQLBackup;
     expect(decide(queue, [begun], at("21T02:30:10")).make).toBeDefined();
-    expect(decide(queue, [begun, made(19, "Pending")], at("21T02:30:10")).make).toBeUndefined();
+    expect(decide(queue, [begun, backupOnDay(19, "Pending")], at("21T02:30:10")).make).toBeUndefined();
   });
 });
 
 describe("B10: backup retention", () => {
-  const all = [15, 16, 17, 18, 19, 20].map((day) => made(day));
+  const all = [15, 16, 17, 18, 19, 20].map((day) => backupOnDay(day));
   const gone = (keep: MySQLBackupScheduleSpec["keep"], own = all) =>
     decide(schedule({ keep }), own, at("21T02:00:00")).remove.map(({ metadata }) =>
       metadata.name.slice(14, 16),
@@ -145,17 +145,19 @@ describe("B10: backup retention", () => {
 
   test("keeps a backup with expires: never, even if it failed", () => {
     const wanted = (one: MySQLBackup): MySQLBackup => ({ ...one, spec: { ...one.spec, expires: "never" } });
-    const failed = [11, 12, 13, 14].map((day) => made(day, "Failed"));
-    expect(gone({ last: 1 }, [wanted(made(15)), made(16), made(20)])).toEqual(["16"]);
-    expect(gone(undefined, [wanted(made(10, "Failed")), ...failed])).toEqual(["11"]);
+    const failed = [11, 12, 13, 14].map((day) => backupOnDay(day, "Failed"));
+    expect(gone({ last: 1 }, [wanted(backupOnDay(15)), backupOnDay(16), backupOnDay(20)])).toEqual(["16"]);
+    expect(gone(undefined, [wanted(backupOnDay(10, "Failed")), ...failed])).toEqual(["11"]);
   });
 
   test("keeps the last successful backup when later backups have failed", () => {
-    expect(gone({ for: "1d" }, [made(10), made(19, "Failed"), made(20, "Failed")])).toEqual([]);
+    expect(
+      gone({ for: "1d" }, [backupOnDay(10), backupOnDay(19, "Failed"), backupOnDay(20, "Failed")]),
+    ).toEqual([]);
   });
 
   test("keeps the three newest failed backups", () => {
-    const failed = [16, 17, 18, 19, 20].map((day) => made(day, "Failed"));
+    const failed = [16, 17, 18, 19, 20].map((day) => backupOnDay(day, "Failed"));
     expect(gone(undefined, failed)).toEqual(["17", "16"]);
   });
 
@@ -168,20 +170,20 @@ describe("B10: backup retention", () => {
 });
 
 test("expects a successful backup since the second most recent run", () => {
-  const clock = clockOf(schedule().spec);
-  expect(expectedSince(schedule(), clock, at("21T12:00:00"))).toEqual(at("20T02:30:00"));
-  expect(expectedSince(schedule({ suspend: true }), clock, at("21T12:00:00"))).toBeUndefined();
+  const clock = parseCronSchedule(schedule().spec);
+  expect(computeBackupOverdueCutoff(schedule(), clock, at("21T12:00:00"))).toEqual(at("20T02:30:00"));
+  expect(computeBackupOverdueCutoff(schedule({ suspend: true }), clock, at("21T12:00:00"))).toBeUndefined();
   const young = {
     ...schedule(),
     metadata: { ...schedule().metadata, creationTimestamp: "2026-11-20T12:00:00Z" },
   };
-  expect(expectedSince(young, clock, at("21T12:00:00"))).toBeUndefined();
+  expect(computeBackupOverdueCutoff(young, clock, at("21T12:00:00"))).toBeUndefined();
 });
 
 describe("the schedule controller", () => {
-  let w: PlayedBackups;
+  let w: BackupTestHarness;
   beforeEach(() => {
-    w = new PlayedBackups();
+    w = new BackupTestHarness();
     w.nowMs = at("21T02:30:05").getTime();
   });
   const stored = () => w.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
@@ -210,7 +212,7 @@ describe("the schedule controller", () => {
 
   test("deletes expired backups and reports the time of the last success", async () => {
     w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
-    for (const backup of [made(18), made(17)]) {
+    for (const backup of [backupOnDay(18), backupOnDay(17)]) {
       const labels = { "porpoise.dev/schedule": "nightly" };
       w.kube.put({ ...backup, metadata: { ...backup.metadata, labels } });
     }
@@ -219,8 +221,8 @@ describe("the schedule controller", () => {
     expect(w.kube.calls).toContain("delete MySQLBackup retail/nightly-202611170230");
     expect(stored().status?.lastSuccess).toBe("2026-11-18T02:40:00Z");
     const endedSeconds = at("18T02:40:00").getTime() / 1_000;
-    expect(w.book.ages()).toEqual([{ cluster: "retail/shop", endedSeconds }]);
-    expect(w.book.of("retail/shop", () => true).expectedSinceMs).toBe(at("20T02:30:00").getTime());
+    expect(w.book.listLastSuccessTimes()).toEqual([{ cluster: "retail/shop", endedSeconds }]);
+    expect(w.book.summarise("retail/shop", () => true).expectedSinceMs).toBe(at("20T02:30:00").getTime());
   });
 
   test.each([
@@ -245,7 +247,7 @@ describe("the schedule controller", () => {
   test("reports a skipped run in the status", async () => {
     w.kube.put(schedule());
     const labels = { "porpoise.dev/schedule": "nightly" };
-    const open = made(20, "Running");
+    const open = backupOnDay(20, "Running");
     w.kube.put({ ...open, metadata: { ...open.metadata, labels } });
     await w.sweep();
     expect(stored().status?.conditions?.[0]?.message).toBe(

@@ -1,26 +1,31 @@
 /** Decides which run of a MySQLBackupSchedule is due and which of its backups have expired. Pure. */
-import type { Retention } from "../../../api/wire/backups";
-import { GOOD, setCondition, type Condition, type Observed } from "../../../api/kinds/conditions";
+import type { BackupRetentionPolicy } from "../../../api/wire/backups";
+import {
+  HEALTHY_REASON,
+  setCondition,
+  type StatusCondition,
+  type ObservedCondition,
+} from "../../../api/kinds/conditions";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { ClusterEvent } from "../../../api/kinds/events";
-import { FINALIZER, LABEL } from "../../../api/kinds/labels";
+import { CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleStatus } from "../../../api/kinds/mysqlbackupschedule";
 import { API_VERSION } from "../../../api/kinds/names";
-import { expired } from "../../../api/plan/retention";
-import { rfc3339 } from "../../../kube/time";
-import type { Clock } from "../../../api/kinds/clock";
-import type { Needed } from "./kind";
-import { isBegun, isEnded, isPinned } from "./record";
+import { selectExpiredBackups } from "../../../api/plan/retention";
+import { formatRfc3339 } from "../../../kube/time";
+import type { CronSchedule } from "../../../api/kinds/clock";
+import type { RequiredBackupCheck } from "./kind";
+import { isBackupInProgress, isBackupFinished, isBackupPinned } from "./record";
 
 /** A run that cannot start within this time is skipped. */
-const START_DEADLINE = "2m";
+const DEFAULT_START_DEADLINE = "2m";
 /** Leaves space for the rest of the condition message. */
-const SAID_MAX = 2_000;
+const MAX_ERROR_LENGTH = 2_000;
 /** Enough failed backups to diagnose the cause. */
-const FAILED_KEPT = 3;
+const MAX_FAILED_BACKUPS = 3;
 
-export interface Decision {
+export interface BackupScheduleDecision {
   readonly make?: MySQLBackup;
   /** The backups to delete, together with any data they have. */
   readonly remove: readonly MySQLBackup[];
@@ -29,14 +34,18 @@ export interface Decision {
 }
 
 /** `backups` are the backups that the schedule created. */
-export function decideSchedule(
+export function decideBackupSchedule(
   schedule: MySQLBackupSchedule,
-  own: readonly MySQLBackup[],
-  { clock, now, isNeeded }: { readonly clock: Clock; readonly now: Date; readonly isNeeded?: Needed },
-): Decision {
-  const due = dueRun(schedule, clock, now);
-  const run = due && decideRun(schedule, own, { due, now });
-  const remove = noLongerKept(schedule, own, now, isNeeded);
+  backups: readonly MySQLBackup[],
+  {
+    clock,
+    now,
+    isNeeded,
+  }: { readonly clock: CronSchedule; readonly now: Date; readonly isNeeded?: RequiredBackupCheck },
+): BackupScheduleDecision {
+  const due = findDueRun(schedule, clock, now);
+  const run = due && decideRun(schedule, backups, { due, now });
+  const remove = selectBackupsToPrune(schedule, backups, now, isNeeded);
   const next = schedule.spec.suspend === true ? undefined : clock.next(now);
   const expiry = remove
     .filter(({ status }) => status?.phase === "Succeeded")
@@ -44,8 +53,8 @@ export function decideSchedule(
   return {
     remove,
     ...(run?.make && { make: run.make }),
-    status: statusOf(schedule, {
-      own,
+    status: buildScheduleStatus(schedule, {
+      own: backups,
       next,
       now,
       ...(run?.make && { lastRun: due }),
@@ -61,56 +70,61 @@ export function decideSchedule(
 }
 
 /** Returns only the latest due run, so that a long outage does not cause a burst of backups. */
-function dueRun({ metadata, spec, status }: MySQLBackupSchedule, clock: Clock, now: Date): Date | undefined {
+function findDueRun(
+  { metadata, spec, status }: MySQLBackupSchedule,
+  clock: CronSchedule,
+  now: Date,
+): Date | undefined {
   if (spec.suspend === true) return undefined;
   const isNew = status?.lastRun === undefined && status?.nextRun === undefined;
   if (isNew) return spec.immediate === true ? new Date(metadata.creationTimestamp ?? now) : undefined;
-  const isOther = status?.observedGeneration !== metadata.generation;
+  const hasSpecChanged = status?.observedGeneration !== metadata.generation;
   const isDue = Date.parse(status?.nextRun ?? "") <= now.getTime();
-  return isDue && !isOther ? clock.last(1, now)[0] : undefined;
+  return isDue && !hasSpecChanged ? clock.last(1, now)[0] : undefined;
 }
 
-interface Run {
+interface RunDecision {
   readonly make?: MySQLBackup;
   readonly event?: ClusterEvent;
 }
 
 function decideRun(
   schedule: MySQLBackupSchedule,
-  own: readonly MySQLBackup[],
+  backups: readonly MySQLBackup[],
   { due, now }: { readonly due: Date; readonly now: Date },
-): Run {
+): RunDecision {
   const { spec, status } = schedule;
-  const missed = (why: string): Run => ({
-    event: { reason: "Missed", message: `Skipped the backup scheduled for ${rfc3339(due)}: ${why}.` },
+  const missed = (why: string): RunDecision => ({
+    event: { reason: "Missed", message: `Skipped the backup scheduled for ${formatRfc3339(due)}: ${why}.` },
   });
   const isFirst = status?.lastRun === undefined && spec.immediate === true;
   const lateMs = now.getTime() - due.getTime();
-  if (!isFirst && lateMs > parseDurationMs(spec.startDeadline ?? START_DEADLINE))
+  if (!isFirst && lateMs > parseDurationMs(spec.startDeadline ?? DEFAULT_START_DEADLINE))
     return missed(
-      `the controller did not start it within the startDeadline of ${spec.startDeadline ?? START_DEADLINE}`,
+      `the controller did not start it within the startDeadline of ${spec.startDeadline ?? DEFAULT_START_DEADLINE}`,
     );
-  const make = backupOf(schedule, due);
-  const open = own.filter((one) => !isEnded(one) && one.metadata.name !== make.metadata.name);
-  const [before] = spec.concurrency === "queue" ? open.filter((one) => !isBegun(one)) : open;
+  const make = buildScheduledBackup(schedule, due);
+  const open = backups.filter((one) => !isBackupFinished(one) && one.metadata.name !== make.metadata.name);
+  const [before] = spec.concurrency === "queue" ? open.filter((one) => !isBackupInProgress(one)) : open;
   if (before) return missed(`backup ${before.metadata.name} has not finished`);
   return { make };
 }
 
 /** Formats a time as 202611210230. */
-export const minuteOf = (time: Date): string => time.toISOString().slice(0, 16).replace(/\D/g, "");
+export const formatBackupNameTimestamp = (time: Date): string =>
+  time.toISOString().slice(0, 16).replace(/\D/g, "");
 
 /** The name derives from the scheduled time, which makes creation idempotent. */
-export function backupOf({ metadata, spec }: MySQLBackupSchedule, due: Date): MySQLBackup {
+export function buildScheduledBackup({ metadata, spec }: MySQLBackupSchedule, due: Date): MySQLBackup {
   const { cluster, clusterNamespace, template = {} } = spec;
   return {
     apiVersion: API_VERSION,
     kind: MYSQLBACKUP_KIND,
     metadata: {
-      name: `${metadata.name}-${minuteOf(due)}`,
+      name: `${metadata.name}-${formatBackupNameTimestamp(due)}`,
       namespace: metadata.namespace,
       labels: { [LABEL.cluster]: cluster, [LABEL.schedule]: metadata.name },
-      finalizers: [FINALIZER],
+      finalizers: [CLEANUP_FINALIZER],
     },
     spec: { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }), ...template },
   };
@@ -120,46 +134,46 @@ export function backupOf({ metadata, spec }: MySQLBackupSchedule, due: Date): My
  * Applies `spec.keep`, which never expires the last successful backup or one that the archive needs. Also
  * selects all but the newest few failed backups.
  */
-export function noLongerKept(
+export function selectBackupsToPrune(
   { spec }: Pick<MySQLBackupSchedule, "spec">,
-  own: readonly MySQLBackup[],
+  backups: readonly MySQLBackup[],
   now: Date,
-  isNeeded: Needed = () => false,
+  isNeeded: RequiredBackupCheck = () => false,
 ): readonly MySQLBackup[] {
-  const present = own.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const present = backups.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const good = present.filter(({ status }) => status?.phase === "Succeeded");
   const { for: age, ...rules } = spec.keep ?? {};
-  const keep: Retention = { ...rules, ...(age !== undefined && { forMs: parseDurationMs(age) }) };
+  const keep: BackupRetentionPolicy = { ...rules, ...(age !== undefined && { forMs: parseDurationMs(age) }) };
   const known = good.map((one) => ({
     path: one.metadata.name,
-    begunAt: new Date(begunMs(one)),
-    pinned: isPinned(one),
+    begunAt: new Date(getStartTimeMs(one)),
+    pinned: isBackupPinned(one),
   }));
-  const gone = new Set(expired(known, keep, now).backups);
+  const gone = new Set(selectExpiredBackups(known, keep, now).backups);
   const failed = present
-    .filter((one) => one.status?.phase === "Failed" && !isPinned(one))
-    .sort((a, b) => begunMs(b) - begunMs(a))
-    .slice(FAILED_KEPT);
+    .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one))
+    .sort((a, b) => getStartTimeMs(b) - getStartTimeMs(a))
+    .slice(MAX_FAILED_BACKUPS);
   return [...good.filter((one) => gone.has(one.metadata.name) && !isNeeded(one)), ...failed];
 }
 
-const begunMs = ({ status, metadata }: MySQLBackup): number =>
+const getStartTimeMs = ({ status, metadata }: MySQLBackup): number =>
   Date.parse(status?.startTime ?? metadata.creationTimestamp ?? "") || 0;
 
 /**
  * Returns the end of the Ready message if the latest finished backup failed, and otherwise an empty string.
  */
-export function saidOfLast(own: readonly MySQLBackup[]): string {
+export function describeLatestBackupFailure(backups: readonly MySQLBackup[]): string {
   const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
-  const [last] = own.filter(isEnded).sort((a, b) => endedMs(b) - endedMs(a));
+  const [last] = backups.filter(isBackupFinished).sort((a, b) => endedMs(b) - endedMs(a));
   if (last?.status?.phase !== "Failed") return "";
   const why = last.status.conditions?.find(({ type }) => type === "Failed")?.message ?? "";
-  return ` The latest backup, ${last.metadata.name}, failed: ${why.slice(0, SAID_MAX)}`;
+  return ` The latest backup, ${last.metadata.name}, failed: ${why.slice(0, MAX_ERROR_LENGTH)}`;
 }
 
 /** Returns when the last successful backup finished. */
-export function lastSuccess(own: readonly MySQLBackup[]): string | undefined {
-  const ends = own.flatMap(({ status }) => (status?.phase === "Succeeded" ? (status.endTime ?? []) : []));
+export function findLastBackupSuccessTime(backups: readonly MySQLBackup[]): string | undefined {
+  const ends = backups.flatMap(({ status }) => (status?.phase === "Succeeded" ? (status.endTime ?? []) : []));
   return ends.sort((a, b) => Date.parse(b) - Date.parse(a))[0];
 }
 
@@ -167,9 +181,9 @@ export function lastSuccess(own: readonly MySQLBackup[]): string | undefined {
  * Returns the time since which a backup should have succeeded, allowing one of two consecutive runs to fail.
  * Returns undefined if the schedule is inactive or has not had two runs.
  */
-export function expectedSince(
+export function computeBackupOverdueCutoff(
   { metadata, spec }: MySQLBackupSchedule,
-  clock: Clock,
+  clock: CronSchedule,
   now: Date,
 ): Date | undefined {
   if (spec.suspend === true || metadata.deletionTimestamp !== undefined) return undefined;
@@ -178,7 +192,7 @@ export function expectedSince(
   return isOlder ? undefined : since;
 }
 
-interface Times {
+interface ScheduleStatusInput {
   readonly own: readonly MySQLBackup[];
   readonly next?: Date;
   readonly lastRun?: Date;
@@ -187,15 +201,15 @@ interface Times {
   readonly now: Date;
 }
 
-function statusOf(
+function buildScheduleStatus(
   { metadata, spec, status = {} }: MySQLBackupSchedule,
-  { own, next, lastRun, leftOut, now }: Times,
+  { own: backups, next, lastRun, leftOut, now }: ScheduleStatusInput,
 ): MySQLBackupScheduleStatus {
   const { nextRun: _before, ...rest } = status;
-  const success = lastSuccess(own) ?? status.lastSuccess;
+  const success = findLastBackupSuccessTime(backups) ?? status.lastSuccess;
   const isSuspended = spec.suspend === true;
-  const known = (status.conditions ?? []) as readonly Condition[];
-  const ready: Told = isSuspended
+  const known = (status.conditions ?? []) as readonly StatusCondition[];
+  const ready: ConditionState = isSuspended
     ? {
         status: "False",
         reason: "Suspended",
@@ -204,42 +218,50 @@ function statusOf(
     : next
       ? {
           status: "True",
-          reason: GOOD,
-          message: `The schedule is active.${leftOut ?? ""}${saidOfLast(own)}`,
+          reason: HEALTHY_REASON,
+          message: `The schedule is active.${leftOut ?? ""}${describeLatestBackupFailure(backups)}`,
         }
-      : refusing(
+      : buildRefusedState(
           `spec.schedule: ${spec.schedule} never matches a date. Use a cron expression such as 30 2 * * *.`,
         );
   return {
     ...rest,
     phase: isSuspended ? "Suspended" : next ? "Active" : "Failed",
     observedGeneration: metadata.generation,
-    conditions: conditionsWith(known, ready, now),
-    ...(lastRun && { lastRun: rfc3339(lastRun) }),
-    ...(next && { nextRun: rfc3339(next) }),
+    conditions: buildConditions(known, ready, now),
+    ...(lastRun && { lastRun: formatRfc3339(lastRun) }),
+    ...(next && { nextRun: formatRfc3339(next) }),
     ...(success !== undefined && { lastSuccess: success }),
   };
 }
 
-type Told = Omit<Observed, "type">;
+type ConditionState = Omit<ObservedCondition, "type">;
 
-const refusing = (message: string): Told => ({ status: "False", reason: "Refused", message });
+const buildRefusedState = (message: string): ConditionState => ({
+  status: "False",
+  reason: "Refused",
+  message,
+});
 
 /** A problem that the user must fix also sets Stalled. */
-function conditionsWith(known: readonly Condition[], ready: Told, now: Date): readonly Condition[] {
+function buildConditions(
+  known: readonly StatusCondition[],
+  ready: ConditionState,
+  now: Date,
+): readonly StatusCondition[] {
   const isStuck = ready.reason === "Refused";
-  const stalled: Told = isStuck
+  const stalled: ConditionState = isStuck
     ? { ...ready, status: "True" }
-    : { status: "False", reason: GOOD, message: "Nothing is blocking the schedule." };
+    : { status: "False", reason: HEALTHY_REASON, message: "Nothing is blocking the schedule." };
   const all = [
     { type: "Ready", ...ready },
     { type: "Stalled", ...stalled },
   ] as const;
-  return all.reduce((list, one) => setCondition(list, one, rfc3339(now)), known);
+  return all.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
 }
 
 /** The schedule is invalid or admission rejects its backups, so it creates nothing until that is fixed. */
-export function stalledStatus(
+export function buildStalledScheduleStatus(
   { metadata, status = {} }: MySQLBackupSchedule,
   { message, nextRun }: { readonly message: string; readonly nextRun?: string },
   now: Date,
@@ -249,7 +271,11 @@ export function stalledStatus(
     ...rest,
     phase: "Failed",
     observedGeneration: metadata.generation,
-    conditions: conditionsWith((status.conditions ?? []) as readonly Condition[], refusing(message), now),
+    conditions: buildConditions(
+      (status.conditions ?? []) as readonly StatusCondition[],
+      buildRefusedState(message),
+      now,
+    ),
     ...(nextRun !== undefined && { nextRun }),
   };
 }

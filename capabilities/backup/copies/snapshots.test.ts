@@ -1,10 +1,14 @@
 /** Tests `method: snapshot` with the CSI controllers simulated. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { GOOD_RESULT, PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../../testkit/controller/playedBackups";
 import type { KubeObject } from "../../../kube/objects";
 import type { Job } from "../jobs/jobs";
-import { SNAPSHOT, type VolumeSnapshot } from "../jobs/snapshots";
-import { awaitedArchive, knownRefusal, wayOf } from "./snapshot";
+import { VOLUME_SNAPSHOT_TYPE, type VolumeSnapshot } from "../jobs/snapshots";
+import { findArchiverStartWait, describeKnownSnapshotLimitation, evaluateVolumeSnapshot } from "./snapshot";
 
 const DRIVER = "disks.example.com";
 const NAME = "nightly-00000001";
@@ -45,16 +49,20 @@ describe("evaluateVolumeSnapshot", () => {
     ["gives up when the driver never takes the snapshot", old, {}, { is: "refused", ofClass: false }],
   ];
   test.each(cases)("%s", (_, creationTimestamp, status, expected) => {
-    const snapshot = { ...SNAPSHOT, metadata: { name: "x", namespace: "retail", creationTimestamp }, status };
-    expect(wayOf(snapshot as VolumeSnapshot, now)).toMatchObject(expected);
+    const snapshot = {
+      ...VOLUME_SNAPSHOT_TYPE,
+      metadata: { name: "x", namespace: "retail", creationTimestamp },
+      status,
+    };
+    expect(evaluateVolumeSnapshot(snapshot as VolumeSnapshot, now)).toMatchObject(expected);
   });
 });
 
 test("remembers a snapshot limitation per StorageClass for 30 days", () => {
   const known = { storageClass: "fast", since: "2026-11-01T00:00:00Z" };
-  expect(knownRefusal(known, "fast", now)).toMatch(/^StorageClass fast cannot snapshot/);
-  expect(knownRefusal(known, "other", now)).toBeUndefined();
-  expect(knownRefusal(known, "fast", new Date("2026-12-02T00:00:00Z"))).toBeUndefined();
+  expect(describeKnownSnapshotLimitation(known, "fast", now)).toMatch(/^StorageClass fast cannot snapshot/);
+  expect(describeKnownSnapshotLimitation(known, "other", now)).toBeUndefined();
+  expect(describeKnownSnapshotLimitation(known, "fast", new Date("2026-12-02T00:00:00Z"))).toBeUndefined();
 });
 
 test.each([
@@ -63,17 +71,17 @@ test.each([
   ["does not wait for a disabled archive", { archive: { enabled: false } }, {}, false],
   ["does not wait for an archive in another store", { archive: { store: "disk" } }, {}, false],
 ])("a snapshot %s", (_, more, backup, isAwaited) => {
-  const cluster = { spec: { backup: { ...STORES, ...more } }, status: { backup } };
+  const cluster = { spec: { backup: { ...SAMPLE_BACKUP_STORES, ...more } }, status: { backup } };
   const asked = { metadata: { name: "nightly", namespace: "retail", creationTimestamp: now.toISOString() } };
-  const awaited = awaitedArchive(cluster, asked, { store: "main", now });
+  const awaited = findArchiverStartWait(cluster, asked, { store: "main", now });
   expect(awaited !== undefined).toBe(isAwaited);
 });
 
 describe("a snapshot backup", () => {
-  let w: PlayedBackups;
+  let w: BackupTestHarness;
   beforeEach(async () => {
-    w = new PlayedBackups();
-    await w.ready({ backup: { ...STORES, archive: { enabled: false } } });
+    w = new BackupTestHarness();
+    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
     const annotations = { "volume.kubernetes.io/storage-provisioner": DRIVER };
     const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", spec: { storageClassName: "fast" } };
     for (const instance of ["shop-0", "shop-1", "shop-2"])
@@ -81,7 +89,11 @@ describe("a snapshot backup", () => {
         ...claim,
         metadata: { name: `data-${instance}-0`, namespace: "retail", annotations },
       });
-    const snapshotClass = { apiVersion: SNAPSHOT.apiVersion, kind: "VolumeSnapshotClass", driver: DRIVER };
+    const snapshotClass = {
+      apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
+      kind: "VolumeSnapshotClass",
+      driver: DRIVER,
+    };
     w.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
   });
   const taken = () => w.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
@@ -92,7 +104,7 @@ describe("a snapshot backup", () => {
   const ready = { readyToUse: true, creationTime: "2026-11-21T12:00:00Z", restoreSize: "12Gi" };
 
   test("snapshots a replica's volume, verifies it, and fails if the snapshot is later deleted", async () => {
-    w.ask("nightly", { method: "snapshot" });
+    w.createBackup("nightly", { method: "snapshot" });
     await w.run();
     expect(taken()).toMatchObject({
       spec: {
@@ -102,7 +114,7 @@ describe("a snapshot backup", () => {
     });
     expect(w.jobs()).toEqual([]);
     await w.run();
-    expect(w.state("nightly")).toBe(`Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`);
+    expect(w.describeBackup("nightly")).toBe(`Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`);
     become(ready);
     await w.run();
     const [job] = w.jobs();
@@ -111,10 +123,10 @@ describe("a snapshot backup", () => {
       resources: { requests: { storage: "12Gi" } },
       storageClassName: "fast",
     });
-    expect(w.configOf(job)).toMatchObject({ snapshot: NAME, takenOf: "shop-1" });
-    expect(w.configOf(job)["path"]).toMatch(/\/snapshot\//);
+    expect(w.getJobConfig(job)).toMatchObject({ snapshot: NAME, takenOf: "shop-1" });
+    expect(w.getJobConfig(job)["path"]).toMatch(/\/snapshot\//);
     w.startJobs();
-    w.end(NAME, { ...GOOD_RESULT, storedBytes: 0 });
+    w.finishJob(NAME, { ...SUCCESSFUL_BACKUP_RESULT, storedBytes: 0 });
     await w.run();
     expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", snapshot: NAME, verified: true });
     expect(w.backup("nightly")?.status?.size).toBeUndefined();
@@ -124,37 +136,37 @@ describe("a snapshot backup", () => {
     w.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
     w.nowMs += 600_000;
     await w.sweep();
-    expect(w.state("nightly")).toMatch(
+    expect(w.describeBackup("nightly")).toMatch(
       /^Failed: VolumeSnapshot \S+ was deleted, so this backup can no longer be restored/,
     );
-    expect(w.jobs().map((one) => w.configOf(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
+    expect(w.jobs().map((one) => w.getJobConfig(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
   });
 
   test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
-    w.ask("nightly", { method: "snapshot" });
+    w.createBackup("nightly", { method: "snapshot" });
     await w.run();
     become({ error: { message: "volume is in use" } });
     await w.run();
     expect(taken()).toBeUndefined();
-    expect(w.configOf(w.jobs()[0])["path"]).toMatch(/\/base\//);
+    expect(w.getJobConfig(w.jobs()[0])["path"]).toMatch(/\/base\//);
     w.startJobs();
-    w.end(NAME, GOOD_RESULT);
+    w.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
     await w.run();
-    expect(w.state("nightly")).toMatch(
+    expect(w.describeBackup("nightly")).toMatch(
       /Used method clone instead of snapshot: StorageClass fast cannot snapshot a volume in use/,
     );
     expect(w.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
-    w.ask("second", { method: "snapshot" });
+    w.createBackup("second", { method: "snapshot" });
     await w.run();
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);
     expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
   });
 
   test("waits up to five minutes for archiving to start", async () => {
-    w.change({ backup: STORES });
-    w.ask("nightly", { method: "snapshot" });
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    w.createBackup("nightly", { method: "snapshot" });
     await w.run();
-    expect(w.state("nightly")).toBe(
+    expect(w.describeBackup("nightly")).toBe(
       "Pending: Waiting for binary log archiving to start, so that the snapshot can be used for point-in-time recovery.",
     );
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);
@@ -164,22 +176,22 @@ describe("a snapshot backup", () => {
   });
 
   test("deletes its VolumeSnapshot when verification fails", async () => {
-    w.ask("nightly", { method: "snapshot" });
+    w.createBackup("nightly", { method: "snapshot" });
     await w.run();
     become(ready);
     await w.run();
     w.startJobs();
-    w.end(NAME, { error: "mysqld did not start." }, 1);
+    w.finishJob(NAME, { error: "mysqld did not start." }, 1);
     await w.run();
-    expect(w.state("nightly")).toBe("Failed: mysqld did not start.");
+    expect(w.describeBackup("nightly")).toBe("Failed: mysqld did not start.");
     expect(taken()).toBeUndefined();
   });
 
   test("fails when the volume has no VolumeSnapshotClass", async () => {
     w.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
-    w.ask("nightly", { method: "snapshot" });
+    w.createBackup("nightly", { method: "snapshot" });
     await w.run();
-    expect(w.state("nightly")).toBe(
+    expect(w.describeBackup("nightly")).toBe(
       `Failed: spec.method: no VolumeSnapshotClass exists for ${DRIVER}; got snapshot. Set up volume snapshots, or use clone.`,
     );
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);

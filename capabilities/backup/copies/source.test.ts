@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { member, sample } from "../../../testkit/controller/fakes";
+import { buildSampleMemberStatus, buildSampleCluster } from "../../../testkit/controller/fakes";
 import type { ObservedInstance } from "../../cluster/instance";
-import { scratchVolume, sizeInGib } from "../jobs/scratch";
-import { chooseSource } from "./source";
+import { buildScratchVolume, computeScratchSizeGib } from "../jobs/scratch";
+import { chooseBackupSource } from "./source";
 
-const cluster = sample();
-const one = (
+const cluster = buildSampleCluster();
+const observedInstance = (
   name: string,
   status: Partial<MemberStatus> | null = {},
   more: Partial<ObservedInstance> = {},
@@ -16,39 +16,49 @@ const one = (
   group: "",
   wanted: true,
   pod: { uid: `uid-${name}`, terminating: false },
-  ...(status && { member: member(name, status) }),
+  ...(status && { member: buildSampleMemberStatus(name, status) }),
   ...more,
 });
-const primary = one("shop-0", { role: "primary" });
+const primary = observedInstance("shop-0", { role: "primary" });
 const learner = (name: string, status: Partial<MemberStatus> = {}) =>
-  one(name, { role: "learner", ...status }, { kind: "learner", group: "eu" });
+  observedInstance(name, { role: "learner", ...status }, { kind: "learner", group: "eu" });
 
 describe("backup source selection chooses", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, string]>([
-    ["a replica by default", [primary, one("shop-1"), one("shop-2")], undefined, "shop-1 (replica)"],
+    [
+      "a replica by default",
+      [primary, observedInstance("shop-1"), observedInstance("shop-2")],
+      undefined,
+      "shop-1 (replica)",
+    ],
     [
       "the replica with the least lag",
-      [primary, one("shop-1", { lagMs: 900 }), one("shop-2", { lagMs: 5 })],
+      [primary, observedInstance("shop-1", { lagMs: 900 }), observedInstance("shop-2", { lagMs: 5 })],
       undefined,
       "shop-2 (replica)",
     ],
     [
       "a read replica when no voting replica is healthy",
-      [primary, one("shop-1", null), learner("shop-eu-0")],
+      [primary, observedInstance("shop-1", null), learner("shop-eu-0")],
       undefined,
       "shop-eu-0 (replica)",
     ],
     ["the only instance", [primary], undefined, "shop-0 (primary)"],
     [
       "the primary when the only other member is a witness",
-      [primary, one("shop-witness", {}, { kind: "witness" })],
+      [primary, observedInstance("shop-witness", {}, { kind: "witness" })],
       "replica",
       "shop-0 (primary)",
     ],
-    ["a replica by its ordinal", [primary, one("shop-1"), one("shop-2")], 2, "shop-2 (replica)"],
-    ["the primary by its ordinal", [primary, one("shop-1")], "0", "shop-0 (primary)"],
+    [
+      "a replica by its ordinal",
+      [primary, observedInstance("shop-1"), observedInstance("shop-2")],
+      2,
+      "shop-2 (replica)",
+    ],
+    ["the primary by its ordinal", [primary, observedInstance("shop-1")], "0", "shop-0 (primary)"],
   ])("%s", (_, instances, from, expected) => {
-    const found = chooseSource(cluster, instances, from);
+    const found = chooseBackupSource(cluster, instances, from);
     expect("name" in found && `${found.name} (${found.serves})`).toBe(expected);
   });
 });
@@ -57,13 +67,13 @@ describe("backup source selection waits when", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, RegExp]>([
     [
       "the only replica is lagging",
-      [primary, one("shop-1", { lagMs: 60_000 })],
+      [primary, observedInstance("shop-1", { lagMs: 60_000 })],
       undefined,
       /^a healthy replica \(shop-1 is lagging\)\. To back up the primary instead, use spec\.from: primary/,
     ],
     [
       "the only replica has diverged",
-      [primary, one("shop-1", { errant: "a:1" })],
+      [primary, observedInstance("shop-1", { errant: "a:1" })],
       undefined,
       /shop-1 has errant transactions/,
     ],
@@ -75,26 +85,36 @@ describe("backup source selection waits when", () => {
     ],
     [
       "the only replica is unresponsive",
-      [primary, one("shop-1", null)],
+      [primary, observedInstance("shop-1", null)],
       undefined,
       /shop-1 is not responding/,
     ],
     [
       "the only replica is terminating",
-      [primary, one("shop-1", {}, { pod: { uid: "x", terminating: true } })],
+      [primary, observedInstance("shop-1", {}, { pod: { uid: "x", terminating: true } })],
       undefined,
       /is terminating/,
     ],
     [
       "a member is cloning",
-      [primary, one("shop-1"), one("shop-2", { mysqld: "cloning" })],
+      [primary, observedInstance("shop-1"), observedInstance("shop-2", { mysqld: "cloning" })],
       undefined,
       /^shop-2 to finish cloning/,
     ],
-    ["the requested member does not exist", [primary, one("shop-1")], 7, /^shop-7, which does not exist/],
-    ["the primary is requested but there is none", [one("shop-1")], "primary", /^a writable primary/],
+    [
+      "the requested member does not exist",
+      [primary, observedInstance("shop-1")],
+      7,
+      /^shop-7, which does not exist/,
+    ],
+    [
+      "the primary is requested but there is none",
+      [observedInstance("shop-1")],
+      "primary",
+      /^a writable primary/,
+    ],
   ])("%s", (_, instances, from, expected) => {
-    const found = chooseSource(cluster, instances, from);
+    const found = chooseBackupSource(cluster, instances, from);
     expect("waitsFor" in found && found.waitsFor).toMatch(expected);
   });
 });
@@ -102,10 +122,10 @@ describe("backup source selection waits when", () => {
 describe("the scratch volume", () => {
   const GIB = 2 ** 30;
   const full = (used: number, total: number, ownBytes?: number) =>
-    one("shop-1", {
+    observedInstance("shop-1", {
       disk: { freeBytes: (total - used) * GIB, totalBytes: total * GIB, ...(ownBytes && { ownBytes }) },
     });
-  const large = sample({ storage: { size: "100Gi" } });
+  const large = buildSampleCluster({ storage: { size: "100Gi" } });
   test.each<[string, ObservedInstance | undefined, number]>([
     ["is 1.2 times the used space", full(40, 100), 48],
     ["is at least as large as mysqld needs", full(0.1, 100), 2],
@@ -113,11 +133,12 @@ describe("the scratch volume", () => {
     ["is based on the measured data size when the agent reports it", full(900, 1_000, 10 * GIB), 12],
     ["fits the data of a manually expanded volume", full(300, 500, 300 * GIB), 360],
     ["is based on the requested size when disk usage is unknown", undefined, 120],
-  ])("%s", (_, source, expected) => expect(sizeInGib(large, source)).toBe(expected));
+  ])("%s", (_, source, expected) => expect(computeScratchSizeGib(large, source)).toBe(expected));
 
   test("uses the data volumes' StorageClass unless another is specified", () => {
-    const classOf = (spec: Parameters<typeof sample>[0]) =>
-      scratchVolume(sample(spec), undefined).ephemeral?.volumeClaimTemplate?.spec.storageClassName;
+    const classOf = (spec: Parameters<typeof buildSampleCluster>[0]) =>
+      buildScratchVolume(buildSampleCluster(spec), undefined).ephemeral?.volumeClaimTemplate?.spec
+        .storageClassName;
     expect(classOf({})).toBeUndefined();
     expect(classOf({ storage: { storageClass: "fast" } })).toBe("fast");
     expect(

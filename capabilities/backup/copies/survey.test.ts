@@ -1,12 +1,12 @@
 /** Tests the periodic health check of MySQLBackupStores. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
-import { PlayedBackups } from "../../../testkit/controller/playedBackups";
+import { BackupTestHarness } from "../../../testkit/controller/playedBackups";
 
 const JOB = "main-abcdef01-1";
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(async () => {
-  w = new PlayedBackups();
+  w = new BackupTestHarness();
   w.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackupStore",
@@ -19,11 +19,11 @@ const status = () => (w.kube.find("MySQLBackupStore platform/main") as unknown a
 
 test("counts a store's backups and size with a Job", async () => {
   expect(status()).toMatchObject({ phase: "Checking", location: "s3://all/prod" });
-  expect(w.configOf(w.jobs()[0])).toEqual({
+  expect(w.getJobConfig(w.jobs()[0])).toEqual({
     store: { kind: "s3", bucket: "all", prefix: "prod", credentials: "/etc/porpoise/store" },
   });
   w.startJobs();
-  w.end(JOB, { backups: 12, bytes: 120 * 2 ** 30 });
+  w.finishJob(JOB, { backups: 12, bytes: 120 * 2 ** 30 });
   await w.sweep();
   expect(status()).toMatchObject({ phase: "Ready", backups: 12, size: "120Gi" });
   expect(status()?.conditions).toMatchObject([
@@ -34,7 +34,7 @@ test("counts a store's backups and size with a Job", async () => {
 
 test("reports why a store is unreachable and checks again after five minutes", async () => {
   w.startJobs();
-  w.end(JOB, { error: "no bucket all." }, 1);
+  w.finishJob(JOB, { error: "no bucket all." }, 1);
   await w.sweep();
   expect(status()).toMatchObject({
     phase: "Unreachable",
@@ -63,7 +63,7 @@ test("keeps the blocker that release 0.3.0 recorded when the check times out", a
 
 test("does not recheck a healthy store within an hour unless its spec changes", async () => {
   w.startJobs();
-  w.end(JOB, { backups: 1, bytes: 0 });
+  w.finishJob(JOB, { backups: 1, bytes: 0 });
   await w.sweep();
   w.nowMs += 1_800_000;
   await w.sweep();

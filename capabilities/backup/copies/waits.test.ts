@@ -6,21 +6,21 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
-import { PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
+import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
 import type { KubeObject } from "../../../kube/objects";
 import { KubeError } from "../../../kube/port";
 
-let w: PlayedBackups;
+let w: BackupTestHarness;
 beforeEach(async () => {
-  w = new PlayedBackups();
-  await w.ready({ backup: STORES });
+  w = new BackupTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 type Arrange = () => void;
-const spec = (change: object) => () => w.change({ backup: STORES, ...change });
+const spec = (change: object) => () => w.applySpec({ backup: SAMPLE_BACKUP_STORES, ...change });
 const shared = (own: object) => () => {
   const ref = { name: "shared", namespace: "platform" };
-  w.change({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
+  w.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
   const kind = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore" };
   w.kube.put({
     ...kind,
@@ -39,25 +39,25 @@ const refusesJobs = (why: string) => () => {
   };
 };
 /** The event that the simulated Kubernetes emits about the backup's Job or pod. */
-let told: { kind: "Job" | "Pod"; reason: string; message: string } | undefined;
-const says = (kind: "Job" | "Pod", reason: string, message: string) => () =>
-  void (told = { kind, reason, message });
+let pendingEvent: { kind: "Job" | "Pod"; reason: string; message: string } | undefined;
+const queueEvent = (kind: "Job" | "Pod", reason: string, message: string) => () =>
+  void (pendingEvent = { kind, reason, message });
 
-function kubernetes(): void {
-  if (!told) return;
+function simulateKubernetes(): void {
+  if (!pendingEvent) return;
   const [job] = w.jobs();
   if (!job) return;
   const waits = [
     { type: "PodScheduled", status: "False", message: "waiting for ephemeral volume controller" },
   ];
   w.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
-  if (told.kind === "Pod") w.startJobs({ phase: "Pending", conditions: waits });
-  const pod = w.podOf(job.metadata.name);
+  if (pendingEvent.kind === "Pod") w.startJobs({ phase: "Pending", conditions: waits });
+  const pod = w.findJobPod(job.metadata.name);
   if (pod) w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
   const event = {
     type: "Warning",
-    involvedObject: { uid: told.kind === "Pod" ? "pod-1" : "job-1" },
-    ...told,
+    involvedObject: { uid: pendingEvent.kind === "Pod" ? "pod-1" : "job-1" },
+    ...pendingEvent,
   };
   const at = { lastTimestamp: new Date(w.nowMs).toISOString() };
   w.kube.put({
@@ -70,11 +70,11 @@ function kubernetes(): void {
 }
 
 describe("a blocked MySQLBackup", () => {
-  beforeEach(() => void (told = undefined));
-  const nobody = (): void => undefined;
+  beforeEach(() => void (pendingEvent = undefined));
+  const noSetup = (): void => undefined;
 
   test.each<[string, Arrange, Omit<Partial<MySQLBackupSpec>, "cluster">, RegExp]>([
-    ["an unknown store", nobody, { store: "away" }, /^store away to be added to spec\.backup\.stores\.$/],
+    ["an unknown store", noSetup, { store: "away" }, /^store away to be added to spec\.backup\.stores\.$/],
     ["a cluster without stores", spec({ backup: {} }), {}, /^a store to be added to spec\.backup\.stores\.$/],
     [
       "a MySQLBackupStore that does not allow the namespace",
@@ -90,7 +90,7 @@ describe("a blocked MySQLBackup", () => {
     ],
     ["a cluster that is paused", spec({ paused: true }), {}, /^cluster shop to be unpaused\.$/],
     ["a cluster that is stopped", spec({ stopped: true }), {}, /^cluster shop to be started\.$/],
-    ["a member that does not exist", nobody, { from: 7 }, /^shop-7, which does not exist\.$/],
+    ["a member that does not exist", noSetup, { from: 7 }, /^shop-7, which does not exist\.$/],
     [
       "lagging replicas",
       () => ["shop-1", "shop-2"].forEach((name) => member(name, { lagMs: 900_000 })),
@@ -111,13 +111,13 @@ describe("a blocked MySQLBackup", () => {
     ],
     [
       "a rejected pod",
-      says("Job", "FailedCreate", "Error creating: violates PodSecurity"),
+      queueEvent("Job", "FailedCreate", "Error creating: violates PodSecurity"),
       {},
       /^Kubernetes to create the Job's pod: violates PodSecurity\. Change the namespace's Pod Security level/,
     ],
     [
       "a rejected volume",
-      says(
+      queueEvent(
         "Pod",
         "FailedBinding",
         "maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi",
@@ -127,12 +127,12 @@ describe("a blocked MySQLBackup", () => {
     ],
   ])("reports %s", async (_, arrange, own, waitsFor) => {
     arrange();
-    w.serve(["shop-0", "shop-1", "shop-2"]);
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
     arrange();
-    w.ask("nightly", own);
-    w.ask("second", own);
+    w.createBackup("nightly", own);
+    w.createBackup("second", own);
     await w.run();
-    kubernetes();
+    simulateKubernetes();
     w.nowMs += 10_000;
     await w.run();
     const conditions = w.backup("nightly")?.status?.conditions ?? [];
@@ -149,23 +149,23 @@ describe("a blocked MySQLBackup", () => {
     // A backup that is queued behind it reports the same cause.
     const [words = ""] =
       /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waiting for (pod \S+ to start: )?/, "") ?? "") ?? [];
-    expect(w.state("second")).toContain(words);
+    expect(w.describeBackup("second")).toContain(words);
   });
 
   test("reports a cluster that does not exist", async () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
-    w.ask("nightly");
+    w.createBackup("nightly");
     await w.run();
-    expect(w.state("nightly")).toBe("Pending: Waiting for cluster shop, which does not exist.");
+    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for cluster shop, which does not exist.");
   });
 
   test("emits one warning when only the numbers in the cause change", async () => {
-    says("Job", "FailedCreate", "Error creating: exceeded quota: q, used: pods=5")();
-    w.ask("nightly");
+    queueEvent("Job", "FailedCreate", "Error creating: exceeded quota: q, used: pods=5")();
+    w.createBackup("nightly");
     await w.run();
     for (const count of [5, 6, 7]) {
-      told = { ...told!, message: `Error creating: exceeded quota: q, used: pods=${count}` };
-      kubernetes();
+      pendingEvent = { ...pendingEvent!, message: `Error creating: exceeded quota: q, used: pods=${count}` };
+      simulateKubernetes();
       w.nowMs += 10_000;
       await w.run();
     }
@@ -178,16 +178,16 @@ describe("a blocked MySQLBackup", () => {
     const size = () =>
       w.jobs()[0]?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral
         ?.volumeClaimTemplate?.spec.resources?.requests?.["storage"];
-    says("Pod", "FailedBinding", "but request is 12Gi")();
-    w.ask("nightly");
+    queueEvent("Pod", "FailedBinding", "but request is 12Gi")();
+    w.createBackup("nightly");
     await w.run();
     const path = w.backup("nightly")?.status?.path;
-    kubernetes();
+    simulateKubernetes();
     w.nowMs += 10_000;
     await w.run();
     const before = size();
-    w.change({ backup: { ...STORES, scratch: { size: "5Gi" } } });
-    w.serve(["shop-0", "shop-1", "shop-2"]);
+    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, scratch: { size: "5Gi" } } });
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
     await w.run();
     expect([before, size(), w.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
   });
@@ -203,9 +203,9 @@ describe("a blocked MySQLBackup", () => {
       });
     storageClass("keep", "Retain");
     storageClass("gp3", "Delete");
-    w.change({ backup: STORES, storage: { storageClass: "keep" } });
-    w.serve(["shop-0", "shop-1", "shop-2"]);
-    w.ask("nightly");
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES, storage: { storageClass: "keep" } });
+    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    w.createBackup("nightly");
     await w.run();
     const { volumes = [] } = w.jobs()[0]?.spec?.template.spec ?? {};
     const [scratch] = volumes.flatMap(({ ephemeral }) => ephemeral?.volumeClaimTemplate?.spec ?? []);
@@ -215,12 +215,12 @@ describe("a blocked MySQLBackup", () => {
   test("waits up to a minute for a newly started member to measure its data size", async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 100 * 2 ** 30 };
     for (const name of ["shop-1", "shop-2"]) member(name, { disk });
-    w.ask("nightly");
+    w.createBackup("nightly");
     await w.run();
-    expect(w.state("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
+    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
     w.nowMs += 60_000;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1/);
+    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
   });
 });
 
@@ -246,8 +246,8 @@ describe("a MySQLBackupStore", () => {
   test("reports a rejected pod, and keeps that cause when the Job times out", async () => {
     make();
     await w.sweep();
-    says("Job", "FailedCreate", "Error creating: violates PodSecurity")();
-    kubernetes();
+    queueEvent("Job", "FailedCreate", "Error creating: violates PodSecurity")();
+    simulateKubernetes();
     w.nowMs += 10_000;
     await w.sweep();
     const why = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
@@ -263,7 +263,7 @@ describe("a MySQLBackupStore", () => {
 });
 
 describe("a MySQLBackupSchedule", () => {
-  const said = () => {
+  const readyMessage = () => {
     const { status } = w.kube.find("MySQLBackupSchedule retail/hourly") as unknown as MySQLBackupSchedule;
     return status?.conditions?.find(({ type }) => type === "Ready")?.message;
   };
@@ -291,7 +291,7 @@ describe("a MySQLBackupSchedule", () => {
   ])("reports %s", async (_, spec, words) => {
     schedule(spec);
     await w.sweep();
-    expect(said()).toMatch(words);
+    expect(readyMessage()).toMatch(words);
   });
 
   test("reports a run skipped because of a blocked backup, and later that backup's failure", async () => {
@@ -299,10 +299,12 @@ describe("a MySQLBackupSchedule", () => {
     await w.sweep();
     await anHourLater();
     const [first] = w.kube.all("MySQLBackup");
-    w.open.note(first as never);
+    w.open.update(first as never);
     await w.run();
     await anHourLater();
-    expect(said()).toMatch(/Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/);
+    expect(readyMessage()).toMatch(
+      /Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/,
+    );
     w.nowMs += 2 * 3_600_000;
     const created = { creationTimestamp: "2026-11-21T13:00:00Z" };
     const name = first?.metadata.name ?? "";
@@ -310,7 +312,7 @@ describe("a MySQLBackupSchedule", () => {
     w.kube.put({ ...w.backup(name), metadata } as KubeObject);
     await w.run();
     await w.sweep();
-    expect(said()).toMatch(
+    expect(readyMessage()).toMatch(
       /The latest backup, hourly-\d+, failed: The backup timed out before starting, while waiting for store away to be added to spec\.backup\.stores\.$/,
     );
   });

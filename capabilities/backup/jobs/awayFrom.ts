@@ -1,14 +1,17 @@
 /** Applies `spec.backup.job.pod` to the placement of backup pods. Pure. */
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
-import type { Cluster } from "../../cluster/cluster";
-import type { EngineInput, JobPod } from "./jobs";
+import type { DefaultedCluster } from "../../cluster/cluster";
+import type { MysqldJobOptions, BackupJobPodSpec } from "./jobs";
 
 /**
  * Keeps backup pods away from instances, whose disks and CPUs serve clients. This is opt-in, because a backup
  * on an instance's node is better than none. A topologyKey without antiAffinity means "preferred".
  */
-function apartFrom({ metadata, spec }: Cluster, pod: JobPod): V1Affinity["podAntiAffinity"] {
+function buildAntiAffinity(
+  { metadata, spec }: DefaultedCluster,
+  pod: BackupJobPodSpec,
+): V1Affinity["podAntiAffinity"] {
   const own = pod.affinity?.podAntiAffinity as V1Affinity["podAntiAffinity"];
   const { topologyKey, antiAffinity = topologyKey === undefined ? "none" : "preferred" } = pod;
   const term: V1PodAffinityTerm = {
@@ -30,10 +33,10 @@ function apartFrom({ metadata, spec }: Cluster, pod: JobPod): V1Affinity["podAnt
 }
 
 /** Returns no options if `spec.backup.job.pod` is unset. */
-export function podOfJobs(cluster: Cluster): Pick<EngineInput, "pod" | "affinity"> {
+export function buildBackupPodOptions(cluster: DefaultedCluster): Pick<MysqldJobOptions, "pod" | "affinity"> {
   const pod = cluster.spec.backup?.job?.pod;
   if (pod === undefined) return {};
-  const podAntiAffinity = apartFrom(cluster, pod);
+  const podAntiAffinity = buildAntiAffinity(cluster, pod);
   if (pod.affinity === undefined && podAntiAffinity === undefined) return { pod };
   return { pod, affinity: { ...(pod.affinity as V1Affinity), ...(podAntiAffinity && { podAntiAffinity }) } };
 }

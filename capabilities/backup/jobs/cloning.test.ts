@@ -1,15 +1,22 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { sample } from "../../../testkit/controller/fakes";
-import { cloningOf } from "./cloning";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { planCloneJob } from "./cloning";
 
 const primary = { host: "old-primary.east.svc", port: 3306 };
 const STATUS = { primary: "old-0", version: "9.7.4", image: "their/mysql" };
 
-function of(status: MySQLCluster["status"], spec = {}) {
-  const cluster = { ...sample(spec, { name: "old", namespace: "east" }), status };
+function planForSource(status: MySQLCluster["status"], spec = {}) {
+  const cluster = { ...buildSampleCluster(spec, { name: "old", namespace: "east" }), status };
   const access = { "repl-username": "", "repl-password": "", "ca.crt": "" };
-  return cloningOf(sample(), { name: "east/old", clusterId: "id", cluster, primary, access, agents: [] });
+  return planCloneJob(buildSampleCluster(), {
+    name: "east/old",
+    clusterId: "id",
+    cluster,
+    primary,
+    access,
+    agents: [],
+  });
 }
 
 test("clones a ready replica and passes the primary's address to confirm that the data is committed", () => {
@@ -17,15 +24,19 @@ test("clones a ready replica and passes the primary's address to confirm that th
     { name: "old-1", role: "replica", ready: false },
     { name: "old-2", role: "replica", ready: true },
   ] as const;
-  expect(of({ ...STATUS, members })).toMatchObject({ config: { source: { instance: "old-2" }, primary } });
-  expect(of(STATUS)).toMatchObject({ config: { source: { instance: "old-0", serves: "primary" } } });
-  expect(of({})).toEqual({ waitsFor: "east/old to have a primary" });
+  expect(planForSource({ ...STATUS, members })).toMatchObject({
+    config: { source: { instance: "old-2" }, primary },
+  });
+  expect(planForSource(STATUS)).toMatchObject({
+    config: { source: { instance: "old-0", serves: "primary" } },
+  });
+  expect(planForSource({})).toEqual({ waitsFor: "east/old to have a primary" });
 });
 
 test("clones the previous series with the source's image, and recommends a dump when cloning is impossible", () => {
-  expect(of(STATUS)).not.toHaveProperty("image");
-  expect(of({ ...STATUS, version: "8.4.2" })).toMatchObject({ image: "their/mysql" });
+  expect(planForSource(STATUS)).not.toHaveProperty("image");
+  expect(planForSource({ ...STATUS, version: "8.4.2" })).toMatchObject({ image: "their/mysql" });
   const failure = expect.stringContaining("Bootstrap from a dump");
-  expect(of({ ...STATUS, version: "8.0.33" })).toEqual({ failure });
-  expect(of(STATUS, { encryption: { keyring: { secretName: "key" } } })).toEqual({ failure });
+  expect(planForSource({ ...STATUS, version: "8.0.33" })).toEqual({ failure });
+  expect(planForSource(STATUS, { encryption: { keyring: { secretName: "key" } } })).toEqual({ failure });
 });

@@ -3,31 +3,38 @@
  * StatefulSet would create it, and records the progress so that a restarted controller can resume.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
-import { ANNOTATION, clusterLabels, LABEL } from "../../../api/kinds/labels";
-import { names } from "../../../api/kinds/names";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { Cluster } from "../../cluster/cluster";
-import { dataClaim } from "../../cluster/dataClaim";
-import { limited, resources } from "../../cluster/pods/resources";
-import { recordEvents } from "../../../kube/events";
-import { ownerOf, type KubeObject, type Ref } from "../../../kube/objects";
-import type { Context } from "../../run/context";
-import { withImage } from "./cloning";
-import { DEADLINE_SECONDS, engineJob, jobName, type EngineInput, type Job, type JobInput } from "./jobs";
-import { ensureCompanions, ensureJob, grantProgress, readJob, removeJob } from "./launch";
-import { lookAtJob } from "./look";
-import type { FoundPlace } from "./places";
-import { jobWay, type GoodResult } from "./progress";
-import { claimOf, type FoundSnapshot } from "./snapshots";
+import type { DefaultedCluster } from "../../cluster/cluster";
+import { buildDataClaimTemplate } from "../../cluster/dataClaim";
+import { withDefaultResourceLimits, buildMysqlResources } from "../../cluster/pods/resources";
+import { recordKubeEvents } from "../../../kube/events";
+import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../kube/objects";
+import type { ReconcileContext } from "../../run/context";
+import { overrideClusterImage } from "./cloning";
+import {
+  RESTORE_JOB_DEADLINE_SECONDS,
+  buildMysqldJob,
+  buildJobName,
+  type MysqldJobOptions,
+  type Job,
+  type BackupJobInput,
+} from "./jobs";
+import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "./launch";
+import { observeJob } from "./look";
+import type { ResolvedBackupStore } from "./places";
+import { describeJobProgress, type SuccessfulJobResult } from "./progress";
+import { buildClaimSpecFromSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
 
-export interface Filling {
-  readonly command: JobInput["command"];
+export interface VolumeFillSource {
+  readonly command: BackupJobInput["command"];
   readonly config: object;
-  readonly place: FoundPlace;
+  readonly place: ResolvedBackupStore;
   /** The volume is created from this snapshot, so the Job only has to start mysqld on the data. */
-  readonly snapshot?: FoundSnapshot;
+  readonly snapshot?: ReadyVolumeSnapshot;
   /** Volumes that the Job reads in addition to its store. */
-  readonly secrets: EngineInput["secrets"];
+  readonly secrets: MysqldJobOptions["secrets"];
   /** The MySQL image, if it differs from the cluster's. */
   readonly image?: string;
   /** Describes the activity, without a full stop: `Restoring s3://…`. */
@@ -35,14 +42,14 @@ export interface Filling {
   /** The annotation value that identifies the contents of the filled volume. */
   readonly mark: string;
   /** Describes the result. `message` becomes an event, and `note` is stored on the claim. */
-  readonly outcome?: (result: GoodResult) => { readonly message: string; readonly note: string };
+  readonly outcome?: (result: SuccessfulJobResult) => { readonly message: string; readonly note: string };
 }
 
 /** The volume to fill and the Job that fills it. */
-export interface Target {
+export interface VolumeFillTarget {
   readonly instance: string;
   /** The cluster with the resources and storage of the instance's group. */
-  readonly cluster: Cluster;
+  readonly cluster: DefaultedCluster;
   /** The volume may be bound to the Job's node, so the Job must run where the instance can. */
   readonly affinity?: V1Affinity;
   /** `job` is the prefix of the Job's name, and `purpose` is its component label. */
@@ -57,7 +64,7 @@ export interface Target {
   readonly beginWithinMs?: number;
 }
 
-export type FillProgress =
+export type VolumeFillProgress =
   | { readonly is: "filled" }
   /** `isHindered` means that the pod is blocked by something that may not resolve automatically. */
   | { readonly is: "under way"; readonly message: string; readonly isHindered?: true }
@@ -70,63 +77,77 @@ const BEGUN = "begun";
  * "none" means that there is no claim, "foreign" that this module did not create it, and "begun" that it is
  * partly filled.
  */
-export type Volume = "none" | "foreign" | "begun" | "filled";
+export type VolumeFillState = "none" | "foreign" | "begun" | "filled";
 
-export const volumeRef = ({ namespace }: Pick<Context, "namespace">, instance: string): Ref => ({
+export const getDataClaimRef = (
+  { namespace }: Pick<ReconcileContext, "namespace">,
+  instance: string,
+): KubeObjectRef => ({
   apiVersion: "v1",
   kind: "PersistentVolumeClaim",
   namespace,
-  name: names.dataVolume(instance),
+  name: resourceNames.dataVolume(instance),
 });
 
-export function volumeOf(claim: KubeObject | undefined): Volume {
+export function getVolumeFillState(claim: KubeObject | undefined): VolumeFillState {
   if (!claim) return "none";
   const mark = claim.metadata.annotations?.[ANNOTATION.restored];
   if (mark === undefined) return "foreign";
   return mark === BEGUN ? "begun" : "filled";
 }
 
-type JobIdentity = Pick<JobInput, "name" | "namespace" | "labels">;
+type JobIdentity = Pick<BackupJobInput, "name" | "namespace" | "labels">;
 
-export const jobOf = ({ cluster, name, namespace }: Context, { job, purpose }: Target): JobIdentity => ({
-  name: jobName({ name: job, uid: cluster.metadata.uid }),
+export const getVolumeFillJobRef = (
+  { cluster, name, namespace }: ReconcileContext,
+  { job, purpose }: VolumeFillTarget,
+): JobIdentity => ({
+  name: buildJobName({ name: job, uid: cluster.metadata.uid }),
   namespace,
-  labels: clusterLabels(name, purpose),
+  labels: buildClusterLabels(name, purpose),
 });
 
 /** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "begun". */
-export async function fillVolume(context: Context, target: Target, filling: Filling): Promise<FillProgress> {
-  const job = await readJob(context.kube, jobOf(context, target));
-  return job ? followJob(context, { target, filling, job }) : beginJob(context, target, filling);
+export async function reconcileVolumeFill(
+  context: ReconcileContext,
+  target: VolumeFillTarget,
+  filling: VolumeFillSource,
+): Promise<VolumeFillProgress> {
+  const job = await readJob(context.kube, getVolumeFillJobRef(context, target));
+  return job ? monitorJob(context, { target, filling, job }) : startJob(context, target, filling);
 }
 
-async function beginJob(context: Context, target: Target, filling: Filling): Promise<FillProgress> {
+async function startJob(
+  context: ReconcileContext,
+  target: VolumeFillTarget,
+  filling: VolumeFillSource,
+): Promise<VolumeFillProgress> {
   const { settings, kube, log, now, name } = context;
   const { instance, cluster, affinity } = target;
-  const made = claimFor(cluster, filling);
+  const made = buildClaim(cluster, filling);
   const own = { ...made.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
-  const { apiVersion, kind, ...claim } = volumeRef(context, instance);
+  const { apiVersion, kind, ...claim } = getDataClaimRef(context, instance);
   const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: BEGUN } };
   // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
-  const existing = await kube.get<KubeObject>(volumeRef(context, instance));
+  const existing = await kube.get<KubeObject>(getDataClaimRef(context, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
     return { is: "under way", message: `Waiting for volume ${claim.name} to be deleted.` };
   await kube.create({ ...made, apiVersion, kind, metadata: marked });
   const { command, config, place: store, doing } = filling;
-  const input: JobInput = {
-    ...jobOf(context, target),
+  const input: BackupJobInput = {
+    ...getVolumeFillJobRef(context, target),
     annotations: { [ANNOTATION.generation]: target.version },
-    owner: { ...ownerOf(context.cluster), controller: false, blockOwnerDeletion: false },
+    owner: { ...buildClusterOwnerReference(context.cluster), controller: false, blockOwnerDeletion: false },
     command,
     config,
     store,
-    deadlineSeconds: DEADLINE_SECONDS,
+    deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
-  const job = engineJob(input, {
-    cluster: withImage(cluster, filling.image),
+  const job = buildMysqldJob(input, {
+    cluster: overrideClusterImage(cluster, filling.image),
     settings,
     // The volume's node must also have capacity for the instance.
-    resources: limited(resources(cluster)),
+    resources: withDefaultResourceLimits(buildMysqlResources(cluster)),
     ...(affinity && { affinity }),
     data: { name: "data", persistentVolumeClaim: { claimName: claim.name } },
     dataPath: POD_PATHS.data,
@@ -134,34 +155,45 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
   });
   await ensureJob(kube, job, input);
   const message = `${doing} (target volume: ${claim.name}).`;
-  await recordEvents({ kube, ...(log && { log }) }, context.cluster, [{ reason: "Started", message }], now);
+  await recordKubeEvents(
+    { kube, ...(log && { log }) },
+    context.cluster,
+    [{ reason: "Started", message }],
+    now,
+  );
   return { is: "under way", message };
 }
 
-function claimFor(cluster: Cluster, { snapshot }: Filling): ReturnType<typeof dataClaim> {
-  const made = dataClaim(cluster);
-  return snapshot && made.spec ? { ...made, spec: claimOf(snapshot, made.spec) } : made;
+function buildClaim(
+  cluster: DefaultedCluster,
+  { snapshot }: VolumeFillSource,
+): ReturnType<typeof buildDataClaimTemplate> {
+  const made = buildDataClaimTemplate(cluster);
+  return snapshot && made.spec ? { ...made, spec: buildClaimSpecFromSnapshot(snapshot, made.spec) } : made;
 }
 
-interface Following {
-  readonly target: Target;
-  readonly filling: Filling;
+interface RunningFill {
+  readonly target: VolumeFillTarget;
+  readonly filling: VolumeFillSource;
   readonly job: Job;
 }
 
-async function followJob(context: Context, { target, filling, job }: Following): Promise<FillProgress> {
+async function monitorJob(
+  context: ReconcileContext,
+  { target, filling, job }: RunningFill,
+): Promise<VolumeFillProgress> {
   const { kube } = context;
-  const at = jobOf(context, target);
-  const { seen, pods } = await lookAtJob<GoodResult>(kube, job, { at, now: context.now });
+  const at = getVolumeFillJobRef(context, target);
+  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now: context.now });
   if (seen.is === "done") {
-    await noteEnd(context, { target, filling }, seen.result);
+    await recordCompletion(context, { target, filling }, seen.result);
     await removeJob(kube, at);
     return { is: "filled" };
   }
   if (seen.is === "failed") {
     // The failed Job may have modified the data, so the retry gets a new volume from the snapshot.
-    if (filling.snapshot) await removeBegun(context, target.instance);
-    return failedBy(job, seen.why);
+    if (filling.snapshot) await deletePartlyFilledClaim(context, target.instance);
+    return buildFailure(job, seen.why);
   }
   const sinceMs = Date.parse(job.metadata.creationTimestamp ?? "") || context.now.getTime();
   if (seen.is === "waiting" && context.now.getTime() - sinceMs > (target.beginWithinMs ?? Infinity))
@@ -171,34 +203,37 @@ async function followJob(context: Context, { target, filling, job }: Following):
       job: at.name,
     };
   const input = { ...at, store: filling.place };
-  if (seen.is === "waiting") await ensureCompanions(kube, job, input);
-  if (seen.is === "waiting" || !seen.progress) await grantProgress(kube, job, { input, pods });
-  return underWay(seen, filling.doing);
+  if (seen.is === "waiting") await ensureJobDependencies(kube, job, input);
+  if (seen.is === "waiting" || !seen.progress) await grantProgressReporting(kube, job, { input, pods });
+  return buildProgress(seen, filling.doing);
 }
 
-function failedBy({ metadata }: Job, why: string): FillProgress {
+function buildFailure({ metadata }: Job, why: string): VolumeFillProgress {
   const version = metadata.annotations?.[ANNOTATION.generation];
   return { is: "failed", why, job: metadata.name, ...(version !== undefined && { version }) };
 }
 
 /** Deletes only a claim that this module created and that no instance has used. */
-async function removeBegun(context: Context, instance: string): Promise<void> {
-  const claim = await context.kube.get<KubeObject>(volumeRef(context, instance));
-  if (claim && volumeOf(claim) === "begun")
-    await context.kube.delete(volumeRef(context, instance), claim.metadata.uid);
+async function deletePartlyFilledClaim(context: ReconcileContext, instance: string): Promise<void> {
+  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
+  if (claim && getVolumeFillState(claim) === "begun")
+    await context.kube.delete(getDataClaimRef(context, instance), claim.metadata.uid);
 }
 
-const underWay = (seen: Parameters<typeof jobWay>[0], doing: string): FillProgress => ({
+const buildProgress = (
+  seen: Parameters<typeof describeJobProgress>[0],
+  doing: string,
+): VolumeFillProgress => ({
   is: "under way",
-  message: jobWay(seen, doing),
+  message: describeJobProgress(seen, doing),
   ...(seen.is === "waiting" && seen.isHindered && { isHindered: true }),
 });
 
 /** Marks the claim before anything else, so that a filled volume is never filled again. */
-async function noteEnd(
-  context: Context,
-  { target, filling }: Pick<Following, "target" | "filling">,
-  result: GoodResult,
+async function recordCompletion(
+  context: ReconcileContext,
+  { target, filling }: Pick<RunningFill, "target" | "filling">,
+  result: SuccessfulJobResult,
 ): Promise<void> {
   const { kube, log, cluster, now } = context;
   const outcome = filling.outcome?.(result);
@@ -206,8 +241,8 @@ async function noteEnd(
     [ANNOTATION.restored]: filling.mark,
     ...(outcome && { [ANNOTATION.restoredData]: outcome.note }),
   };
-  await kube.patch(volumeRef(context, target.instance), { metadata: { annotations } });
+  await kube.patch(getDataClaimRef(context, target.instance), { metadata: { annotations } });
   if (!outcome) return;
   const event = { reason: "Succeeded", message: outcome.message } as const;
-  await recordEvents({ kube, ...(log && { log }) }, cluster, [event], now);
+  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [event], now);
 }

@@ -1,9 +1,9 @@
 /** Maps verbatim Kubernetes messages about a blocked Job to the messages that users see. */
 import { describe, expect, test } from "vitest";
 import type { Pod } from "../../../kube/objects";
-import type { ToldEvent } from "../../../kube/events";
+import type { StoredKubeEvent } from "../../../kube/events";
 import type { Job } from "./jobs";
-import { seenJob } from "./seen";
+import { deriveJobState } from "./seen";
 
 const job = {
   apiVersion: "batch/v1",
@@ -32,19 +32,19 @@ const pod = (status: object): Pod => ({
     ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name: "one-a1", uid: "job" }],
   },
 });
-const unplaced = (message: string): Pod =>
+const unschedulablePod = (message: string): Pod =>
   pod({ conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message }] });
 const creating = pod({
   containerStatuses: [{ name: "backup", state: { waiting: { reason: "ContainerCreating" } } }],
 });
 
 let count = 0;
-const said = (
+const buildEvent = (
   reason: string,
   message: string,
   about: object = { uid: "pod" },
   type = "Warning",
-): ToldEvent => ({
+): StoredKubeEvent => ({
   apiVersion: "v1",
   kind: "Event",
   type,
@@ -54,25 +54,25 @@ const said = (
   metadata: { name: `e${++count}`, namespace: "retail" },
   lastTimestamp: new Date(Date.UTC(2026, 10, 21, 12, 0, count)).toISOString(),
 });
-const ofJob = (reason: string, message: string): ToldEvent =>
-  said(reason, message, { uid: "job" }, reason === "FailedCreate" ? "Warning" : "Normal");
+const buildJobEvent = (reason: string, message: string): StoredKubeEvent =>
+  buildEvent(reason, message, { uid: "job" }, reason === "FailedCreate" ? "Warning" : "Normal");
 const NO_CLAIM =
   '0/3 nodes are available: waiting for ephemeral volume controller to create the persistentvolumeclaim "one-a1-x-scratch". not found.';
 const FORBIDDEN =
   'ephemeral volume scratch: create PVC one-a1-x-scratch: persistentvolumeclaims "one-a1-x-scratch" is forbidden: ';
 
-const waits = (pods: readonly Pod[], told: readonly ToldEvent[]) => {
-  const seen = seenJob(job, pods, told);
+const describeWait = (pods: readonly Pod[], events: readonly StoredKubeEvent[]) => {
+  const seen = deriveJobState(job, pods, events);
   return seen.is === "waiting" ? { why: seen.why, isHindered: seen.isHindered === true } : seen;
 };
 
 describe("a blocked Job reports the cause and any remedy for", () => {
-  test.each<[string, readonly Pod[], readonly ToldEvent[], string]>([
+  test.each<[string, readonly Pod[], readonly StoredKubeEvent[], string]>([
     [
       "a LimitRange for volumes",
-      [unplaced(NO_CLAIM)],
+      [unschedulablePod(NO_CLAIM)],
       [
-        said(
+        buildEvent(
           "FailedBinding",
           `${FORBIDDEN}maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi`,
         ),
@@ -81,9 +81,9 @@ describe("a blocked Job reports the cause and any remedy for", () => {
     ],
     [
       "a storage quota",
-      [unplaced(NO_CLAIM)],
+      [unschedulablePod(NO_CLAIM)],
       [
-        said(
+        buildEvent(
           "FailedBinding",
           `${FORBIDDEN}exceeded quota: q, requested: requests.storage=12Gi, used: requests.storage=30Gi, limited: requests.storage=40Gi`,
         ),
@@ -92,9 +92,9 @@ describe("a blocked Job reports the cause and any remedy for", () => {
     ],
     [
       "a volume count quota",
-      [unplaced(NO_CLAIM)],
+      [unschedulablePod(NO_CLAIM)],
       [
-        said(
+        buildEvent(
           "FailedBinding",
           `${FORBIDDEN}exceeded quota: q, requested: persistentvolumeclaims=1, used: persistentvolumeclaims=2, limited: persistentvolumeclaims=2`,
         ),
@@ -103,9 +103,9 @@ describe("a blocked Job reports the cause and any remedy for", () => {
     ],
     [
       "a missing StorageClass",
-      [unplaced("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")],
+      [unschedulablePod("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")],
       [
-        said("ProvisioningFailed", 'storageclass.storage.k8s.io "fast" not found', {
+        buildEvent("ProvisioningFailed", 'storageclass.storage.k8s.io "fast" not found', {
           kind: "PersistentVolumeClaim",
           name: "one-a1-x-scratch",
         }),
@@ -115,7 +115,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
     [
       "a store volume on a node without capacity",
       [
-        unplaced(
+        unschedulablePod(
           "0/3 nodes are available: 1 Insufficient memory, 2 node(s) didn't match PersistentVolume's node affinity.",
         ),
       ],
@@ -124,7 +124,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
     ],
     [
       "insufficient capacity on all nodes",
-      [unplaced("0/3 nodes are available: 3 Insufficient cpu.")],
+      [unschedulablePod("0/3 nodes are available: 3 Insufficient cpu.")],
       [],
       "3 Insufficient cpu",
     ],
@@ -132,8 +132,8 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "a missing Secret",
       [creating],
       [
-        said("Scheduled", "Successfully assigned retail/one-a1-x to node1", { uid: "pod" }, "Normal"),
-        said(
+        buildEvent("Scheduled", "Successfully assigned retail/one-a1-x to node1", { uid: "pod" }, "Normal"),
+        buildEvent(
           "FailedMount",
           'MountVolume.SetUp failed for volume "store-credentials" : secret "s3-keys" not found',
         ),
@@ -161,7 +161,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "an OpenShift security context constraint",
       [],
       [
-        ofJob(
+        buildJobEvent(
           "FailedCreate",
           'Error creating: pods "one-a1-" is forbidden: unable to validate against any security context constraint: [provider "restricted-v2": Forbidden: not usable by user or serviceaccount]',
         ),
@@ -172,7 +172,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "NFS under the restricted Pod Security level",
       [],
       [
-        ofJob(
+        buildJobEvent(
           "FailedCreate",
           'Error creating: pods "one-a1-q" is forbidden: violates PodSecurity "restricted:latest": restricted volume types (volume "store" uses restricted volume type "nfs")',
         ),
@@ -183,7 +183,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "a pod quota",
       [],
       [
-        ofJob(
+        buildJobEvent(
           "FailedCreate",
           'Error creating: pods "one-a1-q" is forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=5',
         ),
@@ -194,26 +194,26 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "a store's missing ServiceAccount",
       [],
       [
-        ofJob(
+        buildJobEvent(
           "FailedCreate",
           'Error creating: pods "one-a1-" is forbidden: error looking up service account retail/writer: serviceaccount "writer" not found',
         ),
       ],
       'serviceaccount "writer" not found. Create the ServiceAccount, or remove serviceAccountName from the store',
     ],
-  ])("%s", (_, pods, told, end) => {
-    const { why, isHindered } = waits(pods, told) as { why: string; isHindered: boolean };
+  ])("%s", (_, pods, events, end) => {
+    const { why, isHindered } = describeWait(pods, events) as { why: string; isHindered: boolean };
     expect([why.slice(-end.length), isHindered]).toEqual([end, true]);
   });
 });
 
 describe("a Job is not reported as blocked when", () => {
-  test.each<[string, readonly Pod[], readonly ToldEvent[]]>([
-    ["its ephemeral claim has not been created yet", [unplaced(NO_CLAIM)], []],
+  test.each<[string, readonly Pod[], readonly StoredKubeEvent[]]>([
+    ["its ephemeral claim has not been created yet", [unschedulablePod(NO_CLAIM)], []],
     [
       "the scheduler does not know the claim yet",
       [
-        unplaced(
+        unschedulablePod(
           'running PreFilter plugin "VolumeBinding": error getting PVC "t1/one-a1-x-scratch": could not find v1.PersistentVolumeClaim "t1/one-a1-x-scratch"',
         ),
       ],
@@ -222,21 +222,24 @@ describe("a Job is not reported as blocked when", () => {
     [
       "its own ServiceAccount has not appeared yet",
       [],
-      [ofJob("FailedCreate", 'Error creating: … serviceaccount "one-a1" not found')],
+      [buildJobEvent("FailedCreate", 'Error creating: … serviceaccount "one-a1" not found')],
     ],
     [
       "its pod was rejected once and then created",
       [],
       [
-        ofJob("FailedCreate", "Error creating: exceeded quota"),
-        ofJob("SuccessfulCreate", "Created pod: one-a1-x"),
+        buildJobEvent("FailedCreate", "Error creating: exceeded quota"),
+        buildJobEvent("SuccessfulCreate", "Created pod: one-a1-x"),
       ],
     ],
     [
       "a mount failure is followed by an image pull",
       [creating],
-      [said("FailedMount", "timed out"), said("Pulling", 'Pulling image "x"', { uid: "pod" }, "Normal")],
+      [
+        buildEvent("FailedMount", "timed out"),
+        buildEvent("Pulling", 'Pulling image "x"', { uid: "pod" }, "Normal"),
+      ],
     ],
-    ["the warning is about another pod", [creating], [said("FailedMount", "no", { uid: "another" })]],
-  ])("%s", (_, pods, told) => expect(waits(pods, told)).toMatchObject({ isHindered: false }));
+    ["the warning is about another pod", [creating], [buildEvent("FailedMount", "no", { uid: "another" })]],
+  ])("%s", (_, pods, events) => expect(describeWait(pods, events)).toMatchObject({ isHindered: false }));
 });

@@ -2,58 +2,72 @@
  * Explains why a Job's pod is not created or does not start, quoting Kubernetes and adding a remedy. Rejected
  * pods and volumes are reported only in events, not to the Job's creator. Pure.
  */
-import { podTrouble } from "../../cluster/podTrouble";
-import type { ToldEvent } from "../../../kube/events";
+import { findPodProblem } from "../../cluster/podTrouble";
+import type { StoredKubeEvent } from "../../../kube/events";
 import type { Pod } from "../../../kube/objects";
 import type { Job } from "./jobs";
 
 /** Ignores numbers, because counts such as the number of unsuitable nodes change constantly. */
-export const isNews = (message: string, before = ""): boolean =>
+export const hasBlockerMessageChanged = (message: string, before = ""): boolean =>
   withoutNumbers(message) !== withoutNumbers(before);
 
 const withoutNumbers = (text: string): string => text.replace(/\d+/g, "");
 
 /** Returns a `waitsFor` phrase, or undefined if no blocker is known or the blocker is transient. */
-export function hindrance(job: Job, pod: Pod | undefined, told: readonly ToldEvent[]): string | undefined {
-  if (!pod) return ofJob(job, told);
-  const blocker = describePodBlocker(job, pod, told);
+export function describeJobBlocker(
+  job: Job,
+  pod: Pod | undefined,
+  events: readonly StoredKubeEvent[],
+): string | undefined {
+  if (!pod) return describeCreationBlocker(job, events);
+  const blocker = describePodBlocker(job, pod, events);
   return blocker === undefined ? undefined : `pod ${pod.metadata.name} to start: ${blocker}`;
 }
 
 /** Returns the Kubernetes message about a pending pod, with a remedy if one is known. */
-export function describePodBlocker(job: Job, pod: Pod, events: readonly ToldEvent[]): string | undefined {
-  const message = isPlaced(pod) ? onItsNode(pod, events) : withoutNode(job, pod, events);
-  return message === undefined ? undefined : withRemedy(message);
+export function describePodBlocker(
+  job: Job,
+  pod: Pod,
+  events: readonly StoredKubeEvent[],
+): string | undefined {
+  const message = isPodSchedulable(pod)
+    ? findStartupError(pod, events)
+    : findSchedulingError(job, pod, events);
+  return message === undefined ? undefined : appendRemedy(message);
 }
 
 /** The claims of ephemeral volumes are named after the pod. */
-export const claimsOf = ({ spec }: Pick<Job, "spec">, pod: string): readonly string[] =>
+export const listPodClaimNames = ({ spec }: Pick<Job, "spec">, pod: string): readonly string[] =>
   (spec?.template.spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
     ephemeral ? [`${pod}-${name}`] : (persistentVolumeClaim?.claimName ?? []),
   );
 
-export const isPlaced = ({ status }: Pod): boolean =>
+export const isPodSchedulable = ({ status }: Pod): boolean =>
   status?.conditions?.find(({ type }) => type === "PodScheduled")?.status !== "False";
 
 /** The Job's own ServiceAccount appears shortly, and so does the usage of a new quota. */
-const PASSING = /serviceaccount "(.*?)" not found|status unknown for quota/;
+const TRANSIENT_ERROR = /serviceaccount "(.*?)" not found|status unknown for quota/;
 
-function ofJob({ metadata }: Job, told: readonly ToldEvent[]): string | undefined {
-  const last = newest(told.filter(({ involvedObject }) => involvedObject?.uid === metadata.uid));
+function describeCreationBlocker({ metadata }: Job, events: readonly StoredKubeEvent[]): string | undefined {
+  const last = findLatestEvent(events.filter(({ involvedObject }) => involvedObject?.uid === metadata.uid));
   if (last?.reason !== "FailedCreate") return undefined;
-  const [isPassing, account] = PASSING.exec(last.message ?? "") ?? [];
-  if (isPassing !== undefined && (account === undefined || account === metadata.name)) return undefined;
-  return `Kubernetes to create the Job's pod: ${withRemedy((last.message ?? "").replace(/^Error creating: /, ""))}`;
+  const [transientError, account] = TRANSIENT_ERROR.exec(last.message ?? "") ?? [];
+  if (transientError !== undefined && (account === undefined || account === metadata.name)) return undefined;
+  return `Kubernetes to create the Job's pod: ${appendRemedy((last.message ?? "").replace(/^Error creating: /, ""))}`;
 }
 
 /** The scheduler ran before the claim of an ephemeral volume was created. */
 const NO_CLAIM_YET = /waiting for ephemeral volume controller|error getting PVC/;
 
 /** Prefers a volume's own error, because the scheduler reports only that the volume is missing. */
-function withoutNode(job: Job, { metadata, status }: Pod, told: readonly ToldEvent[]): string | undefined {
-  const claims = claimsOf(job, metadata.name);
-  const refused = newest(
-    told.filter(
+function findSchedulingError(
+  job: Job,
+  { metadata, status }: Pod,
+  events: readonly StoredKubeEvent[],
+): string | undefined {
+  const claims = listPodClaimNames(job, metadata.name);
+  const refused = findLatestEvent(
+    events.filter(
       ({ type, reason = "", involvedObject: { uid, kind, name = "" } = {} }) =>
         type === "Warning" &&
         ((reason === "FailedBinding" && uid === metadata.uid) ||
@@ -61,7 +75,7 @@ function withoutNode(job: Job, { metadata, status }: Pod, told: readonly ToldEve
     ),
   );
   if (refused?.message !== undefined) return refused.message;
-  const { message } = podTrouble({ status }) ?? {};
+  const { message } = findPodProblem({ status }) ?? {};
   return NO_CLAIM_YET.test(message ?? "") ? undefined : message;
 }
 
@@ -69,17 +83,20 @@ function withoutNode(job: Job, { metadata, status }: Pod, told: readonly ToldEve
  * Finds mount and image pull errors. Only the latest event counts, because earlier errors may have been
  * resolved.
  */
-function onItsNode({ metadata, status }: Pod, told: readonly ToldEvent[]): string | undefined {
-  const trouble = podTrouble({ status });
+function findStartupError({ metadata, status }: Pod, events: readonly StoredKubeEvent[]): string | undefined {
+  const trouble = findPodProblem({ status });
   if (trouble) return trouble.message;
-  const last = newest(told.filter(({ involvedObject }) => involvedObject?.uid === metadata.uid));
+  const last = findLatestEvent(events.filter(({ involvedObject }) => involvedObject?.uid === metadata.uid));
   return last?.type === "Warning" ? last.message : undefined;
 }
 
-const newest = (told: readonly ToldEvent[]): ToldEvent | undefined =>
-  told.reduce<ToldEvent | undefined>((a, b) => (a && timeOf(a) > timeOf(b) ? a : b), undefined);
+const findLatestEvent = (events: readonly StoredKubeEvent[]): StoredKubeEvent | undefined =>
+  events.reduce<StoredKubeEvent | undefined>(
+    (a, b) => (a && getEventTimeMs(a) > getEventTimeMs(b) ? a : b),
+    undefined,
+  );
 
-const timeOf = ({ lastTimestamp, eventTime, series, metadata }: ToldEvent): number =>
+const getEventTimeMs = ({ lastTimestamp, eventTime, series, metadata }: StoredKubeEvent): number =>
   Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? "") || 0;
 
 /** Remedies by Kubernetes error text. The first match applies. */
@@ -110,10 +127,10 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Messages from admission policies can be arbitrarily long. */
-const WORDS_MAX = 1_000;
+const MAX_MESSAGE_LENGTH = 1_000;
 
-function withRemedy(said: string): string {
-  const words = said.replace(/\s+/g, " ").replace(/\.$/, "").slice(0, WORDS_MAX);
-  const remedy = REMEDIES.find(([pattern]) => pattern.test(words))?.[1];
-  return remedy === undefined ? words : `${words}. ${remedy}`;
+function appendRemedy(message: string): string {
+  const shortened = message.replace(/\s+/g, " ").replace(/\.$/, "").slice(0, MAX_MESSAGE_LENGTH);
+  const remedy = REMEDIES.find(([pattern]) => pattern.test(shortened))?.[1];
+  return remedy === undefined ? shortened : `${shortened}. ${remedy}`;
 }

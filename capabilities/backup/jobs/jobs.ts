@@ -2,37 +2,37 @@
 import type { V1Affinity, V1EnvVar, V1Job, V1ResourceRequirements, V1Volume } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { names } from "../../../api/kinds/names";
-import { POD_ENV, POD_PATHS, SECRET_KEYS } from "../../../api/wire/paths";
+import { resourceNames } from "../../../api/kinds/names";
+import { POD_ENV, POD_PATHS, REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import type { Cluster } from "../../cluster/cluster";
+import type { DefaultedCluster } from "../../cluster/cluster";
 import {
-  buildPod,
-  optionsBeside,
-  podField,
-  type ContainerRecipe,
-  type PodRecipe,
+  buildPodTemplate,
+  inheritMemberPodOptions,
+  buildDownwardApiEnvVar,
+  type BundleContainerDefinition,
+  type PodDefinition,
 } from "../../cluster/pods/pod";
-import { SECRET_MODE } from "../../cluster/pods/security";
+import { SECRET_FILE_MODE } from "../../cluster/pods/security";
 import {
-  annotationFile,
-  engineFolders,
-  readOnly,
-  secretVolume,
-  writable,
+  buildAnnotationVolumeItem,
+  buildMysqldVolumes,
+  mountReadOnly,
+  buildSecretVolume,
+  mountWritable,
   type PodVolumes,
 } from "../../cluster/pods/volumes";
-import type { Settings } from "../../cluster/settings";
-import type { Built, KubeObject, OwnerReference } from "../../../kube/objects";
-import { storeVolumes, type FoundPlace } from "./places";
-import { encryptionOfJob } from "./encryption";
-import { besideOthers, claimLabel } from "./sameNode";
+import type { ControllerSettings } from "../../cluster/settings";
+import type { TypedKubeObject, KubeObject, OwnerReference } from "../../../kube/objects";
+import { buildStoreVolumes, type ResolvedBackupStore } from "./places";
+import { buildJobKeyringSettings } from "./encryption";
+import { addStoreVolumeAffinity, buildStoreClaimLabel } from "./sameNode";
 
-export type Job = Built<V1Job>;
+export type Job = TypedKubeObject<V1Job>;
 
 const CONFIG = { directory: "/etc/porpoise/job", file: "config.json" } as const;
 /** Mount paths in a backup pod. */
-export const BACKUP_PATHS = {
+export const BACKUP_POD_PATHS = {
   scratch: "/scratch",
   account: "/etc/porpoise/account",
   tls: POD_PATHS.agentTls,
@@ -41,34 +41,34 @@ export const BACKUP_PATHS = {
 } as const;
 
 /** Kubernetes deletes a finished Job, and what it owns, if the controller has not done so by then. */
-const LEFT_SECONDS = 3_600;
+const FINISHED_JOB_TTL_SECONDS = 3_600;
 /** Limits how long a hung restore can block the restores queued behind it. */
-export const DEADLINE_SECONDS = 86_400;
+export const RESTORE_JOB_DEADLINE_SECONDS = 86_400;
 /** A deletion that gets no response from the store within this time is retried later. */
-export const CLEANING_SECONDS = 600;
+export const CLEANUP_JOB_DEADLINE_SECONDS = 600;
 /** For Jobs that list or delete, which run only Node.js. */
-const SMALL: V1ResourceRequirements = {
+const SMALL_JOB_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "50m", memory: "128Mi" },
   limits: { cpu: "500m", memory: "512Mi" },
 };
 /** The Job only sends RENAME statements to the primary and runs no mysqld. */
-export const EXCHANGING = SMALL;
+export const DATABASE_SWAP_JOB_RESOURCES = SMALL_JOB_RESOURCES;
 /**
  * Covers a mysqld without clients, plus 150 MB for streaming the data regardless of its size (measured with 3
  * GB).
  */
-export const COPYING: V1ResourceRequirements = {
+export const RESTORE_JOB_RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "250m", memory: "1Gi" },
   limits: { cpu: "2", memory: "2Gi" },
 };
 /** The low CPU request gives MySQL's clients priority on a saturated node. */
-export const BACKING_UP: V1ResourceRequirements = {
-  ...COPYING,
-  requests: { ...COPYING.requests, cpu: "100m" },
+export const BACKUP_JOB_RESOURCES: V1ResourceRequirements = {
+  ...RESTORE_JOB_RESOURCES,
+  requests: { ...RESTORE_JOB_RESOURCES.requests, cpu: "100m" },
 };
 
 /** Describes a pod that runs a backup.js command against a store. */
-export interface ProgramInput {
+export interface BackupCommandInput {
   /** The workload's name, which also names its ServiceAccount and copied Secrets. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -88,10 +88,10 @@ export interface ProgramInput {
     | "archive"
     | "link";
   readonly config: object;
-  readonly store: FoundPlace;
+  readonly store: ResolvedBackupStore;
 }
 
-export interface JobInput extends ProgramInput {
+export interface BackupJobInput extends BackupCommandInput {
   readonly namespace: string;
   readonly annotations?: Readonly<Record<string, string>>;
   /** The Job is deleted together with this owner. */
@@ -103,19 +103,19 @@ export interface JobInput extends ProgramInput {
  * Returns a name such as `nightly-4b0c1a5e`. The UID lets a restarted controller find the right Job and no
  * other.
  */
-export function jobName({ name, uid = "" }: { readonly name: string; readonly uid?: string }): string {
+export function buildJobName({ name, uid = "" }: { readonly name: string; readonly uid?: string }): string {
   const readable = name.replaceAll(".", "-").slice(0, 40).replace(/-+$/, "");
   return `${readable}-${uid.slice(0, 8)}`;
 }
 
 /** Builds a Job that accesses only the store. */
-export function storeJob(input: JobInput, settings: Settings): Job {
+export function buildStoreOnlyJob(input: BackupJobInput, settings: ControllerSettings): Job {
   const { serviceAccountName } = input.store.place;
-  return job(input, settings, {
-    ...besideOthers(input.store),
+  return buildJob(input, settings, {
+    ...addStoreVolumeAffinity(input.store),
     // Workload identity uses a separate token.
     account: { serviceAccountName, automountServiceAccountToken: false },
-    container: storeContainer(input),
+    container: buildStoreOnlyContainer(input),
   });
 }
 
@@ -123,34 +123,34 @@ export function storeJob(input: JobInput, settings: Settings): Job {
  * Builds a container that needs only Node.js. `folders` maps the names of extra emptyDir volumes to their
  * paths.
  */
-export function storeContainer(
-  input: ProgramInput,
+export function buildStoreOnlyContainer(
+  input: BackupCommandInput,
   {
     secrets = [],
     folders = {},
   }: { secrets?: readonly PodVolumes[]; folders?: Readonly<Record<string, string>> } = {},
-): ContainerRecipe {
+): BundleContainerDefinition {
   const empty = Object.entries({ ...folders, tmp: POD_PATHS.tmp });
   return {
-    ...containerOf(input, SMALL),
+    ...buildBaseContainer(input, SMALL_JOB_RESOURCES),
     runsOn: "porpoise",
     volumes: [
-      ...storeVolumes(input.store, input.name),
+      ...buildStoreVolumes(input.store, input.name),
       ...secrets,
       CONFIG_VOLUME,
-      ...empty.map(([name, path]) => writable({ name, emptyDir: {} }, path)),
+      ...empty.map(([name, path]) => mountWritable({ name, emptyDir: {} }, path)),
     ],
   };
 }
 
-export interface EngineInput {
-  readonly cluster: Cluster;
-  readonly settings: Settings;
+export interface MysqldJobOptions {
+  readonly cluster: DefaultedCluster;
+  readonly settings: ControllerSettings;
   readonly resources: V1ResourceRequirements;
   /** Applies in addition to the placement rules for all of the cluster's pods. */
   readonly affinity?: V1Affinity;
   /** Pod settings. Omitted fields default to spec.pod. */
-  readonly pod?: JobPod;
+  readonly pod?: BackupJobPodSpec;
   /** The volume that receives the data. */
   readonly data: V1Volume;
   readonly dataPath: string;
@@ -158,34 +158,37 @@ export interface EngineInput {
   readonly secrets: readonly PodVolumes[];
 }
 
-export type JobPod = NonNullable<NonNullable<NonNullable<MySQLClusterSpec["backup"]>["job"]>["pod"]>;
+export type BackupJobPodSpec = NonNullable<
+  NonNullable<NonNullable<MySQLClusterSpec["backup"]>["job"]>["pod"]
+>;
 
 /** Builds a Job that runs its own mysqld, with the cluster's image and node selection. */
-export function engineJob(input: JobInput, engine: EngineInput): Job {
+export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions): Job {
   const { cluster, settings, resources, affinity, pod, data, dataPath } = engine;
-  const keyring = encryptionOfJob(cluster);
-  const told = { ...input, config: { ...input.config, ...keyring.config } };
-  const programContainer = containerOf(input, resources);
+  const keyring = buildJobKeyringSettings(cluster);
+  const inputWithKeyring = { ...input, config: { ...input.config, ...keyring.config } };
+  const programContainer = buildBaseContainer(input, resources);
   const { terminationGracePeriodSeconds: graceSeconds } = pod ?? {};
-  return job(told, settings, {
+  return buildJob(inputWithKeyring, settings, {
     ...(graceSeconds !== undefined && { graceSeconds }),
     cluster,
-    ...besideOthers(input.store, affinity),
-    options: optionsBeside(cluster, pod),
+    ...addStoreVolumeAffinity(input.store, affinity),
+    options: inheritMemberPodOptions(cluster, pod),
     // The store's ServiceAccount takes precedence because it carries the workload identity.
     account: {
-      serviceAccountName: input.store.place.serviceAccountName ?? pod?.serviceAccountName ?? accountOf(input),
+      serviceAccountName:
+        input.store.place.serviceAccountName ?? pod?.serviceAccountName ?? getJobServiceAccountName(input),
     },
     container: {
       ...programContainer,
       env: [...programContainer.env, ...((pod?.env ?? []) as V1EnvVar[])],
       runsOn: "engine",
       volumes: [
-        engineFolders({ name: data.name, path: dataPath, volume: data }),
+        buildMysqldVolumes({ name: data.name, path: dataPath, volume: data }),
         ...keyring.memory,
         ...engine.secrets,
         ...keyring.secrets,
-        ...storeVolumes(input.store, input.name),
+        ...buildStoreVolumes(input.store, input.name),
         CONFIG_VOLUME,
       ],
     },
@@ -193,34 +196,34 @@ export function engineJob(input: JobInput, engine: EngineInput): Job {
 }
 
 /** The init command needs import.sed, because user-supplied SQL may be a dump of another server. */
-const filesOf = ({ command }: ProgramInput): string[] => [
+const listRequiredFiles = ({ command }: BackupCommandInput): string[] => [
   ...["node", "backup.js"],
   ...(command === "init" ? ["import.sed"] : []),
 ];
 
 /** Returns the store's ServiceAccount, which carries the workload identity, or otherwise the Job's own. */
-export const accountOf = ({ store, name }: Pick<JobInput, "store" | "name">): string =>
+export const getJobServiceAccountName = ({ store, name }: Pick<BackupJobInput, "store" | "name">): string =>
   store.place.serviceAccountName ?? name;
 
 /** The pod reads its configuration from one of these annotations. */
-export function podMeta({
+export function buildBackupPodMetadata({
   labels,
   store,
   config,
-}: ProgramInput): Pick<KubeObject["metadata"], "labels" | "annotations"> {
+}: BackupCommandInput): Pick<KubeObject["metadata"], "labels" | "annotations"> {
   return {
-    labels: { ...labels, ...identityLabel(store), ...claimLabel(store) },
+    labels: { ...labels, ...buildIdentityLabel(store), ...buildStoreClaimLabel(store) },
     annotations: { [ANNOTATION.job]: JSON.stringify(config) },
   };
 }
 
-function job(
-  input: JobInput,
-  settings: Settings,
-  recipe: Omit<PodRecipe, "graceSeconds"> & Partial<Pick<PodRecipe, "graceSeconds">>,
+function buildJob(
+  input: BackupJobInput,
+  settings: ControllerSettings,
+  recipe: Omit<PodDefinition, "graceSeconds"> & Partial<Pick<PodDefinition, "graceSeconds">>,
 ): Job {
   const { name, namespace, labels, annotations, owner } = input;
-  const own = podMeta(input);
+  const own = buildBackupPodMetadata(input);
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -229,8 +232,8 @@ function job(
       // A retry by Kubernetes would use the same source, so the controller handles retries.
       backoffLimit: 0,
       activeDeadlineSeconds: input.deadlineSeconds,
-      ttlSecondsAfterFinished: LEFT_SECONDS,
-      template: buildPod({
+      ttlSecondsAfterFinished: FINISHED_JOB_TTL_SECONDS,
+      template: buildPodTemplate({
         settings,
         metadata: {
           labels: own.labels,
@@ -248,50 +251,59 @@ function job(
 }
 
 /** Azure workload identity applies only to pods with this label. */
-const identityLabel = ({ place }: FoundPlace): Record<string, string> =>
+const buildIdentityLabel = ({ place }: ResolvedBackupStore): Record<string, string> =>
   place.azure && place.secretName === undefined ? { "azure.workload.identity/use": "true" } : {};
 
-const containerOf = (
-  input: ProgramInput,
+const buildBaseContainer = (
+  input: BackupCommandInput,
   resources: V1ResourceRequirements,
-): Omit<ContainerRecipe, "runsOn" | "volumes"> => ({
+): Omit<BundleContainerDefinition, "runsOn" | "volumes"> => ({
   name: "backup",
   program: {
     bundle: "backup.js",
     // As in the agent, a small young generation frees the garbage from streaming sooner.
     nodeOptions: ["--max-semi-space-size=1"],
     words: [input.command, `${CONFIG.directory}/${CONFIG.file}`],
-    files: filesOf(input),
+    files: listRequiredFiles(input),
   },
-  env: environment(resources),
+  env: buildEnvironment(resources),
   resources,
 });
 
-const environment = ({ limits }: V1ResourceRequirements): V1EnvVar[] => [
-  podField(POD_ENV.namespace, "metadata.namespace"),
-  podField(POD_ENV.pod, "metadata.name"),
+const buildEnvironment = ({ limits }: V1ResourceRequirements): V1EnvVar[] => [
+  buildDownwardApiEnvVar(POD_ENV.namespace, "metadata.namespace"),
+  buildDownwardApiEnvVar(POD_ENV.pod, "metadata.name"),
   { name: POD_ENV.memory, value: String(parseQuantity(limits?.["memory"] ?? "0")) },
 ];
 
-const CONFIG_ITEM = annotationFile(CONFIG.file, ANNOTATION.job);
-const CONFIG_VOLUME = readOnly({ name: "job", downwardAPI: { items: [CONFIG_ITEM] } }, CONFIG.directory);
+const CONFIG_ITEM = buildAnnotationVolumeItem(CONFIG.file, ANNOTATION.job);
+const CONFIG_VOLUME = mountReadOnly({ name: "job", downwardAPI: { items: [CONFIG_ITEM] } }, CONFIG.directory);
 
 /** Mounts the replication account and the CA certificate that the Job needs to connect to its source. */
-export function sourceSecrets(cluster: string): readonly PodVolumes[] {
-  const account = SECRET_KEYS.system.filter((key) => key.startsWith("repl-"));
+export function mountReplicationCredentials(cluster: string): readonly PodVolumes[] {
+  const account = REQUIRED_SECRET_KEYS.system.filter((key) => key.startsWith("repl-"));
   return [
-    readOnly(secretVolume("account", names.systemSecret(cluster), account), BACKUP_PATHS.account),
-    readOnly(secretVolume("agent-tls", names.agentSecret(cluster), ["ca.crt"]), BACKUP_PATHS.tls),
+    mountReadOnly(
+      buildSecretVolume("account", resourceNames.systemSecret(cluster), account),
+      BACKUP_POD_PATHS.account,
+    ),
+    mountReadOnly(
+      buildSecretVolume("agent-tls", resourceNames.agentSecret(cluster), ["ca.crt"]),
+      BACKUP_POD_PATHS.tls,
+    ),
   ];
 }
 
 /** Mounts the backup encryption key as the only file in its directory. */
-export function keySecret({ spec }: Cluster): readonly PodVolumes[] {
+export function mountBackupEncryptionKey({ spec }: DefaultedCluster): readonly PodVolumes[] {
   const { encryption } = spec.backup ?? {};
   if (encryption === undefined) return [];
   const { secretName, key = "key" } = encryption;
   const items = [{ key, path: "key" }];
   return [
-    readOnly({ name: "key", secret: { secretName, defaultMode: SECRET_MODE, items } }, BACKUP_PATHS.key),
+    mountReadOnly(
+      { name: "key", secret: { secretName, defaultMode: SECRET_FILE_MODE, items } },
+      BACKUP_POD_PATHS.key,
+    ),
   ];
 }

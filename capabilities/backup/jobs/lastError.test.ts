@@ -1,16 +1,16 @@
 /** An error of a backup or of the archive stays visible until what failed has succeeded. */
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../../kube/objects";
-import { PlayedArchive } from "../../../testkit/controller/playedArchive";
-import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
+import { ArchiveTestHarness } from "../../../testkit/controller/playedArchive";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
 
-let w: PlayedArchive;
+let w: ArchiveTestHarness;
 beforeEach(async () => {
-  w = new PlayedArchive();
-  await w.ready({ backup: { ...STORES, job: { retries: 1 } } });
+  w = new ArchiveTestHarness();
+  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, job: { retries: 1 } } });
   await w.run();
   w.startPod();
-  w.ask("first");
+  w.createBackup("first");
   w.kube.put({ ...w.backup("first")!, status: { phase: "Succeeded", endTime: now() } } as KubeObject);
   await w.sweep();
   await w.run();
@@ -25,7 +25,7 @@ async function reasonAfter(change: () => void): Promise<string | undefined> {
 
 test("reports a fork with its remedy, as a condition and as an event", async () => {
   const gap = { until: now(), gtids: "", number: 4, fork: { timeline: 2, cause: "diverged" } } as const;
-  expect(await reasonAfter(() => w.says({ to: now(), gap }))).toBe("ArchiveGap");
+  expect(await reasonAfter(() => w.reportArchiveState({ to: now(), gap }))).toBe("ArchiveGap");
   expect(w.events("ArchiveGap")).toEqual([
     expect.stringMatching(/started timeline 2 .* Create a MySQLBackup/),
   ]);
@@ -33,32 +33,34 @@ test("reports a fork with its remedy, as a condition and as an event", async () 
 
 test("keeps a gap and the restorable window while a new archiver pod is silent or failing", async () => {
   const window = { from: now(), to: now() };
-  await reasonAfter(() => w.says({ ...window, gap: { until: now(), gtids: "", number: 4 } }));
+  await reasonAfter(() => w.reportArchiveState({ ...window, gap: { until: now(), gtids: "", number: 4 } }));
   const { restorableTo } = w.cluster().status!.backup!;
   expect(await reasonAfter(() => w.startPod())).toBe("ArchiveGap");
-  expect(await reasonAfter(() => w.says({ problem: "no primary" }))).toBe("ArchiveGap");
+  expect(await reasonAfter(() => w.reportArchiveState({ problem: "no primary" }))).toBe("ArchiveGap");
   expect(w.cluster().status?.backup?.restorableTo).toBe(restorableTo);
   expect(w.events("ArchiveWhole")).toEqual([]);
-  expect(await reasonAfter(() => w.says(window))).not.toBe("ArchiveGap");
+  expect(await reasonAfter(() => w.reportArchiveState(window))).not.toBe("ArchiveGap");
   expect(w.events("ArchiveWhole")).toHaveLength(1);
 });
 
 test("keeps ArchiveBehind until an archiver has succeeded", async () => {
   const window = { from: now(), to: now() };
   w.nowMs += 160_000;
-  expect(await reasonAfter(() => w.says({ ...window, problem: "access denied" }))).toBe("ArchiveBehind");
+  expect(await reasonAfter(() => w.reportArchiveState({ ...window, problem: "access denied" }))).toBe(
+    "ArchiveBehind",
+  );
   expect(await reasonAfter(() => w.startPod())).toBe("ArchiveBehind");
-  expect(await reasonAfter(() => w.says({ ...window, to: now() }))).not.toBe("ArchiveBehind");
+  expect(await reasonAfter(() => w.reportArchiveState({ ...window, to: now() }))).not.toBe("ArchiveBehind");
 });
 
 test("keeps the error of a backup's failed attempt while the next attempt runs", async () => {
   const failed = () => w.backup("nightly")?.status?.conditions?.find(({ type }) => type === "Failed");
-  w.ask("nightly");
+  w.createBackup("nightly");
   await w.run();
   w.startJobs();
-  w.end("nightly-00000002", { error: "Access denied." }, 1);
+  w.finishJob("nightly-00000002", { error: "Access denied." }, 1);
   await w.run();
-  w.collect();
+  w.collectGarbage();
   w.nowMs += 60_000;
   await w.run();
   w.startJobs();
@@ -69,7 +71,7 @@ test("keeps the error of a backup's failed attempt while the next attempt runs",
     reason: "Error",
     message: "Attempt 1 failed: Access denied.",
   });
-  w.end("nightly-00000002", GOOD_RESULT);
+  w.finishJob("nightly-00000002", SUCCESSFUL_BACKUP_RESULT);
   await w.run();
   expect(failed()?.reason).not.toBe("Error");
 });

@@ -2,7 +2,7 @@
  * Keeps the error of a failed attempt visible while a backup or restore is retried: condition Failed stays
  * False, with the reason Error and that attempt's message. Pure.
  */
-import type { Observed } from "../../../api/kinds/conditions";
+import type { ObservedCondition } from "../../../api/kinds/conditions";
 
 interface WithConditions {
   readonly conditions?: readonly Readonly<
@@ -10,16 +10,18 @@ interface WithConditions {
   >[];
 }
 
-export const attemptError = (message: string): Observed => ({
+export const buildAttemptErrorCondition = (message: string): ObservedCondition => ({
   type: "Failed",
   status: "False",
   reason: "Error",
   message,
 });
 
-export function lastErrorIn({ conditions = [] }: WithConditions): Observed | undefined {
+export function findAttemptErrorCondition({
+  conditions = [],
+}: WithConditions): ObservedCondition | undefined {
   const found = conditions.find(
     ({ type, status, reason }) => type === "Failed" && status === "False" && reason === "Error",
   );
-  return found && attemptError(found.message ?? "");
+  return found && buildAttemptErrorCondition(found.message ?? "");
 }

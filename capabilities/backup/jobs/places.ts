@@ -1,67 +1,68 @@
 /** Resolves the backup stores named in a spec into a Job's configuration and volumes. */
 import type { V1PersistentVolumeClaim, V1Volume } from "@kubernetes/client-node";
-import { accessDenial } from "../../../api/kinds/access";
-import type { StoreConfig } from "../../../api/wire/backups";
+import { findAccessDenial } from "../../../api/kinds/access";
+import type { BackupStoreConfig } from "../../../api/wire/backups";
 import { MYSQLBACKUPSTORE_KIND, type MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
 import { API_VERSION } from "../../../api/kinds/names";
-import { joinPath, type NamedStore, type StorePlace } from "../../../api/kinds/storePlace";
-import { readOnly, secretVolume, writable, type PodVolumes } from "../../cluster/pods/volumes";
-import type { Built } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
+import { joinStorePath, type ClusterStoreEntry, type StoreLocationSpec } from "../../../api/kinds/storePlace";
+import { mountReadOnly, buildSecretVolume, mountWritable, type PodVolumes } from "../../cluster/pods/volumes";
+import type { TypedKubeObject } from "../../../kube/objects";
+import type { KubeClient } from "../../../kube/port";
 
 /** Mount paths of the store and its Secrets in a Job's pod. */
-const CREDENTIALS = "/etc/porpoise/store";
-const AUTHORITY = "/etc/porpoise/store-ca";
-const DIRECTORY = "/store";
+const CREDENTIALS_PATH = "/etc/porpoise/store";
+const CA_PATH = "/etc/porpoise/store-ca";
+const STORE_PATH = "/store";
 
-export interface FoundPlace {
-  readonly place: StorePlace;
+export interface ResolvedBackupStore {
+  readonly place: StoreLocationSpec;
   /** The namespace of the store's Secrets, if it differs from the Job's. */
   readonly home?: string;
   /** The name of the store's claim, if only one node can mount it at a time. */
   readonly oneNode?: string;
 }
 
-type Sought = FoundPlace | { readonly waitsFor: string };
+type StoreLookup = ResolvedBackupStore | { readonly waitsFor: string };
 
 /** Resolves a store, including its volume's node constraint, or returns what to wait for. */
-export async function findPlace(
-  kube: Pick<Kube, "get">,
-  store: NamedStore,
+export async function resolveBackupStore(
+  kube: Pick<KubeClient, "get">,
+  store: ClusterStoreEntry,
   namespace: string,
-): Promise<Sought> {
-  const found = await findStore(kube, store, namespace);
-  return "waitsFor" in found ? found : withClaim(kube, found, namespace);
+): Promise<StoreLookup> {
+  const found = await resolveStoreReference(kube, store, namespace);
+  return "waitsFor" in found ? found : addStoreNodeConstraint(kube, found, namespace);
 }
 
 /** Sets `oneNode` if the store is on a claim that is not ReadWriteMany. */
-export async function withClaim(
-  kube: Pick<Kube, "get">,
-  found: FoundPlace,
+export async function addStoreNodeConstraint(
+  kube: Pick<KubeClient, "get">,
+  found: ResolvedBackupStore,
   namespace: string,
-): Promise<FoundPlace> {
+): Promise<ResolvedBackupStore> {
   const claim = found.place.pvc?.claimName;
-  if (claim === undefined || (await modesOf(kube, claim, namespace)).includes("ReadWriteMany")) return found;
+  if (claim === undefined || (await readClaimAccessModes(kube, claim, namespace)).includes("ReadWriteMany"))
+    return found;
   return { ...found, oneNode: claim };
 }
 
 /** Returns an empty list if the claim does not exist yet. */
-export async function modesOf(
-  kube: Pick<Kube, "get">,
+export async function readClaimAccessModes(
+  kube: Pick<KubeClient, "get">,
   name: string,
   namespace: string,
 ): Promise<readonly string[]> {
   const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name };
-  const claim = await kube.get<Built<V1PersistentVolumeClaim>>(ref);
+  const claim = await kube.get<TypedKubeObject<V1PersistentVolumeClaim>>(ref);
   return claim?.spec?.accessModes ?? [];
 }
 
 /** Resolves a store without reading its claim. */
-export async function findStore(
-  kube: Pick<Kube, "get">,
-  store: NamedStore,
+export async function resolveStoreReference(
+  kube: Pick<KubeClient, "get">,
+  store: ClusterStoreEntry,
   namespace: string,
-): Promise<Sought> {
+): Promise<StoreLookup> {
   const { ref, name: _name, ...place } = store;
   if (ref === undefined) return { place };
   const home = ref.namespace ?? namespace;
@@ -69,48 +70,48 @@ export async function findStore(
   const named = { apiVersion: API_VERSION, kind: MYSQLBACKUPSTORE_KIND, namespace: home, name: ref.name };
   const found = await kube.get<MySQLBackupStore>(named);
   if (!found) return { waitsFor: `${what}, which does not exist` };
-  if (accessDenial({ metadata: { namespace } }, "useStore", found))
+  if (findAccessDenial({ metadata: { namespace } }, "useStore", found))
     return { waitsFor: `${what} to allow namespace ${namespace} in spec.allowedNamespaces` };
   const { allowedNamespaces: _allowed, ...own } = found.spec;
   return { place: own, ...(home !== namespace && { home }) };
 }
 
 /** Builds the store configuration that backup.js reads. */
-export function configOf({ secretName, s3, gcs, azure, pvc }: StorePlace): StoreConfig {
-  const credentials = secretName === undefined ? {} : { credentials: CREDENTIALS };
+export function buildStoreConfig({ secretName, s3, gcs, azure, pvc }: StoreLocationSpec): BackupStoreConfig {
+  const credentials = secretName === undefined ? {} : { credentials: CREDENTIALS_PATH };
   if (s3) {
     const { bucket, prefix = "", region, endpoint, pathStyle, caSecretName } = s3;
     return {
       kind: "s3",
       bucket,
-      prefix: joinPath(prefix),
+      prefix: joinStorePath(prefix),
       ...credentials,
       ...(region !== undefined && { region }),
       ...(endpoint !== undefined && { endpoint }),
       ...(pathStyle === true && { pathStyle }),
-      ...(caSecretName !== undefined && { ca: `${AUTHORITY}/ca.crt` }),
+      ...(caSecretName !== undefined && { ca: `${CA_PATH}/ca.crt` }),
     };
   }
-  if (gcs) return { kind: "gcs", bucket: gcs.bucket, prefix: joinPath(gcs.prefix), ...credentials };
+  if (gcs) return { kind: "gcs", bucket: gcs.bucket, prefix: joinStorePath(gcs.prefix), ...credentials };
   if (azure) {
     const { container, prefix, endpoint } = azure;
     const at = endpoint !== undefined && { endpoint };
-    return { kind: "azure", container, prefix: joinPath(prefix), ...at, ...credentials };
+    return { kind: "azure", container, prefix: joinStorePath(prefix), ...at, ...credentials };
   }
-  return { kind: "directory", path: `${DIRECTORY}/${joinPath(pvc?.path)}`.replace(/\/$/, "") };
+  return { kind: "directory", path: `${STORE_PATH}/${joinStorePath(pvc?.path)}`.replace(/\/$/, "") };
 }
 
 /**
  * Secret names in the Job's namespace. Secrets from another namespace are copied there for the Job's
  * lifetime.
  */
-export interface StoreSecrets {
+export interface StoreSecretNames {
   readonly credentials?: string;
   readonly authority?: string;
 }
 
 /** Copied Secrets are named after `job`. */
-export function secretsOf({ place, home }: FoundPlace, job: string): StoreSecrets {
+export function getStoreSecretNames({ place, home }: ResolvedBackupStore, job: string): StoreSecretNames {
   const name = (own: string | undefined, copy: string): string | undefined =>
     own === undefined || home === undefined ? own : `${job}-${copy}`;
   const credentials = name(place.secretName, "store");
@@ -119,17 +120,17 @@ export function secretsOf({ place, home }: FoundPlace, job: string): StoreSecret
 }
 
 /** Builds the volumes that a Job's pod needs to access the store. */
-export function storeVolumes(found: FoundPlace, job: string): PodVolumes[] {
+export function buildStoreVolumes(found: ResolvedBackupStore, job: string): PodVolumes[] {
   const { pvc, nfs } = found.place;
-  const { credentials, authority } = secretsOf(found, job);
+  const { credentials, authority } = getStoreSecretNames(found, job);
   const secret = (name: string, secretName: string | undefined, path: string): PodVolumes[] =>
-    secretName === undefined ? [] : [readOnly(secretVolume(name, secretName), path)];
+    secretName === undefined ? [] : [mountReadOnly(buildSecretVolume(name, secretName), path)];
   const source: Omit<V1Volume, "name"> | undefined = pvc
     ? { persistentVolumeClaim: { claimName: pvc.claimName } }
     : nfs && { nfs: { server: nfs.server, path: nfs.path } };
   return [
-    ...(source ? [writable({ name: "store", ...source }, DIRECTORY)] : []),
-    ...secret("store-credentials", credentials, CREDENTIALS),
-    ...secret("store-ca", authority, AUTHORITY),
+    ...(source ? [mountWritable({ name: "store", ...source }, STORE_PATH)] : []),
+    ...secret("store-credentials", credentials, CREDENTIALS_PATH),
+    ...secret("store-ca", authority, CA_PATH),
   ];
 }

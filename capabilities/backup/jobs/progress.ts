@@ -1,13 +1,13 @@
 /** Formats a Job's progress and errors for status messages. Pure. */
 import type { JobProgress } from "../../../api/wire/jobProgress";
-import type { JobResult } from "../../../api/wire/backups";
+import type { BackupJobResult } from "../../../api/wire/backups";
 import { formatQuantity } from "../../../api/kinds/quantity";
-import type { SeenJob } from "./seen";
+import type { BackupJobState } from "./seen";
 
-export type GoodResult = Exclude<JobResult, { readonly error: string }>;
+export type SuccessfulJobResult = Exclude<BackupJobResult, { readonly error: string }>;
 
 /** Progress as it appears in a status. */
-export interface ShownProgress {
+export interface FormattedJobProgress {
   readonly step?: string;
   readonly done?: string;
   readonly total?: string;
@@ -17,12 +17,12 @@ export interface ShownProgress {
 }
 
 /** The values are rounded, because the status is written at most every few seconds. */
-export function shownProgress({
+export function formatJobProgress({
   phase: step,
   bytes,
   totalBytes,
   bytesPerSecond,
-}: JobProgress): ShownProgress {
+}: JobProgress): FormattedJobProgress {
   const done = {
     step: step.slice(0, 32),
     done: formatQuantity(bytes),
@@ -31,30 +31,31 @@ export function shownProgress({
   if (totalBytes === 0) return done;
   const percent = `${Math.min(100, Math.floor((100 * bytes) / totalBytes))}%`;
   const seconds = bytesPerSecond === 0 ? undefined : Math.max(0, totalBytes - bytes) / bytesPerSecond;
-  const left = seconds !== undefined && { left: roughly(seconds) };
+  const left = seconds !== undefined && { left: formatRemainingTime(seconds) };
   return { ...done, total: formatQuantity(totalBytes), percent, ...left };
 }
 
 /** Formats an estimate as "40s", "3m" or "2h". More precision would be misleading. */
-export function roughly(seconds: number): string {
+export function formatRemainingTime(seconds: number): string {
   const [size, unit] = seconds < 90 ? [10, "s"] : seconds < 5_400 ? [60, "m"] : [3_600, "h"];
   const count = Math.ceil(seconds / size);
   return unit === "s" ? `${count * size}s` : `${count}${unit}`;
 }
 
-type UnderWay = Extract<SeenJob<GoodResult>, { is: "waiting" | "running" }>;
+type UnfinishedJobState = Extract<BackupJobState<SuccessfulJobResult>, { is: "waiting" | "running" }>;
 
 /** `activity` describes what the Job is doing, without a full stop. */
-export function jobWay(seen: UnderWay, doing: string): string {
-  if (seen.is === "waiting") return `${doing}: waiting for ${seen.why}.`;
-  if (!seen.progress) return `${doing}.`;
-  const { step = "", done = "", total, percent, left } = shownProgress(seen.progress);
+export function describeJobProgress(seen: UnfinishedJobState, activity: string): string {
+  if (seen.is === "waiting") return `${activity}: waiting for ${seen.why}.`;
+  if (!seen.progress) return `${activity}.`;
+  const { step = "", done = "", total, percent, left } = formatJobProgress(seen.progress);
   const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
   const part = seen.progress.part === undefined ? "" : ` ${seen.progress.part}`;
-  return `${doing}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
+  return `${activity}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
 }
 
-export const restoreWay = (seen: UnderWay, location: string): string => jobWay(seen, `Restoring ${location}`);
+export const describeRestoreProgress = (seen: UnfinishedJobState, location: string): string =>
+  describeJobProgress(seen, `Restoring ${location}`);
 
 /** Errors from Jobs and from Kubernetes may or may not end with a full stop. */
 export const ensureFullStop = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);

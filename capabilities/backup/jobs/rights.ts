@@ -1,10 +1,10 @@
 /** The RBAC permissions that a reconciler declares if it runs backup or restore pods. */
-import type { Right } from "../../../api/kinds/rights";
+import type { RbacPermission } from "../../../api/kinds/rights";
 
 const APPLY = ["get", "create", "patch"] as const;
 
 /** Permissions for the dependencies of a Job's pod or the archiver. */
-export const PROGRAMS: readonly Right[] = [
+export const BACKUP_POD_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
@@ -25,7 +25,7 @@ export const PROGRAMS: readonly Right[] = [
   },
 ];
 
-export const JOBS: readonly Right[] = [
+export const BACKUP_JOB_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: "batch/v1",
     kinds: ["Job"],
@@ -38,11 +38,11 @@ export const JOBS: readonly Right[] = [
     verbs: ["list"],
     why: "checks whether a backup's scratch volume is deleted with its pod",
   },
-  ...PROGRAMS,
+  ...BACKUP_POD_PERMISSIONS,
 ];
 
 /** For a Job that fills the volume of an instance (fillVolume.ts). */
-export const FILLED_VOLUMES: Right = {
+export const VOLUME_FILL_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["PersistentVolumeClaim"],
   verbs: ["get", "create", "patch", "delete"],

@@ -1,6 +1,6 @@
 /** Tests the affinity of pods that share a ReadWriteOnce store volume. */
 import { expect, test } from "vitest";
-import { besideOthers } from "./sameNode";
+import { addStoreVolumeAffinity } from "./sameNode";
 
 const place = { place: {}, oneNode: "backups" };
 const term = {
@@ -14,17 +14,17 @@ const member = {
 
 test("requires co-location with the store's other pods when the pod has no other affinity", () => {
   const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
-  expect(besideOthers(place)).toEqual({ affinity: { podAffinity } });
+  expect(addStoreVolumeAffinity(place)).toEqual({ affinity: { podAffinity } });
 });
 
 test("only prefers co-location with the store's other pods when the pod must run next to a member", () => {
   const required = { requiredDuringSchedulingIgnoredDuringExecution: [member] };
-  expect(besideOthers(place, { podAffinity: required }).affinity?.podAffinity).toEqual({
+  expect(addStoreVolumeAffinity(place, { podAffinity: required }).affinity?.podAffinity).toEqual({
     ...required,
     preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }],
   });
 });
 
 test("adds no affinity for a store that many nodes can mount", () => {
-  expect(besideOthers({ place: {} })).toEqual({});
+  expect(addStoreVolumeAffinity({ place: {} })).toEqual({});
 });

@@ -5,29 +5,34 @@
 import { createHash } from "node:crypto";
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
-import type { FoundPlace } from "./places";
+import type { ResolvedBackupStore } from "./places";
 
 /** A claim's name can exceed this limit. */
-const VALUE_MAX = 63;
+const MAX_LABEL_VALUE_LENGTH = 63;
 
-const valueOf = (claim: string): string =>
-  claim.length <= VALUE_MAX ? claim : createHash("sha256").update(claim).digest("hex").slice(0, 32);
+const toLabelValue = (claim: string): string =>
+  claim.length <= MAX_LABEL_VALUE_LENGTH
+    ? claim
+    : createHash("sha256").update(claim).digest("hex").slice(0, 32);
 
-export const claimLabel = ({ oneNode }: FoundPlace): Record<string, string> =>
-  oneNode === undefined ? {} : { [LABEL.claim]: valueOf(oneNode) };
+export const buildStoreClaimLabel = ({ oneNode }: ResolvedBackupStore): Record<string, string> =>
+  oneNode === undefined ? {} : { [LABEL.claim]: toLabelValue(oneNode) };
 
 /**
  * Kubernetes schedules the first such pod anywhere, provided that it matches all of its own affinity terms. A
  * pod that must also run next to another pod could never be the first, so for it the store affinity is only
  * preferred.
  */
-export function besideOthers(place: FoundPlace, affinity?: V1Affinity): { readonly affinity?: V1Affinity } {
+export function addStoreVolumeAffinity(
+  place: ResolvedBackupStore,
+  affinity?: V1Affinity,
+): { readonly affinity?: V1Affinity } {
   if (place.oneNode === undefined) return affinity ? { affinity } : {};
   const { podAffinity = {} } = affinity ?? {};
   const { requiredDuringSchedulingIgnoredDuringExecution: required = [] } = podAffinity;
   const { preferredDuringSchedulingIgnoredDuringExecution: preferred = [] } = podAffinity;
   const term: V1PodAffinityTerm = {
-    labelSelector: { matchLabels: claimLabel(place) },
+    labelSelector: { matchLabels: buildStoreClaimLabel(place) },
     topologyKey: "kubernetes.io/hostname",
   };
   const own =

@@ -1,44 +1,46 @@
 /** Sizes and builds the scratch volume that a Job copies data to. */
 import type { V1Volume } from "@kubernetes/client-node";
-import { groupSpec } from "../../../api/plan/groups";
-import { VOTERS } from "../../../api/kinds/members";
-import { canonicalQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import { scratchClass, type StorageClass } from "../../../api/plan/scratchClass";
-import type { Cluster } from "../../cluster/cluster";
+import { resolveGroupSpec } from "../../../api/plan/groups";
+import { INSTANCES_GROUP } from "../../../api/kinds/members";
+import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import { selectScratchStorageClass, type StorageClass } from "../../../api/plan/scratchClass";
+import type { DefaultedCluster } from "../../cluster/cluster";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
+import type { KubeClient } from "../../../kube/port";
 
 /** The copy grows slightly when mysqld starts on it. */
-const MARGIN = 1.2;
+const SIZE_MARGIN = 1.2;
 const GIB = 2 ** 30;
 /** A file system that exceeds the requested size by this factor is shared with other data. */
-const FOLDER = 1.2;
+const SHARED_DISK_RATIO = 1.2;
 /** Space for mysqld's own files, even without user data. */
-const LEAST_GIB = 2;
+const MIN_SIZE_GIB = 2;
 
 /** Returns the class to pass to `buildScratchVolume`, or undefined for the default StorageClass. */
-export async function findScratchClass(
-  kube: Pick<Kube, "list">,
-  { spec, metadata: { namespace } }: Cluster,
+export async function findScratchStorageClass(
+  kube: Pick<KubeClient, "list">,
+  { spec, metadata: { namespace } }: DefaultedCluster,
 ): Promise<string | undefined> {
   const named = spec.backup?.scratch?.storageClass;
   const data = spec.storage.storageClass;
   const kind = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace };
   // Without permission to list StorageClasses, use the configured class unchanged.
   const classes = await kube.list<StorageClass & KubeObject>(kind).catch(() => []);
-  return scratchClass({ ...(named !== undefined && { named }), ...(data !== undefined && { data }) }, classes)
-    .name;
+  return selectScratchStorageClass(
+    { ...(named !== undefined && { named }), ...(data !== undefined && { data }) },
+    classes,
+  ).name;
 }
 
 /** The volume is created and deleted with the pod. */
-export function scratchVolume(
-  cluster: Cluster,
+export function buildScratchVolume(
+  cluster: DefaultedCluster,
   source: ObservedInstance | undefined,
   storageClassName = cluster.spec.backup?.scratch?.storageClass ?? cluster.spec.storage.storageClass,
 ): V1Volume {
   const { scratch } = cluster.spec.backup ?? {};
-  const storage = canonicalQuantity(scratch?.size ?? `${sizeInGib(cluster, source)}Gi`);
+  const storage = canonicaliseQuantity(scratch?.size ?? `${computeScratchSizeGib(cluster, source)}Gi`);
   const spec = {
     accessModes: ["ReadWriteOnce"],
     resources: { requests: { storage } },
@@ -51,10 +53,13 @@ export function scratchVolume(
  * Returns whether the source is about to report its data size. An agent on a shared disk measures that a few
  * seconds after it starts.
  */
-export function isMeasuring({ spec }: Cluster, { member, group }: ObservedInstance): boolean {
+export function isMeasuringDataSize(
+  { spec }: DefaultedCluster,
+  { member, group }: ObservedInstance,
+): boolean {
   const { disk } = member ?? {};
   if (spec.backup?.scratch?.size !== undefined || !disk || disk.ownBytes !== undefined) return false;
-  return disk.totalBytes > FOLDER * parseQuantity(groupSpec(spec, group).storage.size);
+  return disk.totalBytes > SHARED_DISK_RATIO * parseQuantity(resolveGroupSpec(spec, group).storage.size);
 }
 
 /**
@@ -62,9 +67,12 @@ export function isMeasuring({ spec }: Cluster, { member, group }: ObservedInstan
  * measurement, uses the file system's used space, capped at the requested size because the disk may be
  * shared.
  */
-export function sizeInGib({ spec }: Cluster, source: ObservedInstance | undefined): number {
-  const claimed = parseQuantity(groupSpec(spec, source?.group ?? VOTERS).storage.size);
+export function computeScratchSizeGib(
+  { spec }: DefaultedCluster,
+  source: ObservedInstance | undefined,
+): number {
+  const claimed = parseQuantity(resolveGroupSpec(spec, source?.group ?? INSTANCES_GROUP).storage.size);
   const { totalBytes = Infinity, freeBytes = 0, ownBytes } = source?.member?.disk ?? {};
   const inUse = ownBytes ?? Math.min(totalBytes - freeBytes, claimed);
-  return Math.max(LEAST_GIB, Math.ceil((MARGIN * inUse) / GIB));
+  return Math.max(MIN_SIZE_GIB, Math.ceil((SIZE_MARGIN * inUse) / GIB));
 }

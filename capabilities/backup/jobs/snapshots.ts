@@ -3,36 +3,36 @@
  * Users can delete snapshots, so each is looked up before it is used.
  */
 import type { V1PersistentVolumeClaimSpec, V1Volume } from "@kubernetes/client-node";
-import type { Right } from "../../../api/kinds/rights";
+import type { RbacPermission } from "../../../api/kinds/rights";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { scratchClass, type StorageClass } from "../../../api/plan/scratchClass";
-import { isAbsentKind } from "../../../kube/errors";
-import type { KubeObject, Ref } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
-import { writable, type PodVolumes } from "../../cluster/pods/volumes";
+import { selectScratchStorageClass, type StorageClass } from "../../../api/plan/scratchClass";
+import { isUnknownKindError } from "../../../kube/errors";
+import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
+import type { KubeClient } from "../../../kube/port";
+import { mountWritable, type PodVolumes } from "../../cluster/pods/volumes";
 
 const GROUP = "snapshot.storage.k8s.io";
-export const SNAPSHOT = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshot" } as const;
-const CLASS = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotClass" } as const;
+export const VOLUME_SNAPSHOT_TYPE = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshot" } as const;
+const SNAPSHOT_CLASS_TYPE = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotClass" } as const;
 
 /** For reconcilers that create volumes from snapshots. */
-export const READ_SNAPSHOTS: Right = {
-  apiVersion: SNAPSHOT.apiVersion,
-  kinds: [SNAPSHOT.kind],
+export const READ_SNAPSHOT_PERMISSION: RbacPermission = {
+  apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
+  kinds: [VOLUME_SNAPSHOT_TYPE.kind],
   verbs: ["get"],
   why: "finds the snapshot that a volume is restored from",
 };
 
-export const TAKE_SNAPSHOTS: readonly Right[] = [
+export const TAKE_SNAPSHOT_PERMISSIONS: readonly RbacPermission[] = [
   {
-    apiVersion: SNAPSHOT.apiVersion,
-    kinds: [SNAPSHOT.kind],
+    apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
+    kinds: [VOLUME_SNAPSHOT_TYPE.kind],
     verbs: ["get", "list", "create", "delete"],
     why: "takes backups with method snapshot and checks that they still exist",
   },
   {
-    apiVersion: CLASS.apiVersion,
-    kinds: [CLASS.kind],
+    apiVersion: SNAPSHOT_CLASS_TYPE.apiVersion,
+    kinds: [SNAPSHOT_CLASS_TYPE.kind],
     verbs: ["list"],
     why: "finds the snapshot class for a volume's CSI driver",
   },
@@ -54,21 +54,25 @@ interface SnapshotClass extends KubeObject {
   readonly driver?: string;
 }
 
-export interface FoundSnapshot {
+export interface ReadyVolumeSnapshot {
   readonly name: string;
   /** A Kubernetes quantity. Absent if the driver does not report it. */
   readonly size?: string;
 }
 
-export const snapshotRef = (namespace: string, name: string): Ref => ({ ...SNAPSHOT, namespace, name });
+export const getVolumeSnapshotRef = (namespace: string, name: string): KubeObjectRef => ({
+  ...VOLUME_SNAPSHOT_TYPE,
+  namespace,
+  name,
+});
 
 /** Returns the snapshot if it is ready to use, and otherwise what to wait for. */
-export async function findSnapshot(
-  kube: Pick<Kube, "get">,
+export async function findReadyVolumeSnapshot(
+  kube: Pick<KubeClient, "get">,
   namespace: string,
   name: string,
-): Promise<FoundSnapshot | { readonly waitsFor: string }> {
-  const found = await kube.get<VolumeSnapshot>(snapshotRef(namespace, name));
+): Promise<ReadyVolumeSnapshot | { readonly waitsFor: string }> {
+  const found = await kube.get<VolumeSnapshot>(getVolumeSnapshotRef(namespace, name));
   if (!found) return { waitsFor: `VolumeSnapshot ${name}, which does not exist` };
   const { readyToUse, restoreSize, error } = found.status ?? {};
   const why = error?.message === undefined ? "" : ` (${error.message})`;
@@ -76,20 +80,20 @@ export async function findSnapshot(
   return { name, ...(restoreSize !== undefined && { size: restoreSize }) };
 }
 
-const IS_DEFAULT = "snapshot.storage.kubernetes.io/is-default-class";
+const DEFAULT_CLASS_ANNOTATION = "snapshot.storage.kubernetes.io/is-default-class";
 
 /**
  * Returns a class for the driver, preferring the default one, or a clause that explains why there is none.
  */
 export async function findSnapshotClass(
-  kube: Pick<Kube, "list">,
+  kube: Pick<KubeClient, "list">,
   driver: string,
 ): Promise<{ readonly name: string } | { readonly refusal: string }> {
   let all: readonly SnapshotClass[];
   try {
-    all = await kube.list<SnapshotClass>(CLASS);
+    all = await kube.list<SnapshotClass>(SNAPSHOT_CLASS_TYPE);
   } catch (error) {
-    if (!isAbsentKind(error)) throw error;
+    if (!isUnknownKindError(error)) throw error;
     return {
       refusal:
         "this Kubernetes cluster does not support VolumeSnapshots because the CSI snapshot controller is not installed",
@@ -106,34 +110,38 @@ export async function findSnapshotClass(
     : { refusal: `no VolumeSnapshotClass exists for ${driver === "" ? "volumes without a driver" : driver}` };
 }
 
-const isDefault = ({ metadata }: SnapshotClass): boolean => metadata.annotations?.[IS_DEFAULT] === "true";
+const isDefault = ({ metadata }: SnapshotClass): boolean =>
+  metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 /** Raises the requested size to the snapshot's restore size if necessary. Pure. */
-export function claimOf(
-  { name, size }: FoundSnapshot,
+export function buildClaimSpecFromSnapshot(
+  { name, size }: ReadyVolumeSnapshot,
   spec: V1PersistentVolumeClaimSpec,
 ): V1PersistentVolumeClaimSpec {
-  const asked = spec.resources?.requests?.["storage"];
-  const isEnough = size === undefined || parseQuantity(asked ?? "0") >= parseQuantity(size);
+  const requested = spec.resources?.requests?.["storage"];
+  const isEnough = size === undefined || parseQuantity(requested ?? "0") >= parseQuantity(size);
   return {
     ...spec,
-    resources: { requests: { storage: isEnough ? (asked ?? "1Gi") : size } },
-    dataSource: { apiGroup: GROUP, kind: SNAPSHOT.kind, name },
+    resources: { requests: { storage: isEnough ? (requested ?? "1Gi") : size } },
+    dataSource: { apiGroup: GROUP, kind: VOLUME_SNAPSHOT_TYPE.kind, name },
   };
 }
 
 /** The volume is deleted with its pod. `storageClass` is the class of the snapshotted volume. */
-export async function passingVolume(
-  kube: Pick<Kube, "list">,
-  snapshot: FoundSnapshot,
+export async function buildEphemeralSnapshotVolume(
+  kube: Pick<KubeClient, "list">,
+  snapshot: ReadyVolumeSnapshot,
   { name, storageClass }: { readonly name: string; readonly storageClass: string | undefined },
 ): Promise<V1Volume> {
   // Without permission to list StorageClasses, use the given class unchanged.
   const classes = await kube
     .list<StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" })
     .catch(() => []);
-  const chosen = scratchClass(storageClass === undefined ? {} : { data: storageClass }, classes).name;
-  const spec = claimOf(snapshot, {
+  const chosen = selectScratchStorageClass(
+    storageClass === undefined ? {} : { data: storageClass },
+    classes,
+  ).name;
+  const spec = buildClaimSpecFromSnapshot(snapshot, {
     accessModes: ["ReadWriteOnce"],
     ...(chosen !== undefined && { storageClassName: chosen }),
   });
@@ -141,6 +149,7 @@ export async function passingVolume(
 }
 
 /** Where a restore Job mounts the snapshot that it copies from. */
-export const SNAPSHOT_PATH = "/snapshot";
+export const SNAPSHOT_MOUNT_PATH = "/snapshot";
 
-export const mountedSnapshot = (volume: V1Volume): PodVolumes => writable(volume, SNAPSHOT_PATH);
+export const mountSnapshotVolume = (volume: V1Volume): PodVolumes =>
+  mountWritable(volume, SNAPSHOT_MOUNT_PATH);

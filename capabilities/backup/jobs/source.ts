@@ -1,18 +1,18 @@
 /** Resolves the backup to restore, from a MySQLBackup or from a path in one of the cluster's stores. */
-import { isOfAll, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { coversAllDatabases, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { NamedStore } from "../../../api/kinds/storePlace";
-import type { Cluster } from "../../cluster/cluster";
+import type { ClusterStoreEntry } from "../../../api/kinds/storePlace";
+import type { DefaultedCluster } from "../../cluster/cluster";
 import type { KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
-import { findPlace, type FoundPlace } from "./places";
-import { findSnapshot, type FoundSnapshot } from "./snapshots";
+import type { KubeClient } from "../../../kube/port";
+import { resolveBackupStore, type ResolvedBackupStore } from "./places";
+import { findReadyVolumeSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
 
 /** Returns the named entry of spec.backup.stores, or the first entry if no name is given. */
-export function storeFor(
-  { spec }: Cluster,
+export function findClusterBackupStore(
+  { spec }: DefaultedCluster,
   name: string | undefined,
-): NamedStore | { readonly waitsFor: string } {
+): ClusterStoreEntry | { readonly waitsFor: string } {
   const stores = spec.backup?.stores ?? [];
   const found = name === undefined ? stores[0] : stores.find((store) => store.name === name);
   if (found) return found;
@@ -22,54 +22,55 @@ export function storeFor(
 }
 
 /** Returns the store as the cluster defined it when the backup started. */
-export const storeIn = ({ status }: MySQLBackup): NamedStore =>
-  (status?.store ?? { name: "" }) as unknown as NamedStore;
+export const getRecordedBackupStore = ({ status }: MySQLBackup): ClusterStoreEntry =>
+  (status?.store ?? { name: "" }) as unknown as ClusterStoreEntry;
 
 /** Identifies a backup in a spec. */
-export interface NamedBackup {
+export interface BackupReference {
   readonly backup?: string;
   /** `store` and `path` identify a backup whose MySQLBackup no longer exists. */
   readonly store?: string;
   readonly path?: string;
 }
 
-export interface Source {
-  readonly place: FoundPlace;
+export interface ResolvedRestoreSource {
+  readonly place: ResolvedBackupStore;
   readonly path: string;
   /** The VolumeSnapshot that holds the data. Absent if the data is in the store. */
-  readonly snapshot?: FoundSnapshot;
+  readonly snapshot?: ReadyVolumeSnapshot;
   /** The backup is a dump of selected databases. */
   readonly isPartial?: true;
 }
 
-export type Sought =
-  | Source
+export type RestoreSourceLookup =
+  | ResolvedRestoreSource
   | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
   | { readonly failure: string };
 
-interface Asking {
-  readonly cluster: Cluster;
+interface LookupScope {
+  readonly cluster: DefaultedCluster;
   /** The namespace of the MySQLBackup. The Job runs in the cluster's namespace. */
   readonly asking: string;
 }
 
-export async function findSource(
-  kube: Pick<Kube, "get">,
-  { backup, store, path = "" }: NamedBackup,
-  { cluster, asking }: Asking,
-): Promise<Sought> {
+export async function resolveRestoreSource(
+  kube: Pick<KubeClient, "get">,
+  { backup, store, path = "" }: BackupReference,
+  { cluster, asking }: LookupScope,
+): Promise<RestoreSourceLookup> {
   const { namespace } = cluster.metadata;
-  if (backup !== undefined) return sourceIn(kube, { namespace: asking, name: backup }, namespace);
-  const named = storeFor(cluster, store);
-  const place = "waitsFor" in named ? named : await findPlace(kube, named, namespace);
+  if (backup !== undefined)
+    return resolveFromBackupObject(kube, { namespace: asking, name: backup }, namespace);
+  const named = findClusterBackupStore(cluster, store);
+  const place = "waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace);
   return "waitsFor" in place ? place : { place, path };
 }
 
-async function sourceIn(
-  kube: Pick<Kube, "get">,
+async function resolveFromBackupObject(
+  kube: Pick<KubeClient, "get">,
   named: { readonly namespace: string; readonly name: string },
   home: string,
-): Promise<Sought> {
+): Promise<RestoreSourceLookup> {
   const { name } = named;
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, ...named };
   const backup = await kube.get<MySQLBackup & KubeObject>(ref);
@@ -85,10 +86,11 @@ async function sourceIn(
     return { failure: `MySQLBackup ${name} failed and cannot be restored. Choose another backup.` };
   if (phase !== "Succeeded" || own === undefined)
     return { waitsFor: `MySQLBackup ${name} to succeed`, reason: "BackupInProgress" };
-  const place = await findPlace(kube, storeIn(backup), home);
+  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), home);
   if ("waitsFor" in place) return place;
   const taken = backup.status?.snapshot;
-  if (taken === undefined) return { place, path: own, ...(!isOfAll(backup) && { isPartial: true }) };
-  const snapshot = await findSnapshot(kube, home, taken);
+  if (taken === undefined)
+    return { place, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
+  const snapshot = await findReadyVolumeSnapshot(kube, home, taken);
   return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
 }

@@ -4,78 +4,78 @@
  */
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { GOOD } from "../../../api/kinds/conditions";
-import { expectGolden } from "../../../testkit/controller/fakes";
-import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
 import type { KubeObject } from "../../../kube/objects";
 
-let w: PlayedRestores;
+let w: RestoreTestHarness;
 beforeEach(async () => {
-  w = new PlayedRestores();
-  await w.ready({ backup: STORES });
+  w = new RestoreTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
-const runs = async (count: number): Promise<void> => {
+const reconcileTimes = async (count: number): Promise<void> => {
   for (let i = 0; i < count; i++) await w.run();
 };
 const users = (): KubeObject[] => w.kube.all("MySQLUser");
 const jobs = (): string[] => w.jobs().map(({ metadata }) => metadata.name);
 
 /** Simulates the MySQLUser controller. */
-async function letIn(): Promise<void> {
-  const conditions = [{ type: "Ready", status: "True", reason: GOOD, message: "It is in MySQL." }];
+async function markUsersReady(): Promise<void> {
+  const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "It is in MySQL." }];
   for (const user of users()) w.kube.put({ ...user, status: { conditions } } as KubeObject);
   await w.run();
 }
 
 /** Finishes the only Job with the given result. */
-async function ends(answer: object, exitCode = 0): Promise<void> {
+async function finishJob(answer: object, exitCode = 0): Promise<void> {
   w.startJobs();
-  w.end(jobs()[0] ?? "", answer, exitCode);
+  w.finishJob(jobs()[0] ?? "", answer, exitCode);
   await w.run();
 }
 
 /** Advances a restore until the databases are loaded and about to be swapped in. */
-async function loaded(): Promise<void> {
-  w.restore("back", { databases: ["shop", "orders"] });
-  await runs(2);
-  await letIn();
-  await ends(GOOD_RESULT);
+async function loadDatabases(): Promise<void> {
+  w.createRestore("back", { databases: ["shop", "orders"] });
+  await reconcileTimes(2);
+  await markUsersReady();
+  await finishJob(SUCCESSFUL_BACKUP_RESULT);
   await w.run();
 }
 
-async function served(): Promise<void> {
-  await loaded();
-  await ends({ refused: [] });
+async function loadAndSwap(): Promise<void> {
+  await loadDatabases();
+  await finishJob({ refused: [] });
 }
 
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
-  w.restore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
-  await runs(2);
-  expect(w.told("back")).toBe("Preparing: Waiting for MySQLUser back-00000001 to become ready.");
+  w.createRestore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
+  await reconcileTimes(2);
+  expect(w.describeRestore("back")).toBe("Preparing: Waiting for MySQLUser back-00000001 to become ready.");
   expect(jobs()).toEqual([]);
-  await letIn();
-  expect(w.told("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
-  expectGolden(
-    [...users().map(({ spec }) => spec), ...w.plainJobs()],
+  await markUsersReady();
+  expect(w.describeRestore("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
+  expectToMatchGoldenFile(
+    [...users().map(({ spec }) => spec), ...w.getNormalisedJobs()],
     join(__dirname, "testdata/databases.yaml"),
   );
   expect([w.isClosed(), w.orders]).toEqual([false, []]);
 });
 
 test("swaps the databases, removes the account and awaits the conclusion", async () => {
-  await loaded();
+  await loadDatabases();
   expect(jobs()).toEqual(["take-back-00000001"]);
-  expect(w.told("back")).toMatch(
+  expect(w.describeRestore("back")).toMatch(
     /^Preparing: Waiting for Job take-back-00000001 to swap in the restored databases/,
   );
-  await ends({ refused: ["view shop.odd: no such table"] });
-  expect(w.told("back")).toMatch(
+  await finishJob({ refused: ["view shop.odd: no such table"] });
+  expect(w.describeRestore("back")).toMatch(
     /^AwaitingConclusion: Restored databases shop, orders as of \S+\. .*in porpoise_former_00000001_shop, porpoise_former_00000001_orders; .* MySQL could not recreate: view shop.odd: no such table.$/,
   );
   expect([users(), jobs(), w.isClosed(), w.orders]).toEqual([[], [], false, []]);
-  await runs(2);
+  await reconcileTimes(2);
   expect(jobs()).toEqual([]);
 });
 
@@ -83,65 +83,65 @@ test.each([
   ["accept", "Accepted: Accepted the restore of databases shop, orders and deleted the pre-restore data."],
   ["revert", "Reverted: Reverted databases shop, orders to the pre-restore data."],
 ] as const)("concludes a database restore with %s and cleans up", async (conclude, told) => {
-  await served();
+  await loadAndSwap();
   w.changeRestore("back", { conclude });
   await w.run();
-  await letIn();
-  expect(w.jobs().map((job) => w.configOf(job))).toEqual([
+  await markUsersReady();
+  expect(w.jobs().map((job) => w.getJobConfig(job))).toEqual([
     { step: conclude, id: "00000001", login: "/etc/porpoise/login" },
   ]);
-  await ends({ refused: [] });
-  expect([w.told("back"), users(), jobs()]).toEqual([told, [], []]);
+  await finishJob({ refused: [] });
+  expect([w.describeRestore("back"), users(), jobs()]).toEqual([told, [], []]);
 });
 
 test("reports why a database restore failed and leaves nothing behind", async () => {
-  w.restore("back", { databases: ["sales"] });
-  await runs(2);
-  await letIn();
-  await ends({ error: "there is no database sales; there are: shop" }, 1);
+  w.createRestore("back", { databases: ["sales"] });
+  await reconcileTimes(2);
+  await markUsersReady();
+  await finishJob({ error: "there is no database sales; there are: shop" }, 1);
   await w.run();
   expect(jobs()).toEqual(["giveup-back-00000001"]);
-  await ends({ refused: [] });
-  expect(w.told("back")).toBe(
+  await finishJob({ refused: [] });
+  expect(w.describeRestore("back")).toBe(
     "Failed: Failed to restore database sales: there is no database sales; there are: shop. The current data is unchanged.",
   );
   expect([users(), jobs()]).toEqual([[], []]);
 });
 
 test("retries the swap when tables are busy", async () => {
-  await loaded();
-  await ends(
+  await loadDatabases();
+  await finishJob(
     { error: "shop cannot be exchanged: connection 7 of web@10.0.0.1 has a transaction on shop.t" },
     1,
   );
-  expect(w.told("back")).toMatch(
+  expect(w.describeRestore("back")).toMatch(
     /^Preparing: Waiting for a retry after this error: shop cannot be exchanged: connection 7/,
   );
   w.nowMs += 61_000;
-  await runs(2);
+  await reconcileTimes(2);
   expect(jobs()).toEqual(["take-back-00000001"]);
 });
 
 test("drops the loaded data if deleted before the swap, and reports where the pre-restore data is if deleted after it", async () => {
-  await loaded();
+  await loadDatabases();
   const gone = new Date(w.nowMs).toISOString();
-  await ends({ error: "busy" }, 1);
+  await finishJob({ error: "busy" }, 1);
   w.changeRestore("back", {}, gone);
   await w.run();
   expect(jobs()).toContain("giveup-back-00000001");
   w.startJobs();
-  w.end("giveup-back-00000001", { refused: [] });
+  w.finishJob("giveup-back-00000001", { refused: [] });
   await w.run();
-  expect([w.stored("back")?.metadata.finalizers ?? [], users()]).toEqual([[], []]);
+  expect([w.getRestore("back")?.metadata.finalizers ?? [], users()]).toEqual([[], []]);
 
-  w.restore("later", { databases: ["shop"] });
-  await runs(2);
-  await letIn();
+  w.createRestore("later", { databases: ["shop"] });
+  await reconcileTimes(2);
+  await markUsersReady();
   w.startJobs();
-  w.end("later-00000002", GOOD_RESULT);
-  await runs(2);
+  w.finishJob("later-00000002", SUCCESSFUL_BACKUP_RESULT);
+  await reconcileTimes(2);
   w.startJobs();
-  w.end("take-later-00000002", { refused: [] });
+  w.finishJob("take-later-00000002", { refused: [] });
   await w.run();
   w.changeRestore("later", {}, gone);
   await w.run();
@@ -151,9 +151,9 @@ test("drops the loaded data if deleted before the swap, and reports where the pr
 });
 
 test("removes the restore's account when the cluster is deleted", async () => {
-  await loaded();
+  await loadDatabases();
   expect(users()).toHaveLength(1);
   w.kube.objects.delete("MySQLCluster retail/shop");
   await w.run();
-  expect([w.told("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
+  expect([w.describeRestore("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
 });

@@ -1,96 +1,113 @@
 /** Runs the small Job that swaps restored databases in, or reverts, accepts or abandons them. */
-import type { ExchangeConfig, ExchangeResult } from "../../../api/wire/backups";
-import { clusterLabels } from "../../../api/kinds/labels";
+import type { DatabaseSwapConfig, DatabaseSwapResult } from "../../../api/wire/backups";
+import { buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { restoreId } from "../../../api/wire/setAside";
-import { BACKUP_PATHS, engineJob, EXCHANGING, jobName, type JobInput } from "../jobs/jobs";
-import { ensureCompanions, ensureJob, readJob, removeJob } from "../jobs/launch";
-import { lookAtJob } from "../jobs/look";
-import type { Context } from "../../run/context";
-import { ensureLogin, loginSecret } from "./login";
-import { ownerFor, refusalOf } from "./prepare";
+import { deriveRestoreId } from "../../../api/wire/setAside";
+import {
+  BACKUP_POD_PATHS,
+  buildMysqldJob,
+  DATABASE_SWAP_JOB_RESOURCES,
+  buildJobName,
+  type BackupJobInput,
+} from "../jobs/jobs";
+import { ensureJobDependencies, ensureJob, readJob, removeJob } from "../jobs/launch";
+import { observeJob } from "../jobs/look";
+import type { ReconcileContext } from "../../run/context";
+import { ensureRestoreUser, mountRestoreUserSecret } from "./login";
+import { getRestoreJobOwner, catchJobRejection } from "./prepare";
 
-type Step = ExchangeConfig["step"];
+type Step = DatabaseSwapConfig["step"];
 
 /** `why` and `waitsFor` are for display only. */
-export type StepWay =
+export type DatabaseSwapProgress =
   | { readonly is: "under way"; readonly waitsFor: string }
   | { readonly is: "done"; readonly refused: readonly string[] }
   | { readonly is: "failed"; readonly why: string };
 
 /** The Job waits up to a minute for a transaction and five minutes for a primary. */
 const DEADLINE_SECONDS = 1_800;
-const PAUSE_MS = 60_000;
+const RETRY_DELAY_MS = 60_000;
 
-const TITLES: Readonly<Record<Step, string>> = {
+const STEP_DESCRIPTIONS: Readonly<Record<Step, string>> = {
   take: "swap in the restored databases",
   revert: "swap the pre-restore databases back in",
   accept: "drop the pre-restore databases",
   giveUp: "drop the restored databases",
 };
 
-const EXCHANGE_STORE = { place: {} };
+const NO_STORE = { place: {} };
 
-const jobOf = ({ name, namespace }: Context, { metadata }: MySQLRestore, step: Step) => ({
-  name: jobName({ name: `${step.toLowerCase()}-${metadata.name}`, uid: metadata.uid ?? "" }),
+const getStepJobRef = ({ name, namespace }: ReconcileContext, { metadata }: MySQLRestore, step: Step) => ({
+  name: buildJobName({ name: `${step.toLowerCase()}-${metadata.name}`, uid: metadata.uid ?? "" }),
   namespace,
-  labels: clusterLabels(name, "restore"),
-  store: EXCHANGE_STORE,
+  labels: buildClusterLabels(name, "restore"),
+  store: NO_STORE,
 });
 
 /** Checks the step's Job, and creates it if it is missing. A failed Job is recreated after a delay. */
-export const exchangeStep = async (context: Context, restore: MySQLRestore, step: Step): Promise<StepWay> =>
-  (await seeStep(context, restore, step)) ?? makeStep(context, restore, step);
+export const runDatabaseSwapStep = async (
+  context: ReconcileContext,
+  restore: MySQLRestore,
+  step: Step,
+): Promise<DatabaseSwapProgress> =>
+  (await checkDatabaseSwapStep(context, restore, step)) ?? createStepJob(context, restore, step);
 
-async function makeStep(context: Context, restore: MySQLRestore, step: Step): Promise<StepWay> {
+async function createStepJob(
+  context: ReconcileContext,
+  restore: MySQLRestore,
+  step: Step,
+): Promise<DatabaseSwapProgress> {
   const { kube, cluster, settings } = context;
-  const at = jobOf(context, restore, step);
-  const login = await ensureLogin(context, restore);
+  const at = getStepJobRef(context, restore, step);
+  const login = await ensureRestoreUser(context, restore);
   if (login !== undefined) return { is: "under way", waitsFor: login };
-  const id = restoreId(restore.metadata.uid ?? "");
-  const config: ExchangeConfig = { step, id, login: BACKUP_PATHS.login };
-  const input: JobInput = {
+  const id = deriveRestoreId(restore.metadata.uid ?? "");
+  const config: DatabaseSwapConfig = { step, id, login: BACKUP_POD_PATHS.login };
+  const input: BackupJobInput = {
     ...at,
     config,
     command: "exchange",
     deadlineSeconds: DEADLINE_SECONDS,
-    owner: ownerFor(restore, cluster),
+    owner: getRestoreJobOwner(restore, cluster),
   };
-  const job = engineJob(input, {
+  const job = buildMysqldJob(input, {
     cluster,
     settings,
-    resources: EXCHANGING,
-    secrets: loginSecret(restore),
+    resources: DATABASE_SWAP_JOB_RESOURCES,
+    secrets: mountRestoreUserSecret(restore),
     data: { name: "scratch", emptyDir: {} },
-    dataPath: BACKUP_PATHS.scratch,
+    dataPath: BACKUP_POD_PATHS.scratch,
   });
-  const refusal = await refusalOf(async () => void (await ensureJob(kube, job, input)));
+  const refusal = await catchJobRejection(async () => void (await ensureJob(kube, job, input)));
   if (refusal !== undefined) return { is: "under way", waitsFor: refusal };
-  return { is: "under way", waitsFor: `Job ${at.name} to ${TITLES[step]}` };
+  return { is: "under way", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}` };
 }
 
 /** Call this only after the result is recorded: until then the Job is the only place that has it. */
-export const removeStepJob = (context: Context, restore: MySQLRestore, step: Step): Promise<void> =>
-  removeJob(context.kube, jobOf(context, restore, step));
-
-/** Returns undefined if the step has no Job. */
-export async function seeStep(
-  context: Context,
+export const removeDatabaseSwapJob = (
+  context: ReconcileContext,
   restore: MySQLRestore,
   step: Step,
-): Promise<StepWay | undefined> {
+): Promise<void> => removeJob(context.kube, getStepJobRef(context, restore, step));
+
+/** Returns undefined if the step has no Job. */
+export async function checkDatabaseSwapStep(
+  context: ReconcileContext,
+  restore: MySQLRestore,
+  step: Step,
+): Promise<DatabaseSwapProgress | undefined> {
   const { kube, now } = context;
-  const at = jobOf(context, restore, step);
+  const at = getStepJobRef(context, restore, step);
   const job = await readJob(kube, at);
   if (!job) return undefined;
-  const { seen } = await lookAtJob<Exclude<ExchangeResult, { error: string }>>(kube, job, { at, now });
+  const { seen } = await observeJob<Exclude<DatabaseSwapResult, { error: string }>>(kube, job, { at, now });
   if (seen.is === "done") return { is: "done", refused: seen.result.refused };
   if (seen.is === "failed") {
     const madeMs = Date.parse(job.metadata.creationTimestamp ?? "") || 0;
-    if (now.getTime() - madeMs > PAUSE_MS) await removeJob(kube, at);
+    if (now.getTime() - madeMs > RETRY_DELAY_MS) await removeJob(kube, at);
     return { is: "failed", why: seen.why };
   }
-  if (seen.is === "waiting") await ensureCompanions(kube, job, at);
+  if (seen.is === "waiting") await ensureJobDependencies(kube, job, at);
   const why = seen.is === "waiting" ? `. The Job is waiting for ${seen.why}` : "";
-  return { is: "under way", waitsFor: `Job ${at.name} to ${TITLES[step]}${why}` };
+  return { is: "under way", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}${why}` };
 }

@@ -3,33 +3,33 @@
  * must reach the same result as an undisturbed one.
  */
 import { describe, expect, test } from "vitest";
-import { GOOD } from "../../../api/kinds/conditions";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { names } from "../../../api/kinds/names";
-import type { KubeObject, Ref } from "../../../kube/objects";
-import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
-import { sample } from "../../../testkit/controller/fakes";
-import { VOTERS } from "../../../testkit/controller/playedCluster";
-import { reconcile } from "../../run/reconcile";
-import { SNAPSHOT } from "../jobs/snapshots";
+import { resourceNames } from "../../../api/kinds/names";
+import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
+import { reconcileCluster } from "../../run/reconcile";
+import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 
-const RUNS_MAX = 40;
+const MAX_RECONCILES = 40;
 /** Each write costs two whole restores. Small batches keep every test far below the time limit. */
 const WRITES_PER_TEST = 4;
 
-class InterruptedRestores extends PlayedRestores {
+class InterruptedRestores extends RestoreTestHarness {
   writes = 0;
-  canFail: (written: KubeObject | Ref) => boolean = () => true;
+  canFail: (written: KubeObject | KubeObjectRef) => boolean = () => true;
   /** The result of the next Job that finishes. */
-  answer: object = { ...GOOD_RESULT, refused: ["view shop.broken"] };
+  answer: object = { ...SUCCESSFUL_BACKUP_RESULT, refused: ["view shop.broken"] };
 
   failWrite(number: number, when: "before" | "after"): void {
     const wrap = (target: object, method: string): void => {
       const original = Reflect.get(target, method).bind(target);
       Reflect.set(target, method, async (...parameters: unknown[]) => {
-        const fails = this.canFail(parameters[0] as Ref) && ++this.writes === number;
+        const fails = this.canFail(parameters[0] as KubeObjectRef) && ++this.writes === number;
         if (fails && when === "before") throw new Error("injected");
         const result = await original(...parameters);
         if (fails) throw new Error("injected");
@@ -42,21 +42,21 @@ class InterruptedRestores extends PlayedRestores {
 
   /** Runs the controller, and simulates Kubernetes and the Jobs between reconciles. */
   async runUntil(isDone: () => boolean, playAgents?: () => void): Promise<void> {
-    for (let run = 0; run < RUNS_MAX; run += 1) {
+    for (let run = 0; run < MAX_RECONCILES; run += 1) {
       await this.run().catch((error: Error) => expect(error.message).toContain("injected"));
       if (isDone()) return;
-      const conditions = [{ type: "Ready", status: "True", reason: GOOD, message: "" }];
+      const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
       for (const user of this.kube.all("MySQLUser"))
         this.kube.put({ ...user, status: { conditions } } as KubeObject);
       this.startJobs();
-      for (const { metadata } of this.jobs()) this.end(metadata.name, this.answer);
+      for (const { metadata } of this.jobs()) this.finishJob(metadata.name, this.answer);
       playAgents?.();
     }
-    throw new Error(`not done after ${RUNS_MAX} runs: ${String(isDone)}`);
+    throw new Error(`not done after ${MAX_RECONCILES} runs: ${String(isDone)}`);
   }
 
   isIn(...phases: string[]): boolean {
-    return phases.includes(this.stored("back").status?.phase ?? "");
+    return phases.includes(this.getRestore("back").status?.phase ?? "");
   }
 }
 
@@ -67,17 +67,23 @@ type Conclusion = "accept" | "revert";
 type Scenario = (w: InterruptedRestores, arm: () => void) => Promise<unknown>;
 
 const newCluster: Scenario = async (w, arm) => {
-  w.kube.put(sample({ backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c/base/x" } } }));
-  w.answer = { ...GOOD_RESULT, accounts: ["joe@%"] };
+  w.kube.put(
+    buildSampleCluster({
+      backup: SAMPLE_BACKUP_STORES,
+      bootstrap: { restore: { store: "main", path: "5e0c/base/x" } },
+    }),
+  );
+  w.answer = { ...SUCCESSFUL_BACKUP_RESULT, accounts: ["joe@%"] };
   arm();
   let hasJobEnded = false;
   await w.runUntil(
     () => w.cluster().status?.phase === "Ready",
     () => {
-      if (!hasJobEnded) expect(w.sets(), "no instance starts before its data is restored").toEqual([]);
+      if (!hasJobEnded)
+        expect(w.listStatefulSetNames(), "no instance starts before its data is restored").toEqual([]);
       hasJobEnded ||= w.jobs().length > 0;
-      w.kubernetes();
-      if (w.sets().length > 0) w.serve(VOTERS);
+      w.syncStatefulSets();
+      if (w.listStatefulSetNames().length > 0) w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     },
   );
   expect(w.cluster().status?.restored?.accounts).toEqual(["joe@%"]);
@@ -90,35 +96,35 @@ const newCluster: Scenario = async (w, arm) => {
  */
 async function fillAfterFailedJob(w: InterruptedRestores, spec: MySQLClusterSpec, arm: () => void) {
   const volume = () => w.kube.find("PersistentVolumeClaim retail/data-shop-0-0");
-  const hasInstances = (): boolean => w.sets().includes("shop-0");
-  w.kube.put(sample(spec));
+  const hasInstances = (): boolean => w.listStatefulSetNames().includes("shop-0");
+  w.kube.put(buildSampleCluster(spec));
   w.answer = { error: "The disk is full." };
   arm();
   await w.runUntil(() => w.cluster().status?.phase === "Failed");
   expect(volume() === undefined, "only a snapshot's volume is replaced").toBe(spec.storage !== undefined);
-  w.answer = GOOD_RESULT;
+  w.answer = SUCCESSFUL_BACKUP_RESULT;
   w.kube.objects.delete(`Job retail/${w.jobs()[0].metadata.name}`);
-  w.collect();
+  w.collectGarbage();
   await w.runUntil(hasInstances, () => {
     if (volume()?.metadata.annotations?.[ANNOTATION.restored] === "begun")
       expect(w.condition("Stalled").message).toContain("The disk is full.");
   });
   await w.runUntil(() => w.condition("Stalled").status === "False");
-  expect(w.kube.find(`Secret retail/${names.link("shop")}`)).toBeUndefined();
+  expect(w.kube.find(`Secret retail/${resourceNames.link("shop")}`)).toBeUndefined();
   return volume()?.metadata.annotations?.[ANNOTATION.restored];
 }
 
 const fromSnapshot: Scenario = async (w, arm) => {
   const metadata = { name: "monday", namespace: "retail" };
-  w.kube.put({ ...SNAPSHOT, metadata, status: { readyToUse: true } } as KubeObject);
+  w.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
   w.canFail = isOfRestore;
   const spec = { storage: { dataSource: { name: "monday" } } };
   expect(await fillAfterFailedJob(w, spec, arm)).toBe("VolumeSnapshot monday");
 };
 
 const fromClone: Scenario = async (w, arm) => {
-  w.kube.put(sample({ instances: 1 }, { name: "donor", uid: "donor" }));
-  await reconcile(w.ports, "retail/donor");
+  w.kube.put(buildSampleCluster({ instances: 1 }, { name: "donor", uid: "donor" }));
+  await reconcileCluster(w.ports, "retail/donor");
   w.kube.put({ ...w.kube.find("MySQLCluster retail/donor"), status: { primary: "donor-0" } } as never);
   w.canFail = isOfRestore;
   const spec = { bootstrap: { clone: { cluster: "donor" } } };
@@ -126,33 +132,37 @@ const fromClone: Scenario = async (w, arm) => {
 };
 
 /** The cluster, its first volume, the Job with its companions, and the Secret with the donor's account. */
-function isOfRestore(written: KubeObject | Ref): boolean {
+function isOfRestore(written: KubeObject | KubeObjectRef): boolean {
   const { name } = "metadata" in written ? written.metadata : written;
-  return written.kind === "MySQLCluster" || name === names.link("shop") || /^(data|shop-restore)-/.test(name);
+  return (
+    written.kind === "MySQLCluster" ||
+    name === resourceNames.link("shop") ||
+    /^(data|shop-restore)-/.test(name)
+  );
 }
 
 const inPlace =
   (conclude: Conclusion): Scenario =>
   async (w, arm) => {
-    await w.ready({ backup: STORES });
+    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
     const effects: string[] = [];
     let handled = 0;
     const playAgents = (): void => {
       const { members } = w.agents;
       const isSwapped = (): boolean =>
-        members.get("shop-1")?.clusterId === w.stored("back").status?.swap?.clusterId;
+        members.get("shop-1")?.clusterId === w.getRestore("back").status?.swap?.clusterId;
       for (const order of w.orders.slice(handled)) {
         if (order.startsWith("transfer")) w.openMembers("shop-1");
         else if (order.startsWith("swap") && !isSwapped()) {
           expect([...members.values()].filter(({ role }) => role === "primary")).toEqual([]);
-          w.exchanged("shop-1");
+          w.completeDataSwap("shop-1");
           effects.push(order);
         } else if (effects.at(-1) !== order) effects.push(order);
       }
       handled = w.orders.length;
       if (w.isClosed() && !isSwapped()) w.closeMembers();
     };
-    w.restore("back");
+    w.createRestore("back");
     arm();
     await w.runUntil(() => w.isIn("AwaitingConclusion"), playAgents);
     w.changeRestore("back", { conclude });
@@ -163,22 +173,22 @@ const inPlace =
       ...(conclude === "revert" ? ["swap former of shop-1"] : []),
       "discard former of shop-1",
     ]);
-    return w.told("back");
+    return w.describeRestore("back");
   };
 
 const singleDatabases =
   (conclude: Conclusion): Scenario =>
   async (w, arm) => {
-    await w.ready({ backup: STORES });
-    w.restore("back", { databases: ["shop"] });
+    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    w.createRestore("back", { databases: ["shop"] });
     arm();
     await w.runUntil(() => w.isIn("AwaitingConclusion"));
     await w.runUntil(() => w.kube.all("MySQLUser").length === 0);
-    expect(w.told("back")).toContain("view shop.broken");
+    expect(w.describeRestore("back")).toContain("view shop.broken");
     w.changeRestore("back", { conclude });
     await w.runUntil(() => w.isIn("Accepted", "Reverted"));
     expect(w.kube.all("MySQLUser")).toEqual([]);
-    return w.told("back");
+    return w.describeRestore("back");
   };
 
 describe.each<[string, Scenario]>([
@@ -210,10 +220,10 @@ describe.each<[string, Scenario]>([
 
 test("keeps the error of a failed database swap visible until a retry succeeds", async () => {
   const w = new InterruptedRestores();
-  const failed = () => w.stored("back").status?.conditions?.find(({ type }) => type === "Failed");
-  const isTaking = (): boolean => w.told("back").includes("Waiting for Job take-");
-  await w.ready({ backup: STORES });
-  w.restore("back", { databases: ["shop"] });
+  const failed = () => w.getRestore("back").status?.conditions?.find(({ type }) => type === "Failed");
+  const isTaking = (): boolean => w.describeRestore("back").includes("Waiting for Job take-");
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  w.createRestore("back", { databases: ["shop"] });
   await w.runUntil(isTaking);
   w.answer = { error: "The tables are locked." };
   await w.runUntil(() => !isTaking());
@@ -222,5 +232,5 @@ test("keeps the error of a failed database swap visible until a retry succeeds",
   expect(failed()).toMatchObject({ status: "False", reason: "Error", message: "The tables are locked." });
   w.answer = { refused: [] };
   await w.runUntil(() => w.isIn("AwaitingConclusion"));
-  expect(failed()?.reason).toBe(GOOD);
+  expect(failed()?.reason).toBe(HEALTHY_REASON);
 });

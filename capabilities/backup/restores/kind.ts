@@ -1,37 +1,37 @@
 /** Defines MySQLRestore as a record kind. */
-import { FINALIZER } from "../../../api/kinds/labels";
+import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Problem } from "../../../api/kinds/problem";
-import type { Right } from "../../../api/kinds/rights";
-import { withOwnWords } from "../../../kube/trim";
-import type { RecordKind } from "../../records/kind";
-import type { OpenRecords } from "../../records/openRecords";
-import type { RecordStore } from "../../records/store";
+import type { ValidationProblem } from "../../../api/kinds/problem";
+import type { RbacPermission } from "../../../api/kinds/rights";
+import { withoutThirdPartyMetadata } from "../../../kube/trim";
+import type { RecordKindDefinition } from "../../records/kind";
+import type { OpenRecordIndex } from "../../records/openRecords";
+import type { ClusterRecordStore } from "../../records/store";
 
 /** Repeats the admission webhook's validation of a restore against its cluster. */
-export type RestoreRules = (restore: MySQLRestore, cluster: MySQLCluster) => readonly Problem[];
+export type RestoreValidator = (restore: MySQLRestore, cluster: MySQLCluster) => readonly ValidationProblem[];
 
-export interface Restores {
-  readonly open: OpenRecords<MySQLRestore>;
-  readonly rules: RestoreRules;
+export interface RestoreReconcilerDependencies {
+  readonly open: OpenRecordIndex<MySQLRestore>;
+  readonly rules: RestoreValidator;
 }
 
-export type RestoreStore = RecordStore<MySQLRestore>;
+export type RestoreRecordStore = ClusterRecordStore<MySQLRestore>;
 
-const ENDED = ["Accepted", "Reverted", "Failed"];
-const BEGUN = ["Preparing", "Replaying", "Swapping", "AwaitingConclusion"];
+const FINAL_PHASES = ["Accepted", "Reverted", "Failed"];
+const IN_PROGRESS_PHASES = ["Preparing", "Replaying", "Swapping", "AwaitingConclusion"];
 
-export const RESTORES: RecordKind<MySQLRestore> = {
+export const RESTORE_RECORD_KIND: RecordKindDefinition<MySQLRestore> = {
   kind: MYSQLRESTORE_KIND,
-  isEnded: ({ status }) => ENDED.includes(status?.phase ?? ""),
-  isHeld,
-  trim: (object) => withOwnWords(object as MySQLRestore),
+  isEnded: ({ status }) => FINAL_PHASES.includes(status?.phase ?? ""),
+  isHeld: isRestoreAwaitingCleanup,
+  trim: (object) => withoutThirdPartyMetadata(object as MySQLRestore),
 };
 
-export const RIGHTS: readonly Right[] = [
+export const RESTORE_PERMISSIONS: readonly RbacPermission[] = [
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLRESTORE_KIND],
@@ -54,10 +54,10 @@ export const RIGHTS: readonly Right[] = [
 ];
 
 /** Returns whether the restore has started and is not concluded yet. */
-export const isBegun = ({ status }: Pick<MySQLRestore, "status">): boolean =>
-  BEGUN.includes(status?.phase ?? "");
+export const isRestoreInProgress = ({ status }: Pick<MySQLRestore, "status">): boolean =>
+  IN_PROGRESS_PHASES.includes(status?.phase ?? "");
 
 /** Returns whether the restore is deleted but still has the controller's finalizer. */
-export function isHeld({ metadata }: Pick<MySQLRestore, "metadata">): boolean {
-  return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(FINALIZER);
+export function isRestoreAwaitingCleanup({ metadata }: Pick<MySQLRestore, "metadata">): boolean {
+  return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(CLEANUP_FINALIZER);
 }

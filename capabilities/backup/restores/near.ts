@@ -1,24 +1,29 @@
 /** Finds the node of a store volume that only one node can mount at a time. */
-import { claimLabel } from "../jobs/sameNode";
-import type { FoundPlace } from "../jobs/places";
+import { buildStoreClaimLabel } from "../jobs/sameNode";
+import type { ResolvedBackupStore } from "../jobs/places";
 import type { KubeObject, Pod } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
+import type { KubeClient } from "../../../kube/port";
 
 /** The scheduler sets this annotation when it chooses the node on which to provision the volume. */
-const SELECTED = "volume.kubernetes.io/selected-node";
+const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
 
 /**
  * Returns the node that has the volume mounted, or else the node it was provisioned on, or undefined if any
  * node will do.
  */
-export async function nodeOfStore(
-  kube: Pick<Kube, "get" | "list">,
-  place: FoundPlace,
+export async function findStoreVolumeNode(
+  kube: Pick<KubeClient, "get" | "list">,
+  place: ResolvedBackupStore,
   namespace: string,
 ): Promise<string | undefined> {
   const { oneNode: name } = place;
   if (name === undefined) return undefined;
-  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels: claimLabel(place) });
+  const pods = await kube.list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
+    labels: buildStoreClaimLabel(place),
+  });
   const user = pods.find(({ spec, status }) => spec?.nodeName !== undefined && status?.phase === "Running");
   if (user) return user.spec?.nodeName;
   const claim = await kube.get<KubeObject>({
@@ -27,5 +32,5 @@ export async function nodeOfStore(
     namespace,
     name,
   });
-  return claim?.metadata.annotations?.[SELECTED];
+  return claim?.metadata.annotations?.[SELECTED_NODE_ANNOTATION];
 }

@@ -6,26 +6,28 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { KubeObject } from "../../../kube/objects";
-import type { Context } from "../../run/context";
+import type { ReconcileContext } from "../../run/context";
 
-const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+const CLUSTER_ID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /**
  * Returns a suffix such as " from cluster shop", or an empty string if the origin is this cluster or unknown.
  */
-export async function originOf(
+export async function describeRestoreOrigin(
   {
     kube,
     name,
     clusterId,
     formerClusterIds,
-  }: Pick<Context, "kube" | "name" | "clusterId" | "formerClusterIds">,
+  }: Pick<ReconcileContext, "kube" | "name" | "clusterId" | "formerClusterIds">,
   { metadata: { namespace }, spec: { backup, path = "", followed } }: MySQLRestore,
 ): Promise<string> {
   if (followed === true) return " from the source cluster";
   if (backup === undefined) {
     const [id = ""] = path.split("/");
-    return !ID.test(id) || [clusterId, ...formerClusterIds].includes(id) ? "" : ` from cluster ${id}`;
+    return !CLUSTER_ID_PATTERN.test(id) || [clusterId, ...formerClusterIds].includes(id)
+      ? ""
+      : ` from cluster ${id}`;
   }
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, name: backup };
   const { cluster = name } = (await kube.get<MySQLBackup & KubeObject>(ref))?.spec ?? {};

@@ -3,40 +3,47 @@
  * it runs on that member's node and writes to only one directory.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
-import { depositionOf } from "../../../api/kinds/deposed";
-import type { RestoreConfig } from "../../../api/wire/backups";
-import { clusterLabels, LABEL } from "../../../api/kinds/labels";
+import { readForcedDemotion } from "../../../api/kinds/deposed";
+import type { RestoreJobConfig } from "../../../api/wire/backups";
+import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { locationOf } from "../../../api/kinds/storePlace";
-import { placeIn } from "../../run/otherCluster";
-import { findFollowed, findNear } from "../../run/otherSite";
+import { formatStoreUrl } from "../../../api/kinds/storePlace";
+import { parseNamespacedClusterName } from "../../run/otherCluster";
+import { findReplicationSourceCluster, findLocalSourceCluster } from "../../run/otherSite";
 import {
-  BACKUP_PATHS,
-  COPYING,
-  DEADLINE_SECONDS,
-  engineJob,
-  jobName,
-  keySecret,
+  BACKUP_POD_PATHS,
+  RESTORE_JOB_RESOURCES,
+  RESTORE_JOB_DEADLINE_SECONDS,
+  buildMysqldJob,
+  buildJobName,
+  mountBackupEncryptionKey,
   type Job,
-  type JobInput,
+  type BackupJobInput,
 } from "../jobs/jobs";
-import { ensureCompanions, ensureJob, grantProgress, jobRefusal, readJob, removeJob } from "../jobs/launch";
-import { lookAtJob } from "../jobs/look";
-import { configOf } from "../jobs/places";
-import { restoreWay, type GoodResult } from "../jobs/progress";
-import { mountedSnapshot, passingVolume, SNAPSHOT_PATH } from "../jobs/snapshots";
-import { findSource, type Sought, type Source } from "../jobs/source";
+import {
+  ensureJobDependencies,
+  ensureJob,
+  grantProgressReporting,
+  describeJobRejection,
+  readJob,
+  removeJob,
+} from "../jobs/launch";
+import { observeJob } from "../jobs/look";
+import { buildStoreConfig } from "../jobs/places";
+import { describeRestoreProgress, type SuccessfulJobResult } from "../jobs/progress";
+import { mountSnapshotVolume, buildEphemeralSnapshotVolume, SNAPSHOT_MOUNT_PATH } from "../jobs/snapshots";
+import { resolveRestoreSource, type RestoreSourceLookup, type ResolvedRestoreSource } from "../jobs/source";
 import type { PodVolumes } from "../../cluster/pods/volumes";
 import type { OwnerReference } from "../../../kube/objects";
-import type { Context } from "../../run/context";
-import { cloningOf, withImage, type Cloning } from "../jobs/cloning";
-import { farApart } from "./apart";
+import type { ReconcileContext } from "../../run/context";
+import { planCloneJob, overrideClusterImage, type CloneJobPlan } from "../jobs/cloning";
+import { describeVolumeNodeConflict } from "./apart";
 
 /** `waitsFor` and `message` are for display only. */
-export type Preparation =
+export type RestorePreparationState =
   | { readonly is: "waiting"; readonly waitsFor: string }
   | {
       readonly is: "running";
@@ -48,38 +55,42 @@ export type Preparation =
   | { readonly is: "done"; readonly restoredTo: string }
   | { readonly is: "failed"; readonly why: string };
 
-export const restoreJobOf = (
+export const getRestoreJobRef = (
   restore: MySQLRestore,
   namespace: string,
-): Pick<JobInput, "name" | "namespace"> => ({ name: jobName(restore.metadata), namespace });
+): Pick<BackupJobInput, "name" | "namespace"> => ({ name: buildJobName(restore.metadata), namespace });
 
-export interface Beginning {
-  readonly source: Data;
-  readonly at: Pick<JobInput, "name" | "namespace" | "labels">;
+export interface RestoreJobRequest {
+  readonly source: RestoreData;
+  readonly at: Pick<BackupJobInput, "name" | "namespace" | "labels">;
 }
 
 /** A backup, or a clone of another cluster. For a clone, `path` is only a description. */
-type Data = Source & { readonly cloning?: Cloning };
+type RestoreData = ResolvedRestoreSource & { readonly cloning?: CloneJobPlan };
 
-export async function findData(
-  context: Context,
+export async function resolveRestoreData(
+  context: ReconcileContext,
   restore: MySQLRestore,
-): Promise<Data | Exclude<Sought, Source>> {
+): Promise<RestoreData | Exclude<RestoreSourceLookup, ResolvedRestoreSource>> {
   const { kube, cluster } = context;
   if (restore.spec.followed !== true)
-    return findSource(kube, restore.spec, { cluster, asking: restore.metadata.namespace });
+    return resolveRestoreSource(kube, restore.spec, { cluster, asking: restore.metadata.namespace });
   return resolveSourceClusterClone(context);
 }
 
 /** With `spec.followed`, the restored data is a clone of the cluster that this one replicates from. */
-async function resolveSourceClusterClone(context: Context): Promise<Data | Exclude<Sought, Source>> {
+async function resolveSourceClusterClone(
+  context: ReconcileContext,
+): Promise<RestoreData | Exclude<RestoreSourceLookup, ResolvedRestoreSource>> {
   const { cluster } = context;
-  const writer = placeIn(depositionOf(cluster)?.by);
+  const writer = parseNamespacedClusterName(readForcedDemotion(cluster)?.by);
   if (!writer && cluster.spec.replicaOf === undefined)
     return { failure: `Cannot use spec.followed because ${context.name} is not a replica cluster.` };
-  const site = await (writer ? findNear(context, writer) : findFollowed(context));
+  const site = await (writer
+    ? findLocalSourceCluster(context, writer)
+    : findReplicationSourceCluster(context));
   if ("waitsFor" in site) return site;
-  const cloning = cloningOf(cluster, site);
+  const cloning = planCloneJob(cluster, site);
   return "config" in cloning ? { place: { place: {} }, path: `the data of ${site.name}`, cloning } : cloning;
 }
 
@@ -87,137 +98,153 @@ async function resolveSourceClusterClone(context: Context): Promise<Data | Exclu
  * Creates the Job if it is missing, and otherwise checks it. By default the Job restores onto a member's
  * volume.
  */
-export async function prepare(
-  context: Context,
+export async function prepareRestoredData(
+  context: ReconcileContext,
   restore: MySQLRestore,
-  begin: (context: Context, restore: MySQLRestore, beginning: Beginning) => Promise<void> = beginBeside,
-): Promise<Preparation> {
+  createJob: (
+    context: ReconcileContext,
+    restore: MySQLRestore,
+    request: RestoreJobRequest,
+  ) => Promise<void> = createJobOnMemberVolume,
+): Promise<RestorePreparationState> {
   const { kube, cluster, namespace } = context;
-  const source = await findData(context, restore);
+  const source = await resolveRestoreData(context, restore);
   if ("waitsFor" in source) return { is: "waiting", waitsFor: source.waitsFor };
   if ("failure" in source) return { is: "failed", why: source.failure };
-  const at = { ...restoreJobOf(restore, namespace), labels: clusterLabels(cluster.metadata.name, "restore") };
+  const at = {
+    ...getRestoreJobRef(restore, namespace),
+    labels: buildClusterLabels(cluster.metadata.name, "restore"),
+  };
   const input = { ...at, store: source.place };
-  const location = source.cloning ? source.path : locationOf(source.place.place, source.path);
+  const location = source.cloning ? source.path : formatStoreUrl(source.place.place, source.path);
   const job = await readJob(kube, at);
   if (!job) {
-    const refusal = await refusalOf(() => begin(context, restore, { source, at }));
+    const refusal = await catchJobRejection(() => createJob(context, restore, { source, at }));
     if (refusal !== undefined) return { is: "waiting", waitsFor: refusal };
     return { is: "running", message: `Restoring ${location}.`, replays: false };
   }
-  return seenWay(context, job, { input, location });
+  return monitorJob(context, job, { input, location });
 }
 
 /** Checks the Job and creates any dependencies that it still lacks. */
-async function seenWay(
-  context: Context,
+async function monitorJob(
+  context: ReconcileContext,
   job: Job,
   {
     input,
     location,
-  }: { readonly input: Beginning["at"] & Pick<JobInput, "store">; readonly location: string },
-): Promise<Preparation> {
+  }: { readonly input: RestoreJobRequest["at"] & Pick<BackupJobInput, "store">; readonly location: string },
+): Promise<RestorePreparationState> {
   const { kube, now } = context;
-  const { seen, pods } = await lookAtJob<GoodResult>(kube, job, { at: input, now });
+  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at: input, now });
   if (seen.is === "failed") return { is: "failed", why: seen.why };
   if (seen.is === "done") {
     const { restoredTo, begunAt } = seen.result;
     return { is: "done", restoredTo: restoredTo ?? begunAt };
   }
   if (seen.is === "running") {
-    if (!seen.progress) await grantProgress(kube, job, { input, pods });
+    if (!seen.progress) await grantProgressReporting(kube, job, { input, pods });
     const replays = seen.progress?.phase === "replaying";
-    return { is: "running", message: restoreWay(seen, location), replays };
+    return { is: "running", message: describeRestoreProgress(seen, location), replays };
   }
-  const apart = farApart(seen.why, input.store, context);
-  if (apart !== undefined) return { is: "failed", why: apart };
-  await refusalOf(() => ensureCompanions(kube, job, input)); // A rejection is reported through the pod.
-  await grantProgress(kube, job, { input, pods });
+  const conflict = describeVolumeNodeConflict(seen.why, input.store, context);
+  if (conflict !== undefined) return { is: "failed", why: conflict };
+  await catchJobRejection(() => ensureJobDependencies(kube, job, input)); // A rejection is reported through the pod.
+  await grantProgressReporting(kube, job, { input, pods });
   const hindered = seen.isHindered === true && { isHindered: true as const };
-  return { is: "running", message: restoreWay(seen, location), replays: false, ...hindered };
+  return { is: "running", message: describeRestoreProgress(seen, location), replays: false, ...hindered };
 }
 
 /**
  * Runs `create`, and returns a `waitsFor` phrase for an error that the user must fix. Rethrows other errors.
  */
-export async function refusalOf(make: () => Promise<void>): Promise<string | undefined> {
+export async function catchJobRejection(create: () => Promise<void>): Promise<string | undefined> {
   try {
-    await make();
+    await create();
     return undefined;
   } catch (error) {
-    const why = jobRefusal(error);
+    const why = describeJobRejection(error);
     if (why === undefined) throw error;
     return why;
   }
 }
 
-export const endPreparation = ({ kube, namespace }: Context, restore: MySQLRestore): Promise<void> =>
-  removeJob(kube, restoreJobOf(restore, namespace));
+export const removeRestoreJob = (
+  { kube, namespace }: ReconcileContext,
+  restore: MySQLRestore,
+): Promise<void> => removeJob(kube, getRestoreJobRef(restore, namespace));
 
 /** Builds the configuration that all restore Jobs share. */
-export function restoreConfigOf(
-  { cluster }: Context,
+export function buildRestoreJobConfig(
+  { cluster }: ReconcileContext,
   { spec: { to, skipGtids } }: MySQLRestore,
-  { place, path, snapshot }: Source,
-): Omit<RestoreConfig, "data"> {
+  { place, path, snapshot }: ResolvedRestoreSource,
+): Omit<RestoreJobConfig, "data"> {
   const { encryption, rateLimit } = cluster.spec.backup ?? {};
   return {
-    store: configOf(place.place),
+    store: buildStoreConfig(place.place),
     path,
-    ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
+    ...(encryption && { key: `${BACKUP_POD_PATHS.key}/key` }),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
-    ...(snapshot && { snapshot: SNAPSHOT_PATH }),
+    ...(snapshot && { snapshot: SNAPSHOT_MOUNT_PATH }),
   };
 }
 
 /** Provides a snapshot's data through an ephemeral volume that is deleted with the Job's pod. */
-export async function snapshotOfSource(
-  { kube, cluster }: Context,
-  { snapshot }: Source,
+export async function mountRestoreSourceSnapshot(
+  { kube, cluster }: ReconcileContext,
+  { snapshot }: ResolvedRestoreSource,
 ): Promise<PodVolumes[]> {
   if (!snapshot) return [];
   const { storageClass } = cluster.spec.storage;
-  return [mountedSnapshot(await passingVolume(kube, snapshot, { name: "snapshot", storageClass }))];
+  return [
+    mountSnapshotVolume(
+      await buildEphemeralSnapshotVolume(kube, snapshot, { name: "snapshot", storageClass }),
+    ),
+  ];
 }
 
-async function beginBeside(
-  context: Context,
+async function createJobOnMemberVolume(
+  context: ReconcileContext,
   restore: MySQLRestore,
-  { source, at }: Beginning,
+  { source, at }: RestoreJobRequest,
 ): Promise<void> {
   const { cluster, settings, kube, name } = context;
   const { instance = "" } = restore.status ?? {};
   const { cloning } = source;
   const config = {
-    ...(cloning?.config ?? restoreConfigOf(context, restore, source)),
+    ...(cloning?.config ?? buildRestoreJobConfig(context, restore, source)),
     data: POD_PATHS.data,
     beside: true,
   };
-  const input: JobInput = {
+  const input: BackupJobInput = {
     ...at,
-    owner: ownerFor(restore, cluster),
+    owner: getRestoreJobOwner(restore, cluster),
 
     command: cloning ? "clone" : "restore",
     config,
     store: source.place,
-    deadlineSeconds: DEADLINE_SECONDS,
+    deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
-  const job = engineJob(input, {
-    cluster: withImage(cluster, cloning?.image),
+  const job = buildMysqldJob(input, {
+    cluster: overrideClusterImage(cluster, cloning?.image),
     settings,
-    resources: COPYING,
-    affinity: besideInstance(name, instance),
-    data: { name: "data", persistentVolumeClaim: { claimName: names.dataVolume(instance) } },
+    resources: RESTORE_JOB_RESOURCES,
+    affinity: buildInstanceAffinity(name, instance),
+    data: { name: "data", persistentVolumeClaim: { claimName: resourceNames.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
-    secrets: cloning?.secrets ?? [...keySecret(cluster), ...(await snapshotOfSource(context, source))],
+    secrets: cloning?.secrets ?? [
+      ...mountBackupEncryptionKey(cluster),
+      ...(await mountRestoreSourceSnapshot(context, source)),
+    ],
   });
   await ensureJob(kube, job, input);
 }
 
 /** Pods on the same node can share a ReadWriteOnce volume. */
-const besideInstance = (cluster: string, instance: string): V1Affinity => ({
+const buildInstanceAffinity = (cluster: string, instance: string): V1Affinity => ({
   podAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: [
       {
@@ -232,8 +259,11 @@ const besideInstance = (cluster: string, instance: string): V1Affinity => ({
  * An owner must be in the Job's namespace, so the cluster owns the Job of a MySQLRestore from another
  * namespace.
  */
-export function ownerFor(restore: MySQLRestore, cluster: Context["cluster"]): OwnerReference {
-  const isNear = restore.metadata.namespace === cluster.metadata.namespace;
-  const { apiVersion, kind, metadata } = isNear ? restore : cluster;
+export function getRestoreJobOwner(
+  restore: MySQLRestore,
+  cluster: ReconcileContext["cluster"],
+): OwnerReference {
+  const isSameNamespace = restore.metadata.namespace === cluster.metadata.namespace;
+  const { apiVersion, kind, metadata } = isSameNamespace ? restore : cluster;
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
 }

@@ -2,94 +2,134 @@
  * Runs a cluster's in-place restores one at a time, as part of the cluster's reconcile. Each action is
  * recorded before it is taken, so that a restarted controller can resume.
  */
-import { keepsAccounts } from "../../../api/wire/earlierReleases";
+import { agentKeepsAccountsOnRestore } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
-import type { RestoreAnswer, RestoreRequest } from "../../../api/wire/restore";
-import { errorText } from "../../../api/kinds/errorText";
+import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../../api/wire/restore";
+import { getErrorMessage } from "../../../api/kinds/errorText";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { formatDenial } from "../../../api/kinds/problem";
-import { addressOf } from "../../../agentClient/agents";
-import { isStopped } from "../../cluster/cluster";
-import { openStoreIn, readOpen, recordEvent, writeRecord } from "../../records/store";
-import type { Context } from "../../run/context";
-import type { Observed } from "../../run/observed";
-import { pendingEffect } from "../../run/pendingEffects";
-import { scaling } from "../../run/status/scaling";
+import { formatAdmissionDenial } from "../../../api/kinds/problem";
+import { getAgentAddress } from "../../../agentClient/agents";
+import { isStopRequested } from "../../cluster/cluster";
+import {
+  getRecordStoreFromContext,
+  readOpenRecords,
+  emitRecordEvent,
+  writeRecordStatus,
+} from "../../records/store";
+import type { ReconcileContext } from "../../run/context";
+import type { ObservedClusterState } from "../../run/observed";
+import { describePendingDisruption } from "../../run/pendingEffects";
+import { describeScalingWait } from "../../run/status/scaling";
 import { ensureFullStop } from "../jobs/progress";
-import { chooseInstance } from "./choose";
-import { beginDatabases, carryOnDatabases, isOfDatabases, tidyUpDatabases } from "./databases";
-import { close, keepWaiting, noteWay, release } from "./follow";
-import { isBegun, isHeld, type Restores, type RestoreStore } from "./kind";
-import { nodeOfStore } from "./near";
-import { originOf } from "./origin";
-import { endPreparation, findData, prepare } from "./prepare";
-import { awaiting, begun, closed, ordered, prepared, reopened, told } from "./record";
-import { beforeSwap, duringSwap, isOrdered, LOST_MS, takes, type Situation, type SwapStep } from "./swap";
+import { chooseRestoreInstance } from "./choose";
+import {
+  startDatabaseRestore,
+  advanceDatabaseRestore,
+  isDatabaseRestore,
+  cleanUpDeletedDatabaseRestore,
+} from "./databases";
+import { finishRestore, recordRestoreWait, recordRestoreProgress, releaseDeletedRestore } from "./follow";
+import {
+  isRestoreInProgress,
+  isRestoreAwaitingCleanup,
+  type RestoreReconcilerDependencies,
+  type RestoreRecordStore,
+} from "./kind";
+import { findStoreVolumeNode } from "./near";
+import { describeRestoreOrigin } from "./origin";
+import { removeRestoreJob, resolveRestoreData, prepareRestoredData } from "./prepare";
+import {
+  buildAwaitingConclusionStatus,
+  buildStartedRestoreStatus,
+  buildSwappingRestoreStatus,
+  buildSwapRequestedStatus,
+  buildPreparedRestoreStatus,
+  buildSwapCancelledStatus,
+  buildInProgressRestoreStatus,
+} from "./record";
+import {
+  decideStepBeforeDataSwap,
+  decideStepDuringDataSwap,
+  isDataSwapRequested,
+  RESTORE_UNRESPONSIVE_TIMEOUT_MS,
+  selectDataToSwapIn,
+  type DataSwapInput,
+  type DataSwapStep,
+} from "./swap";
 
-export async function reconcileRestores(context: Context, known: Restores): Promise<Partial<Observed>> {
-  const store = openStoreIn(context, known.open);
+export async function reconcileRestores(
+  context: ReconcileContext,
+  known: RestoreReconcilerDependencies,
+): Promise<Partial<ObservedClusterState>> {
+  const store = getRecordStoreFromContext(context, known.open);
   if (store === undefined) return {};
-  const all = await readOpen(store);
-  for (const restore of all.filter(isHeld)) await tidyUp({ context, store, known }, restore);
-  const open = all.filter((one) => !isHeld(one));
-  const first = open.find(isBegun) ?? open[0];
+  const all = await readOpenRecords(store);
+  for (const restore of all.filter(isRestoreAwaitingCleanup))
+    await cleanUpDeletedRestore({ context, store, known }, restore);
+  const open = all.filter((one) => !isRestoreAwaitingCleanup(one));
+  const first = open.find(isRestoreInProgress) ?? open[0];
   for (const restore of open)
     if (restore !== first)
-      await keepWaiting(store, restore, `MySQLRestore ${first?.metadata.name ?? ""} to be concluded`);
+      await recordRestoreWait(store, restore, `MySQLRestore ${first?.metadata.name ?? ""} to be concluded`);
   if (!first) return {};
   const closing: Closing = {};
-  await carryOn({ context, store, known, closing }, first);
+  await advanceRestore({ context, store, known, closing }, first);
   return closing;
 }
 
 /** Set when this reconcile closes the cluster, so that later reconcilers, such as backups, start nothing. */
-type Closing = { exchange?: Observed["exchange"] };
+type Closing = { exchange?: ObservedClusterState["exchange"] };
 
-interface Work {
-  readonly context: Context;
-  readonly store: RestoreStore;
-  readonly known: Restores;
+interface RestoreContext {
+  readonly context: ReconcileContext;
+  readonly store: RestoreRecordStore;
+  readonly known: RestoreReconcilerDependencies;
   readonly closing?: Closing;
 }
 
-async function carryOn(work: Work, restore: MySQLRestore): Promise<void> {
+async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const { cluster } = context;
-  if (isStopped(cluster))
-    return keepWaiting(store, restore, `cluster ${cluster.metadata.name} to be started`);
-  if (isOfDatabases(restore) && isBegun(restore)) return carryOnDatabases(work, restore);
+  if (isStopRequested(cluster))
+    return recordRestoreWait(store, restore, `cluster ${cluster.metadata.name} to be started`);
+  if (isDatabaseRestore(restore) && isRestoreInProgress(restore))
+    return advanceDatabaseRestore(work, restore);
   switch (restore.status?.phase) {
     case "Preparing":
     case "Replaying":
       return restore.status.restoredTo === undefined
-        ? goOnPreparing(work, restore)
-        : takeStep(work, restore, beforeSwap(situationOf(context, restore)));
+        ? continuePreparing(work, restore)
+        : executeSwapStep(work, restore, decideStepBeforeDataSwap(buildSwapInput(context, restore)));
     case "Swapping":
-      return takeStep(work, restore, duringSwap(situationOf(context, restore)));
+      return executeSwapStep(work, restore, decideStepDuringDataSwap(buildSwapInput(context, restore)));
     case "AwaitingConclusion":
       return conclude(work, restore);
     default:
-      return begin(work, restore);
+      return startRestore(work, restore);
   }
 }
 
-async function begin({ context, store, known }: Work, restore: MySQLRestore): Promise<void> {
+async function startRestore({ context, store, known }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { cluster, now } = context;
-  const refusal = formatDenial(known.rules(restore, cluster));
+  const refusal = formatAdmissionDenial(known.rules(restore, cluster));
   if (refusal !== undefined)
-    return close(store, restore, { phase: "Failed", why: "Refused", message: refusal });
-  const busy = isOfDatabases(restore) ? undefined : busyWith(context);
-  if (busy !== undefined) return keepWaiting(store, restore, busy);
-  const source = await findData(context, restore);
-  if ("waitsFor" in source) return keepWaiting(store, restore, source.waitsFor);
-  if ("failure" in source) return close(store, restore, { phase: "Failed", message: source.failure });
-  if (isOfDatabases(restore)) return beginDatabases({ context, store }, restore);
-  const node = await nodeOfStore(context.kube, source.place, context.namespace);
-  const chosen = chooseInstance(context.members, node);
-  if ("waitsFor" in chosen) return keepWaiting(store, restore, chosen.waitsFor);
-  const origin = await originOf(context, restore);
-  const written = await writeRecord(store, restore, begun(restore, { instance: chosen.name, origin }, now));
-  await recordEvent(
+    return finishRestore(store, restore, { phase: "Failed", why: "Refused", message: refusal });
+  const busy = isDatabaseRestore(restore) ? undefined : findBlockingActivity(context);
+  if (busy !== undefined) return recordRestoreWait(store, restore, busy);
+  const source = await resolveRestoreData(context, restore);
+  if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
+  if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
+  if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
+  const node = await findStoreVolumeNode(context.kube, source.place, context.namespace);
+  const chosen = chooseRestoreInstance(context.members, node);
+  if ("waitsFor" in chosen) return recordRestoreWait(store, restore, chosen.waitsFor);
+  const origin = await describeRestoreOrigin(context, restore);
+  const written = await writeRecordStatus(
+    store,
+    restore,
+    buildStartedRestoreStatus(restore, { instance: chosen.name, origin }, now),
+  );
+  await emitRecordEvent(
     store,
     written,
     "Started",
@@ -97,37 +137,45 @@ async function begin({ context, store, known }: Work, restore: MySQLRestore): Pr
   );
 }
 
-async function goOnPreparing({ context, store }: Work, restore: MySQLRestore): Promise<void> {
+async function continuePreparing({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { now } = context;
-  const way = await prepare(context, restore);
-  if (way.is === "waiting") return keepWaiting(store, restore, way.waitsFor);
-  if (way.is === "failed") {
-    await discard(context, restore, "prepared");
-    await endPreparation(context, restore);
-    const message = `Failed to prepare the restored data: ${ensureFullStop(way.why)} The current data is unchanged.`;
-    return close(store, restore, { phase: "Failed", message });
+  const progress = await prepareRestoredData(context, restore);
+  if (progress.is === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
+  if (progress.is === "failed") {
+    await discardData(context, restore, "prepared");
+    await removeRestoreJob(context, restore);
+    const message = `Failed to prepare the restored data: ${ensureFullStop(progress.why)} The current data is unchanged.`;
+    return finishRestore(store, restore, { phase: "Failed", message });
   }
-  if (way.is === "running") return noteWay(store, restore, way);
+  if (progress.is === "running") return recordRestoreProgress(store, restore, progress);
   const message = "The restored data is ready to be swapped in.";
-  const status = told(restore, { reason: "Running", message }, now);
-  await writeRecord(store, restore, prepared({ ...status, phase: "Preparing" }, way.restoredTo));
-  await endPreparation(context, restore);
+  const status = buildInProgressRestoreStatus(restore, { reason: "Running", message }, now);
+  await writeRecordStatus(
+    store,
+    restore,
+    buildPreparedRestoreStatus({ ...status, phase: "Preparing" }, progress.restoredTo),
+  );
+  await removeRestoreJob(context, restore);
 }
 
-async function conclude(work: Work, restore: MySQLRestore): Promise<void> {
+async function conclude(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const { instance = "" } = restore.status ?? {};
   if (restore.spec.conclude === "revert")
-    return takeStep(work, restore, beforeSwap(situationOf(context, restore)));
+    return executeSwapStep(work, restore, decideStepBeforeDataSwap(buildSwapInput(context, restore)));
   if (restore.spec.conclude !== "accept") return;
-  const problem = await discard(context, restore, "former");
+  const problem = await discardData(context, restore, "former");
   if (problem !== undefined)
-    return keepWaiting(store, restore, `${instance} to delete the pre-restore data: ${problem}`);
+    return recordRestoreWait(store, restore, `${instance} to delete the pre-restore data: ${problem}`);
   const message = `Accepted the restore and deleted the pre-restore data on ${instance}.`;
-  return close(store, restore, { phase: "Accepted", message });
+  return finishRestore(store, restore, { phase: "Accepted", message });
 }
 
-async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Promise<void> {
+async function executeSwapStep(
+  work: RestoreContext,
+  restore: MySQLRestore,
+  step: DataSwapStep,
+): Promise<void> {
   const { context, store } = work;
   const { now } = context;
   if (work.closing && (step.do === "close" || step.do === "takeBack")) {
@@ -138,145 +186,167 @@ async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Prom
       ...(instance !== undefined && { keptOn: instance }),
     };
   }
-  const write = (status: NonNullable<MySQLRestore["status"]>) => writeRecord(store, restore, status);
+  const write = (status: NonNullable<MySQLRestore["status"]>) => writeRecordStatus(store, restore, status);
   switch (step.do) {
     case "wait":
-      return keepWaiting(store, restore, step.waitsFor);
+      return recordRestoreWait(store, restore, step.waitsFor);
     case "transfer":
-      return transfer(work, restore, step.from);
+      return requestSwitchover(work, restore, step.from);
     case "close":
-      return void (await write(closed(restore, { clusterId: randomUUID() }, now)));
+      return void (await write(buildSwappingRestoreStatus(restore, { clusterId: randomUUID() }, now)));
     case "takeBack":
-      return void (await write(closed(restore, { clusterId: randomUUID(), failure: step.why }, now)));
+      return void (await write(
+        buildSwappingRestoreStatus(restore, { clusterId: randomUUID(), failure: step.why }, now),
+      ));
     case "reopen":
-      return void (await write(reopened(restore, step.why, now)));
+      return void (await write(buildSwapCancelledStatus(restore, step.why, now)));
     case "order":
-      return order(work, await write(ordered(restore, now)));
+      return requestSwap(work, await write(buildSwapRequestedStatus(restore, now)));
     case "finish":
-      return finish(work, restore);
+      return completeSwap(work, restore);
   }
 }
 
-async function order({ context, store }: Work, restore: MySQLRestore): Promise<void> {
+async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { instance = "", swap: { clusterId = "" } = {} } = restore.status ?? {};
-  const follows = restore.spec.followed === true && takes(restore) === "prepared";
-  const answer = await tell(context, restore, {
+  const follows = restore.spec.followed === true && selectDataToSwapIn(restore) === "prepared";
+  const answer = await sendToAgent(context, restore, {
     step: "swap",
-    take: takes(restore),
+    take: selectDataToSwapIn(restore),
     clusterId,
     ...(follows && { follows }),
   });
   // The request may or may not have arrived, so it is repeated until the agent responds.
   if ("silent" in answer)
-    return keepWaiting(store, restore, `${instance} to swap its data: ${answer.silent}`);
-  if (!("refused" in answer)) return tellOfAccounts(store, restore, answer);
+    return recordRestoreWait(store, restore, `${instance} to swap its data: ${answer.silent}`);
+  if (!("refused" in answer)) return warnIfAccountsWereRestored(store, restore, answer);
   // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
   if (restore.status?.swap?.failure !== undefined)
-    return keepWaiting(store, restore, `${instance} to swap its data back: ${answer.refused}`);
-  await writeRecord(store, restore, reopened(restore, answer.refused, context.now));
+    return recordRestoreWait(store, restore, `${instance} to swap its data back: ${answer.refused}`);
+  await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, answer.refused, context.now));
 }
 
-async function tellOfAccounts(
-  store: RestoreStore,
+async function warnIfAccountsWereRestored(
+  store: RestoreRecordStore,
   restore: MySQLRestore,
-  answer: RestoreAnswer,
+  answer: InPlaceRestoreResponse,
 ): Promise<void> {
-  if (keepsAccounts(answer) || takes(restore) === "former") return;
+  if (agentKeepsAccountsOnRestore(answer) || selectDataToSwapIn(restore) === "former") return;
   const { instance = "" } = restore.status ?? {};
   const message =
     `${instance} runs an agent from an earlier release, so accounts and passwords were also restored from the backup. ` +
     "Check for accounts that no MySQLUser manages: SELECT user, host FROM mysql.user.";
-  await recordEvent(store, restore, "Refused", message);
+  await emitRecordEvent(store, restore, "Refused", message);
 }
 
-async function finish({ context, store }: Work, restore: MySQLRestore): Promise<void> {
+async function completeSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { restoredTo = "", instance = "", swap } = restore.status ?? {};
-  if (takes(restore) === "prepared") {
-    const origin = await originOf(context, restore);
-    const written = await writeRecord(store, restore, awaiting(restore, origin, context.now));
+  if (selectDataToSwapIn(restore) === "prepared") {
+    const origin = await describeRestoreOrigin(context, restore);
+    const written = await writeRecordStatus(
+      store,
+      restore,
+      buildAwaitingConclusionStatus(restore, origin, context.now),
+    );
     const message = `The cluster is serving the restored data${origin} as of ${restoredTo}. ${instance} keeps the pre-restore data until spec.conclude is set.`;
-    return recordEvent(store, written, "Succeeded", message);
+    return emitRecordEvent(store, written, "Succeeded", message);
   }
-  const problem = await discard(context, restore, "former");
+  const problem = await discardData(context, restore, "former");
   if (problem !== undefined)
-    return keepWaiting(store, restore, `${instance} to delete the restored data: ${problem}`);
+    return recordRestoreWait(store, restore, `${instance} to delete the restored data: ${problem}`);
   const back = "The cluster is serving the pre-restore data again";
-  if (swap?.failure === undefined) return close(store, restore, { phase: "Reverted", message: `${back}.` });
-  return close(store, restore, { phase: "Failed", message: `${ensureFullStop(swap.failure)} ${back}.` });
+  if (swap?.failure === undefined)
+    return finishRestore(store, restore, { phase: "Reverted", message: `${back}.` });
+  return finishRestore(store, restore, {
+    phase: "Failed",
+    message: `${ensureFullStop(swap.failure)} ${back}.`,
+  });
 }
 
 /** Makes the restoring member the primary first, so that the data it sets aside contains every commit. */
-async function transfer({ context, store }: Work, restore: MySQLRestore, from: string): Promise<void> {
+async function requestSwitchover(
+  { context, store }: RestoreContext,
+  restore: MySQLRestore,
+  from: string,
+): Promise<void> {
   const { instance: to = "" } = restore.status ?? {};
   const leader = context.observed.instances?.find(({ name }) => name === from);
-  const address = leader && addressOf(context, leader);
+  const address = leader && getAgentAddress(context, leader);
   const { credentials } = context.observed;
   const waitsFor = `the switchover from ${from} to ${to}`;
-  if (!credentials || !address) return keepWaiting(store, restore, waitsFor);
+  if (!credentials || !address) return recordRestoreWait(store, restore, waitsFor);
   const reason = `MySQLRestore ${restore.metadata.name}`;
   const answer = await context.agents
     .transfer(address, credentials, { to, reason, spare: true })
-    .catch((error: unknown) => ({ accepted: false as const, reason: errorText(error) }));
-  await keepWaiting(store, restore, answer.accepted ? waitsFor : `${waitsFor}: ${answer.reason}`);
+    .catch((error: unknown) => ({ accepted: false as const, reason: getErrorMessage(error) }));
+  await recordRestoreWait(store, restore, answer.accepted ? waitsFor : `${waitsFor}: ${answer.reason}`);
 }
 
 /** Returns why the data could not be deleted, or undefined on success. */
-async function discard(
-  context: Context,
+async function discardData(
+  context: ReconcileContext,
   restore: MySQLRestore,
   what: "prepared" | "former",
 ): Promise<string | undefined> {
-  const answer = await tell(context, restore, { step: "discard", what });
+  const answer = await sendToAgent(context, restore, { step: "discard", what });
   if ("silent" in answer) return answer.silent;
   return "refused" in answer ? answer.refused : undefined;
 }
 
-type Told = RestoreAnswer | { readonly refused: string } | { readonly silent: string };
+type AgentResponse = InPlaceRestoreResponse | { readonly refused: string } | { readonly silent: string };
 
 /** Sends a request to the agent of the restoring instance. */
-async function tell(context: Context, restore: MySQLRestore, wanted: RestoreRequest): Promise<Told> {
+async function sendToAgent(
+  context: ReconcileContext,
+  restore: MySQLRestore,
+  request: InPlaceRestoreRequest,
+): Promise<AgentResponse> {
   const { instance = "" } = restore.status ?? {};
   const found = context.observed.instances?.find(({ name }) => name === instance);
-  const address = found && addressOf(context, found);
+  const address = found && getAgentAddress(context, found);
   const { credentials } = context.observed;
   if (!credentials || !address) return { silent: "its pod is not running" };
   return context.agents
-    .restore(address, credentials, wanted)
-    .catch((error: unknown) => ({ silent: `its agent did not respond (${errorText(error)})` }));
+    .restore(address, credentials, request)
+    .catch((error: unknown) => ({ silent: `its agent did not respond (${getErrorMessage(error)})` }));
 }
 
 /**
  * Cleans up after a deleted restore. A swap in progress is completed first, because a partial swap is
  * unusable.
  */
-async function tidyUp({ context, store, known }: Work, restore: MySQLRestore): Promise<void> {
-  if (isOfDatabases(restore)) return tidyUpDatabases({ context, store }, restore);
+async function cleanUpDeletedRestore(
+  { context, store, known }: RestoreContext,
+  restore: MySQLRestore,
+): Promise<void> {
+  if (isDatabaseRestore(restore)) return cleanUpDeletedDatabaseRestore({ context, store }, restore);
   const { phase, swap } = restore.status ?? {};
   const { instance = "" } = restore.status ?? {};
   const own = context.observed.instances?.find(({ name }) => name === instance)?.member;
   const sinceMs = context.now.getTime() - Date.parse(swap?.orderedTime ?? "");
-  const isLost = own === undefined && sinceMs > LOST_MS;
-  if (isOrdered(restore, context.clusterId) && !isLost) return carryOn({ context, store, known }, restore);
+  const isLost = own === undefined && sinceMs > RESTORE_UNRESPONSIVE_TIMEOUT_MS;
+  if (isDataSwapRequested(restore, context.clusterId) && !isLost)
+    return advanceRestore({ context, store, known }, restore);
   if (phase === "Preparing" || phase === "Replaying") {
-    await endPreparation(context, restore);
-    await discard(context, restore, "prepared");
+    await removeRestoreJob(context, restore);
+    await discardData(context, restore, "prepared");
   }
-  await release(store, restore);
+  await releaseDeletedRestore(store, restore);
 }
 
 /**
  * Returns the activity that must finish first. A revert is urgent and does not wait for members that are
  * cloning.
  */
-function busyWith(context: Context, isUrgent = false): string | undefined {
+function findBlockingActivity(context: ReconcileContext, isUrgent = false): string | undefined {
   const { operation } = context.observed;
   if (operation) return `MySQLOperation ${operation.name} to finish`;
-  return (isUrgent ? undefined : scaling(context)) ?? pendingEffect(context);
+  return (isUrgent ? undefined : describeScalingWait(context)) ?? describePendingDisruption(context);
 }
 
-function situationOf(context: Context, restore: MySQLRestore): Situation {
+function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataSwapInput {
   const { clusterId, members, now, observed } = context;
   const { instances = [] } = observed;
-  const busy = busyWith(context, takes(restore) === "former");
+  const busy = findBlockingActivity(context, selectDataToSwapIn(restore) === "former");
   return { restore, clusterId, instances, members, now, busy };
 }

@@ -4,36 +4,46 @@
  * runs the restore.
  */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { formatProblem } from "../../../api/kinds/problem";
-import type { Log } from "../../../kube/log";
-import type { Kube } from "../../../kube/port";
-import { OpenRecords } from "../../records/openRecords";
-import { openStore, openStoreIn, readOpen } from "../../records/store";
-import { sweepRecords } from "../../records/sweep";
-import type { Reconciler, HeldCluster, HoldPorts } from "../../run/reconciler";
-import { BUSY_MS, HELD_MS } from "../../run/pace";
-import { isOfDatabases } from "./databases";
-import { close, keepWaiting, release } from "./follow";
-import { isBegun, isHeld, RESTORES, RIGHTS, type Restores, type RestoreStore } from "./kind";
-import { removeLogin } from "./login";
-import { JOBS } from "../jobs/rights";
+import { formatValidationProblem } from "../../../api/kinds/problem";
+import type { ControllerLogger } from "../../../kube/log";
+import type { KubeClient } from "../../../kube/port";
+import { OpenRecordIndex } from "../../records/openRecords";
+import { getRecordStore, getRecordStoreFromContext, readOpenRecords } from "../../records/store";
+import { resyncRecords } from "../../records/sweep";
+import type { Reconciler, SuspendedCluster, SuspendedClusterDependencies } from "../../run/reconciler";
+import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../run/pace";
+import { isDatabaseRestore } from "./databases";
+import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./follow";
+import {
+  isRestoreInProgress,
+  isRestoreAwaitingCleanup,
+  RESTORE_RECORD_KIND,
+  RESTORE_PERMISSIONS,
+  type RestoreReconcilerDependencies,
+  type RestoreRecordStore,
+} from "./kind";
+import { deleteRestoreUser } from "./login";
+import { BACKUP_JOB_PERMISSIONS } from "../jobs/rights";
 import { reconcileRestores } from "./reconcile";
-import { isClosed, isOrdered } from "./swap";
+import { isClosedForDataSwap, isDataSwapRequested } from "./swap";
 
-export const openRestoresBy = (
+export const createOpenRestoreIndex = (
   isAdmitted?: (cluster: string, namespace: string) => boolean,
-): OpenRecords<MySQLRestore> => new OpenRecords(RESTORES, isAdmitted);
+): OpenRecordIndex<MySQLRestore> => new OpenRecordIndex(RESTORE_RECORD_KIND, isAdmitted);
 
 /** Runs before the members reconciler, which passes the result to the agents. */
-export const createDataSwapReconciler = (known: Restores): Reconciler => ({
+export const createDataSwapReconciler = (known: RestoreReconcilerDependencies): Reconciler => ({
   name: "exchange",
   async reconcile(context) {
-    const store = openStoreIn(context, known.open);
+    const store = getRecordStoreFromContext(context, known.open);
     if (store === undefined) return {};
-    const restore = (await readOpen(store)).find(isBegun);
+    const restore = (await readOpenRecords(store)).find(isRestoreInProgress);
     if (!restore) return {};
     const { instance } = restore.status ?? {};
-    const closed = (isHeld(restore) ? isOrdered : isClosed)(restore, context.clusterId);
+    const closed = (isRestoreAwaitingCleanup(restore) ? isDataSwapRequested : isClosedForDataSwap)(
+      restore,
+      context.clusterId,
+    );
     const follows = restore.spec.followed === true && { follows: true as const };
     const kept = instance !== undefined && { keptOn: instance };
     return { exchange: { name: restore.metadata.name, closed, ...kept, ...follows } };
@@ -44,42 +54,55 @@ export const createDataSwapReconciler = (known: Restores): Reconciler => ({
  * Runs after the members and operations reconcilers, because it needs the members' statuses and yields to
  * operations.
  */
-export const createRestoreReconciler = (known: Restores): Reconciler => ({
+export const createRestoreReconciler = (known: RestoreReconcilerDependencies): Reconciler => ({
   name: "restores",
-  rights: [...RIGHTS, ...JOBS],
+  rights: [...RESTORE_PERMISSIONS, ...BACKUP_JOB_PERMISSIONS],
   reconcile: (context) => reconcileRestores(context, known),
-  comeAgainMs: (_, { exchange: now }) => (now?.closed === true ? BUSY_MS : undefined),
-  hold: (held, ports) => hold(known, held, ports),
+  comeAgainMs: (_, { exchange: now }) => (now?.closed === true ? REQUEUE_BUSY_MS : undefined),
+  hold: (held, ports) => reconcileWhileHeld(known, held, ports),
 });
 
 /** While the cluster is not being reconciled, started restores pause and deleted ones are released. */
-async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Promise<number | undefined> {
-  const store = openStore(ports, open, held);
+async function reconcileWhileHeld(
+  { open }: RestoreReconcilerDependencies,
+  held: SuspendedCluster,
+  ports: SuspendedClusterDependencies,
+): Promise<number | undefined> {
+  const store = getRecordStore(ports, open, held);
   if (!store) return undefined;
   const { key, cluster, waitsFor } = held;
   const { kube } = ports;
   const [namespace = "", name = ""] = key.split("/");
   const message = `Cluster ${name} was deleted.`;
-  const isGone = (restore: MySQLRestore): boolean => waitsFor === undefined || (!cluster && isBegun(restore));
-  for (const restore of await readOpen(store)) {
-    if (isOfDatabases(restore) && (isHeld(restore) || isGone(restore)))
-      await removeLogin({ kube, namespace }, restore);
-    if (isHeld(restore)) await release(store, restore);
+  const isGone = (restore: MySQLRestore): boolean =>
+    waitsFor === undefined || (!cluster && isRestoreInProgress(restore));
+  for (const restore of await readOpenRecords(store)) {
+    if (isDatabaseRestore(restore) && (isRestoreAwaitingCleanup(restore) || isGone(restore)))
+      await deleteRestoreUser({ kube, namespace }, restore);
+    if (isRestoreAwaitingCleanup(restore)) await releaseDeletedRestore(store, restore);
     else if (isGone(restore))
-      await close(store, restore, { phase: "Failed", why: "ClusterMissing", message });
-    else await keepWaiting(store, restore, `${waitsFor ?? ""}${stillClosed(restore)}`);
+      await finishRestore(store, restore, { phase: "Failed", why: "ClusterMissing", message });
+    else await recordRestoreWait(store, restore, `${waitsFor ?? ""}${describeWriteOutage(restore)}`);
   }
-  return waitsFor === undefined ? undefined : HELD_MS;
+  return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
 }
 
-const stillClosed = ({ status }: MySQLRestore): string =>
+const describeWriteOutage = ({ status }: MySQLRestore): string =>
   status?.phase === "Swapping"
     ? ". The cluster accepts no writes until then, because a data swap is in progress"
     : "";
 
 /** Sweeps all restores and returns the keys of the clusters that need a reconcile. */
 export function sweepRestores(
-  { kube, log, open }: { readonly kube: Kube; readonly log?: Log; readonly open: OpenRecords<MySQLRestore> },
+  {
+    kube,
+    log,
+    open,
+  }: {
+    readonly kube: KubeClient;
+    readonly log?: ControllerLogger;
+    readonly open: OpenRecordIndex<MySQLRestore>;
+  },
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
@@ -87,8 +110,16 @@ export function sweepRestores(
     open,
     ...(log && { log }),
     expire: () => Promise.resolve(),
-    refuse: (store: RestoreStore, restore: MySQLRestore, problem: Parameters<typeof formatProblem>[0]) =>
-      close(store, restore, { phase: "Failed", why: "Refused", message: formatProblem(problem) }),
+    refuse: (
+      store: RestoreRecordStore,
+      restore: MySQLRestore,
+      problem: Parameters<typeof formatValidationProblem>[0],
+    ) =>
+      finishRestore(store, restore, {
+        phase: "Failed",
+        why: "Refused",
+        message: formatValidationProblem(problem),
+      }),
   };
-  return sweepRecords(sweep, now);
+  return resyncRecords(sweep, now);
 }

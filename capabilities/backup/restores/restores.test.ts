@@ -1,55 +1,55 @@
 /** Tests an in-place restore through its three stages: preparation, the data swap and the conclusion. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
-import { refuse } from "../../../api/kinds/problem";
+import { rejectField } from "../../../api/kinds/problem";
 import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
 import type { Pod } from "../../../kube/objects";
-import { expectGolden } from "../../../testkit/controller/fakes";
-import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
+import { expectToMatchGoldenFile } from "../../../testkit/controller/fakes";
+import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
 
-let w: PlayedRestores;
+let w: RestoreTestHarness;
 beforeEach(async () => {
-  w = new PlayedRestores();
-  await w.ready({ backup: STORES });
+  w = new RestoreTestHarness();
+  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
-const runs = async (count: number): Promise<void> => {
+const reconcileTimes = async (count: number): Promise<void> => {
   for (let i = 0; i < count; i++) await w.run();
 };
 
 /** Advances a restore until its data is prepared on shop-1. */
-async function prepared(): Promise<void> {
-  w.restore("back");
-  await runs(2);
+async function prepareRestore(): Promise<void> {
+  w.createRestore("back");
+  await reconcileTimes(2);
   w.startJobs();
-  w.end(w.jobOf("back"), GOOD_RESULT);
+  w.finishJob(w.getRestoreJobName("back"), SUCCESSFUL_BACKUP_RESULT);
   await w.run();
 }
 
 /** Advances a restore to AwaitingConclusion. */
-async function served(): Promise<void> {
-  await prepared();
+async function prepareAndSwap(): Promise<void> {
+  await prepareRestore();
   w.openMembers("shop-1");
-  await runs(2);
+  await reconcileTimes(2);
   w.closeMembers();
   await w.run();
-  w.exchanged("shop-1");
-  await runs(2); // The first reconcile adopts the new cluster ID.
+  w.completeDataSwap("shop-1");
+  await reconcileTimes(2); // The first reconcile adopts the new cluster ID.
   w.openMembers("shop-1");
   await w.run();
 }
 
 describe("preparing an in-place restore", () => {
   test("runs a Job on a replica's volume while the cluster stays available", async () => {
-    w.restore("back");
+    w.createRestore("back");
     await w.run();
-    expect(w.told("back")).toBe(
+    expect(w.describeRestore("back")).toBe(
       "Preparing: Preparing the restored data alongside the current data on shop-1.",
     );
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
-    expectGolden(w.plainJobs(), join(__dirname, "testdata/prepare.yaml"));
+    expect(w.describeRestore("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
+    expectToMatchGoldenFile(w.getNormalisedJobs(), join(__dirname, "testdata/prepare.yaml"));
     expect(w.isClosed()).toBe(false);
     w.startJobs();
     const progress = {
@@ -58,40 +58,40 @@ describe("preparing an in-place restore", () => {
       totalBytes: 2 ** 31,
       bytesPerSecond: 2 ** 24,
     } as const;
-    w.progress(w.jobOf("back"), progress);
+    w.reportJobProgress(w.getRestoreJobName("back"), progress);
     await w.run();
-    expect(w.told("back")).toContain("fetching, 1Gi of 2Gi, 50%");
+    expect(w.describeRestore("back")).toContain("fetching, 1Gi of 2Gi, 50%");
   });
 
   test("reports a failure and leaves nothing behind", async () => {
-    w.restore("back");
-    await runs(2);
+    w.createRestore("back");
+    await reconcileTimes(2);
     w.startJobs();
-    w.end(w.jobOf("back"), { error: "x needs 3 GiB, and the volume has 1 GiB free" }, 1);
+    w.finishJob(w.getRestoreJobName("back"), { error: "x needs 3 GiB, and the volume has 1 GiB free" }, 1);
     await w.run();
-    expect(w.told("back")).toBe(
+    expect(w.describeRestore("back")).toBe(
       "Failed: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free. The current data is unchanged.",
     );
     expect([w.jobs(), w.orders]).toEqual([[], ["discard prepared of shop-1"]]);
   });
 
   test("keeps a restore waiting when it cannot start", async () => {
-    w.restoreRules = () => [refuse(["spec", "confirm"], "no", { got: "", remedy: "Do." })];
-    w.restore("refused");
+    w.restoreRules = () => [rejectField(["spec", "confirm"], "no", { got: "", remedy: "Do." })];
+    w.createRestore("refused");
     w.restoreRules = () => [];
-    w.restore("back", { store: undefined, path: undefined, backup: "nightly" });
-    await runs(2);
-    expect(w.told("back")).toMatch(/Waiting for/);
+    w.createRestore("back", { store: undefined, path: undefined, backup: "nightly" });
+    await reconcileTimes(2);
+    expect(w.describeRestore("back")).toMatch(/Waiting for/);
   });
 
   test("runs one restore at a time, and waits while the cluster is stopped", async () => {
-    w.restore("back");
-    w.restore("later");
-    await runs(2);
-    expect(w.told("later")).toBe("Pending: Waiting for MySQLRestore back to be concluded.");
-    w.change({ backup: STORES, stopped: true });
+    w.createRestore("back");
+    w.createRestore("later");
+    await reconcileTimes(2);
+    expect(w.describeRestore("later")).toBe("Pending: Waiting for MySQLRestore back to be concluded.");
+    w.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Waiting for cluster shop to be started.");
+    expect(w.describeRestore("back")).toBe("Preparing: Waiting for cluster shop to be started.");
   });
 
   test("chooses the instance on the only node that can mount the store's volume", async () => {
@@ -103,13 +103,13 @@ describe("preparing an in-place restore", () => {
       } as Pod);
     const annotations = { "volume.kubernetes.io/selected-node": "node-2-0" };
     w.kube.put({ ...claim, metadata: { name: "backups", namespace: "retail", annotations } });
-    w.restore("back", { store: "disk" });
+    w.createRestore("back", { store: "disk" });
     await w.run();
-    expect(w.stored("back").status?.instance).toBe("shop-2");
+    expect(w.getRestore("back").status?.instance).toBe("shop-2");
   });
 
   test("names the origin of a backup from another cluster", async () => {
-    const store = STORES.stores?.[0];
+    const store = SAMPLE_BACKUP_STORES.stores?.[0];
     w.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackup",
@@ -117,10 +117,10 @@ describe("preparing an in-place restore", () => {
       metadata: { name: "before", namespace: "retail" },
       status: { phase: "Succeeded", path: "5e0c/base/x", store },
     });
-    w.restore("back", { store: undefined, path: undefined, backup: "before" });
+    w.createRestore("back", { store: undefined, path: undefined, backup: "before" });
     await w.run();
     const what = "Preparing the restored data from cluster again";
-    expect(w.told("back")).toBe(`Preparing: ${what} alongside the current data on shop-1.`);
+    expect(w.describeRestore("back")).toBe(`Preparing: ${what} alongside the current data on shop-1.`);
     expect(w.events("Started").join()).toContain(`${what} on shop-1.`);
   });
 
@@ -129,20 +129,20 @@ describe("preparing an in-place restore", () => {
       const disk = { freeBytes: 1, totalBytes: 2, formerBytes: 5 };
       w.agents.members.set(name, { ...w.agents.members.get(name)!, disk });
     }
-    w.restore("back");
+    w.createRestore("back");
     await w.run();
-    expect(w.stored("back").status?.instance).toBe("shop-0");
+    expect(w.getRestore("back").status?.instance).toBe("shop-0");
   });
 });
 
 describe("swapping in restored data", () => {
   test("switches over to the restoring member, then allows no primary until it has swapped its data", async () => {
-    await prepared();
+    await prepareRestore();
     await w.run();
     expect([w.orders, w.isClosed()]).toEqual([["transfer shop-0"], false]);
     w.openMembers("shop-1");
-    await runs(2);
-    expect([w.told("back"), w.isClosed()]).toEqual([
+    await reconcileTimes(2);
+    expect([w.describeRestore("back"), w.isClosed()]).toEqual([
       "Swapping: Waiting for shop-0, shop-1, shop-2 to stop serving for the data swap.",
       true,
     ]);
@@ -156,107 +156,111 @@ describe("swapping in restored data", () => {
     expect(w.events("Refused").join()).toMatch(
       /^shop-1 runs an agent from an earlier release, so accounts and/,
     );
-    w.exchanged("shop-1");
+    w.completeDataSwap("shop-1");
     await w.run();
     expect(w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"]).toBe(
-      w.stored("back").status?.swap?.clusterId,
+      w.getRestore("back").status?.swap?.clusterId,
     );
     expect(w.events("Recovered")).toEqual([]);
     await w.run();
     expect(w.isClosed()).toBe(false);
-    expect(w.told("back")).toMatch(
+    expect(w.describeRestore("back")).toMatch(
       /^AwaitingConclusion: The cluster is serving the restored data as of 2026-11-21T12:00:00Z/,
     );
   });
 
   test("starts no backup in the reconcile that closes the cluster", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
     const [restores, backups] = [
       { open: w.restores, rules: () => [] },
       { open: w.open, book: w.book, rules: () => [], isNeeded: () => false },
     ];
     w.ports = { ...w.ports, reconcilers: createTestReconcilers({ restores, backups }) };
-    w.ask("nightly");
+    w.createBackup("nightly");
     await w.run();
-    expect([w.stored("back").status?.phase, w.jobs()]).toEqual(["Swapping", []]);
-    expect(w.state("nightly")).toMatch(/^Pending: Waiting for MySQLRestore back/);
+    expect([w.getRestore("back").status?.phase, w.jobs()]).toEqual(["Swapping", []]);
+    expect(w.describeBackup("nightly")).toMatch(/^Pending: Waiting for MySQLRestore back/);
   });
 
   test("waits until every agent is recent enough to report that it is closed", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
     const { closed: _closed, ...old } = w.agents.members.get("shop-2")!;
     w.agents.members.set("shop-2", old);
-    await runs(2);
-    expect([w.isClosed(), w.told("back")]).toEqual([
+    await reconcileTimes(2);
+    expect([w.isClosed(), w.describeRestore("back")]).toEqual([
       false,
       "Preparing: Waiting for shop-2 to be upgraded to the current agent version.",
     ]);
   });
 
   test("starts no operation during the swap", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
-    await runs(2);
-    w.operate("restart", { type: "restart" });
+    await reconcileTimes(2);
+    w.createOperation("restart", { type: "restart" });
     await w.run();
-    expect(w.toldOperation("restart")).toBe("Waiting for MySQLRestore back to swap in the restored data.");
+    expect(w.getOperationMessage("restart")).toBe(
+      "Waiting for MySQLRestore back to swap in the restored data.",
+    );
   });
 
   test("reopens the cluster and retries later when a member does not close in time", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
-    await runs(2);
+    await reconcileTimes(2);
     w.nowMs += 40_000;
     await w.run();
-    expect(w.told("back")).toMatch(
+    expect(w.describeRestore("back")).toMatch(
       /^Preparing: Cancelled the data swap: .* did not stop serving within 30 seconds\. The cluster continues/,
     );
     await w.run();
-    expect([w.isClosed(), w.told("back")]).toEqual([
+    expect([w.isClosed(), w.describeRestore("back")]).toEqual([
       false,
       "Preparing: Waiting for one minute before retrying the data swap.",
     ]);
     w.nowMs += 60_000;
-    await runs(2);
+    await reconcileTimes(2);
     expect(w.isClosed()).toBe(true);
   });
 
   test("reopens the cluster after a rejected swap request, but not after an unanswered one", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
-    await runs(2);
+    await reconcileTimes(2);
     w.closeMembers();
     w.agents.restoreAnswer = { refused: "shop-1 did not lead last: it may lack commits" };
     await w.run();
-    expect(w.told("back")).toMatch(/^Preparing: Cancelled the data swap: shop-1 did not lead last/);
+    expect(w.describeRestore("back")).toMatch(
+      /^Preparing: Cancelled the data swap: shop-1 did not lead last/,
+    );
     w.openMembers("shop-1");
     w.nowMs += 60_000;
-    await runs(2);
+    await reconcileTimes(2);
     w.closeMembers();
     w.agents.restoreAnswer = { done: false };
     await w.run();
     w.agents.members.delete("shop-1");
     w.nowMs += 3_600_000;
     await w.run();
-    expect([w.isClosed(), w.told("back")]).toEqual([
+    expect([w.isClosed(), w.describeRestore("back")]).toEqual([
       true,
       expect.stringMatching(/Waiting for shop-1 to respond/),
     ]);
     w.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // The user knows that the volume is lost.
-    await runs(2);
-    expect([w.stored("back"), w.isClosed()]).toEqual([undefined, false]);
+    await reconcileTimes(2);
+    expect([w.getRestore("back"), w.isClosed()]).toEqual([undefined, false]);
   });
 
   test("repeats the swap request when the response is lost", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
-    await runs(2);
+    await reconcileTimes(2);
     w.closeMembers();
     w.agents.restoreAnswer = undefined;
     await w.run();
-    expect(w.told("back")).toBe(
+    expect(w.describeRestore("back")).toBe(
       "Swapping: Waiting for shop-1 to swap its data: its agent did not respond (read ECONNRESET).",
     );
     await w.run();
@@ -265,23 +269,23 @@ describe("swapping in restored data", () => {
   });
 
   test("reverts when the member does not start serving the restored data", async () => {
-    await prepared();
+    await prepareRestore();
     w.openMembers("shop-1");
-    await runs(2);
+    await reconcileTimes(2);
     w.closeMembers();
     w.agents.restoreAnswer = { done: false };
     await w.run();
-    w.exchanged("shop-1", { opens: false });
+    w.completeDataSwap("shop-1", { opens: false });
     await w.run();
-    expect(w.told("back")).toMatch(/Waiting for shop-1 to start serving/);
+    expect(w.describeRestore("back")).toMatch(/Waiting for shop-1 to start serving/);
     expect(w.condition("Stalled").status).toBe("False");
     w.nowMs += 600_000;
-    await runs(2);
+    await reconcileTimes(2);
     expect(w.orders.at(-1)).toBe("swap former of shop-1");
-    w.exchanged("shop-1");
+    w.completeDataSwap("shop-1");
     w.agents.restoreAnswer = { done: true };
-    await runs(2);
-    expect(w.told("back")).toMatch(
+    await reconcileTimes(2);
+    expect(w.describeRestore("back")).toMatch(
       /^Failed: shop-1 did not start serving .* The cluster is serving the pre-restore data again\.$/,
     );
   });
@@ -289,44 +293,46 @@ describe("swapping in restored data", () => {
 
 describe("concluding an in-place restore", () => {
   test("blocks a rebuild of the member with the pre-restore data until the conclusion", async () => {
-    await served();
-    w.operate("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
+    await prepareAndSwap();
+    w.createOperation("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
     await w.run();
     const why = "MySQLRestore back to be concluded (shop-1 holds the data from before the restore)";
-    expect(w.toldOperation("rebuild")).toBe(`Waiting for ${why}.`);
+    expect(w.getOperationMessage("rebuild")).toBe(`Waiting for ${why}.`);
   });
 
   test("accept deletes the pre-restore data", async () => {
-    await served();
+    await prepareAndSwap();
     w.changeRestore("back", { conclude: "accept" });
     await w.run();
-    expect(w.told("back")).toBe("Accepted: Accepted the restore and deleted the pre-restore data on shop-1.");
+    expect(w.describeRestore("back")).toBe(
+      "Accepted: Accepted the restore and deleted the pre-restore data on shop-1.",
+    );
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
   test("revert swaps the pre-restore data back in", async () => {
-    await served();
+    await prepareAndSwap();
     w.changeRestore("back", { conclude: "revert" });
-    await runs(2);
-    expect([w.stored("back").status?.phase, w.isClosed()]).toEqual(["Swapping", true]);
+    await reconcileTimes(2);
+    expect([w.getRestore("back").status?.phase, w.isClosed()]).toEqual(["Swapping", true]);
     w.closeMembers();
     w.agents.restoreAnswer = { done: false };
     await w.run();
     expect(w.orders.at(-1)).toBe("swap former of shop-1");
-    w.exchanged("shop-1");
+    w.completeDataSwap("shop-1");
     w.agents.restoreAnswer = { done: true };
-    await runs(2);
-    expect(w.told("back")).toBe("Reverted: The cluster is serving the pre-restore data again.");
+    await reconcileTimes(2);
+    expect(w.describeRestore("back")).toBe("Reverted: The cluster is serving the pre-restore data again.");
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
   test("deleting an unconcluded restore keeps the pre-restore data and reports its location", async () => {
-    await served();
+    await prepareAndSwap();
     w.changeRestore("back", {}, "2026-11-21T13:00:00Z");
     const before = w.orders.length;
     await w.run();
     expect(w.orders.length).toBe(before);
-    expect(w.stored("back")).toBeUndefined();
+    expect(w.getRestore("back")).toBeUndefined();
     expect(w.events("Accepted").join()).toContain(
       "The pre-restore data remains on shop-1 in /data/restore/former",
     );
@@ -335,15 +341,15 @@ describe("concluding an in-place restore", () => {
 
 test("emits no warning about accounts when the agent preserves them", async () => {
   w.agents.restoreAnswer = { done: true, keepsAccounts: true };
-  await served();
+  await prepareAndSwap();
   expect(w.events("Refused")).toEqual([]);
 });
 
 test("deleting a restore during preparation removes its Job, its data and its finalizer", async () => {
-  w.restore("back");
-  await runs(2);
+  w.createRestore("back");
+  await reconcileTimes(2);
   w.changeRestore("back", {}, "2026-11-21T13:00:00Z");
   await w.run();
   expect([w.jobs(), w.orders]).toEqual([[], ["discard prepared of shop-1"]]);
-  expect(w.stored("back")).toBeUndefined();
+  expect(w.getRestore("back")).toBeUndefined();
 });

@@ -3,26 +3,26 @@
  * which means that it has no primary: a member with the old data would accept writes that are about to be
  * lost. Pure.
  */
-import { saysWhetherClosed } from "../../../api/wire/earlierReleases";
+import { agentReportsClosedState } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { ObservedInstance } from "../../cluster/instance";
-import { leads } from "../../cluster/members/leadership";
-import type { Members } from "../../cluster/members/members";
+import { reportsPrimaryRole } from "../../cluster/members/leadership";
+import type { ClusterMembers } from "../../cluster/members/members";
 
-export interface Situation {
+export interface DataSwapInput {
   readonly restore: MySQLRestore;
   /** The cluster's current ID. */
   readonly clusterId: string;
   readonly instances: readonly ObservedInstance[];
-  readonly members: Members;
+  readonly members: ClusterMembers;
   /** A `waitsFor` phrase for an activity that must finish first. */
   readonly busy?: string;
   readonly now: Date;
 }
 
 /** `why` is a complete clause without a full stop. */
-export type SwapStep =
+export type DataSwapStep =
   | { readonly do: "wait"; readonly waitsFor: string }
   /** Switch over to the restoring member, so that the data it sets aside contains every commit. */
   | { readonly do: "transfer"; readonly from: string }
@@ -37,52 +37,53 @@ export type SwapStep =
   | { readonly do: "finish" };
 
 /** Kept short because clients are blocked meanwhile. */
-const CLOSE_MAX_MS = 30_000;
-const PAUSE_MS = 60_000;
+const CLOSE_TIMEOUT_MS = 30_000;
+const RETRY_DELAY_MS = 60_000;
 /**
  * A member that is unresponsive for this long after the swap request may be lost. Only the user can confirm
  * that.
  */
-export const LOST_MS = 300_000;
+export const RESTORE_UNRESPONSIVE_TIMEOUT_MS = 300_000;
 /** Allows for crash recovery and an election. A longer outage is not transient. */
-const OPEN_MAX_MS = 600_000;
+const OPEN_TIMEOUT_MS = 600_000;
 
 /** Returns "former", the pre-restore data, if the user reverted the restore or it failed. */
-export const takes = ({ spec, status }: MySQLRestore): "prepared" | "former" =>
+export const selectDataToSwapIn = ({ spec, status }: MySQLRestore): "prepared" | "former" =>
   spec.conclude === "revert" || status?.swap?.failure !== undefined ? "former" : "prepared";
 
 /** Returns whether the members must be told that none of them may become the primary. */
-export const isClosed = ({ status }: MySQLRestore, clusterId: string): boolean =>
+export const isClosedForDataSwap = ({ status }: MySQLRestore, clusterId: string): boolean =>
   status?.phase === "Swapping" && status.swap?.clusterId !== clusterId;
 
 /**
  * Returns whether the swap request may have arrived. The cluster must then stay closed until the member
  * confirms the swap, even if the restore is deleted.
  */
-export const isOrdered = (restore: MySQLRestore, clusterId: string): boolean =>
-  isClosed(restore, clusterId) && restore.status?.swap?.orderedTime !== undefined;
+export const isDataSwapRequested = (restore: MySQLRestore, clusterId: string): boolean =>
+  isClosedForDataSwap(restore, clusterId) && restore.status?.swap?.orderedTime !== undefined;
 
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
-export function beforeSwap(situation: Situation): SwapStep {
+export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
   const { restore, members, busy, now } = situation;
   const { leader, electable } = members;
   const { instance = "", swap } = restore.status ?? {};
   if (busy !== undefined) return wait(busy);
   const lastMs = Date.parse(swap?.closedTime ?? "");
   const hasFailed = swap !== undefined && swap.clusterId === undefined;
-  if (hasFailed && now.getTime() - lastMs < PAUSE_MS) return wait("one minute before retrying the data swap");
+  if (hasFailed && now.getTime() - lastMs < RETRY_DELAY_MS)
+    return wait("one minute before retrying the data swap");
   const silent = electable.filter(({ member }) => member === undefined);
   if (silent.length > 0)
-    return wait(`${namesOf(silent)} to respond, because every instance must acknowledge the data swap`);
-  const old = electable.filter(({ member }) => member === undefined || !saysWhetherClosed(member));
-  if (old.length > 0) return wait(`${namesOf(old)} to be upgraded to the current agent version`);
-  if (takes(restore) === "former") return { do: "close" };
+    return wait(`${joinNames(silent)} to respond, because every instance must acknowledge the data swap`);
+  const old = electable.filter(({ member }) => member === undefined || !agentReportsClosedState(member));
+  if (old.length > 0) return wait(`${joinNames(old)} to be upgraded to the current agent version`);
+  if (selectDataToSwapIn(restore) === "former") return { do: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { do: "close" } : { do: "transfer", from: leader.name };
 }
 
 /** Applies from when the cluster is closed until it serves the swapped data. */
-export function duringSwap(situation: Situation): SwapStep {
+export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep {
   const { restore, clusterId, instances, members } = situation;
   const { instance = "", swap = {} } = restore.status ?? {};
   const own = instances.find(({ name }) => name === instance)?.member;
@@ -90,44 +91,50 @@ export function duringSwap(situation: Situation): SwapStep {
     return members.leader
       ? { do: "finish" }
       : wait(`${instance} to start serving: ${own?.phase ?? "its agent is not responding"}`);
-  if (own && own.clusterId === swap.clusterId) return opening(situation, own);
-  if (swap.orderedTime === undefined) return closing(situation);
+  if (own && own.clusterId === swap.clusterId) return decideWhileOpening(situation, own);
+  if (swap.orderedTime === undefined) return decideWhileClosing(situation);
   // The member may have received the request, so no other member may become the primary until it responds.
-  return own ? { do: "order" } : wait(silence(situation, instance));
+  return own ? { do: "order" } : wait(describeUnresponsiveMember(situation, instance));
 }
 
 /** The member is always briefly unavailable during a swap, so the remedy appears only after a timeout. */
-function silence({ restore, now }: Situation, instance: string): string {
+function describeUnresponsiveMember({ restore, now }: DataSwapInput, instance: string): string {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
   const what = `${instance} to respond after the data swap request`;
-  if (sinceMs < LOST_MS) return what;
+  if (sinceMs < RESTORE_UNRESPONSIVE_TIMEOUT_MS) return what;
   return `${what}. If its volume is lost, delete the MySQLRestore so that the other members resume with the pre-restore data`;
 }
 
-function closing({ restore, members, clusterId, now }: Situation): SwapStep {
-  const open = members.electable.filter(({ member }) => !knowsIt(member, clusterId));
+function decideWhileClosing({ restore, members, clusterId, now }: DataSwapInput): DataSwapStep {
+  const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, clusterId));
   if (open.length === 0) return { do: "order" };
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
-  const why = `${namesOf(open)} did not stop serving within ${CLOSE_MAX_MS / 1_000} seconds`;
+  const why = `${joinNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
   // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
   const canReopen = restore.status?.swap?.failure === undefined;
-  return canReopen && sinceMs > CLOSE_MAX_MS
+  return canReopen && sinceMs > CLOSE_TIMEOUT_MS
     ? { do: "reopen", why }
-    : wait(`${namesOf(open)} to stop serving for the data swap`);
+    : wait(`${joinNames(open)} to stop serving for the data swap`);
 }
 
 /** A member with a different cluster ID, from an earlier swap, cannot become the others' primary. */
-const knowsIt = (member: MemberStatus | undefined, clusterId: string): boolean =>
-  member !== undefined && !leads(member) && (member.closed === true || member.clusterId !== clusterId);
+const hasAcknowledgedClosure = (member: MemberStatus | undefined, clusterId: string): boolean =>
+  member !== undefined &&
+  !reportsPrimaryRole(member) &&
+  (member.closed === true || member.clusterId !== clusterId);
 
 /** The member has swapped its data and is the only member of the new cluster. */
-function opening({ restore, now }: Situation, { name, phase, cause }: MemberStatus): SwapStep {
+function decideWhileOpening(
+  { restore, now }: DataSwapInput,
+  { name, phase, cause }: MemberStatus,
+): DataSwapStep {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  if (takes(restore) === "former" || sinceMs < OPEN_MAX_MS) return wait(`${name} to start serving: ${phase}`);
-  const why = `${name} did not start serving the restored data within ${OPEN_MAX_MS / 60_000} minutes: ${cause ?? phase}`;
+  if (selectDataToSwapIn(restore) === "former" || sinceMs < OPEN_TIMEOUT_MS)
+    return wait(`${name} to start serving: ${phase}`);
+  const why = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
   return { do: "takeBack", why };
 }
 
-const namesOf = (instances: readonly ObservedInstance[]): string =>
+const joinNames = (instances: readonly ObservedInstance[]): string =>
   instances.map(({ name }) => name).join(", ");
-const wait = (waitsFor: string): SwapStep => ({ do: "wait", waitsFor });
+const wait = (waitsFor: string): DataSwapStep => ({ do: "wait", waitsFor });

@@ -5,30 +5,30 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
-import { sample } from "../../../testkit/controller/fakes";
-import { STORES } from "../../../testkit/controller/playedBackups";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { SAMPLE_BACKUP_STORES } from "../../../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
 import { KubeError } from "../../../kube/port";
 
-let w: PlayedRestores;
+let w: RestoreTestHarness;
 beforeEach(() => {
-  w = new PlayedRestores();
+  w = new RestoreTestHarness();
 });
 
 /** What Kubernetes reports about the Job or its pod. */
-interface Said {
+interface KubernetesReport {
   readonly of: "Job" | "Pod";
   readonly reason: string;
   readonly message: string;
   readonly status?: object;
 }
-const MOUNTS = { conditions: [{ type: "PodScheduled", status: "True" }] };
+const SCHEDULED = { conditions: [{ type: "PodScheduled", status: "True" }] };
 const noNode = (message: string) => ({
   conditions: [{ type: "PodScheduled", status: "False", message }],
 });
 const image = { waiting: { reason: "ErrImagePull", message: "pull access denied" } };
 
-const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
+const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
   [
     "a rejected pod",
     { of: "Job", reason: "FailedCreate", message: "Error creating: violates PodSecurity" },
@@ -45,13 +45,13 @@ const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
       of: "Pod",
       reason: "x",
       message: "",
-      status: { ...MOUNTS, containerStatuses: [{ name: "backup", state: image }] },
+      status: { ...SCHEDULED, containerStatuses: [{ name: "backup", state: image }] },
     },
     /pull access denied\. Check spec\.image or spec\.imagePullSecrets/,
   ],
   [
     "a missing encryption key Secret",
-    { of: "Pod", reason: "FailedMount", message: 'secret "backup-key" not found', status: MOUNTS },
+    { of: "Pod", reason: "FailedMount", message: 'secret "backup-key" not found', status: SCHEDULED },
     /secret "backup-key" not found\. Create the missing Secret or key/,
   ],
   [
@@ -60,7 +60,7 @@ const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
       of: "Pod",
       reason: "FailedAttachVolume",
       message: "Multi-Attach error for volume pvc-1",
-      status: MOUNTS,
+      status: SCHEDULED,
     },
     /Multi-Attach error for volume pvc-1/,
   ],
@@ -76,12 +76,12 @@ const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
   ],
 ];
 
-function kubernetes({ of, reason, message, status = {} }: Said): void {
+function simulateKubernetes({ of, reason, message, status = {} }: KubernetesReport): void {
   const [job] = w.jobs();
   if (!job) throw new Error("there is no Job");
   w.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
   if (of === "Pod") w.startJobs({ phase: "Pending", ...status });
-  const pod = w.podOf(job.metadata.name);
+  const pod = w.findJobPod(job.metadata.name);
   if (pod) w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
   const lastTimestamp = new Date(w.nowMs).toISOString();
   const involvedObject = { uid: of === "Pod" ? "pod-1" : "job-1" };
@@ -109,20 +109,23 @@ const refusesJobs = (): void => {
 };
 
 describe("a MySQLRestore", () => {
-  beforeEach(() => w.ready({ backup: STORES }));
-  const saidOf = (name: string): string[] =>
-    (w.stored(name).status?.conditions ?? []).map(({ message }) => message);
+  beforeEach(() => w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES }));
+  const conditionMessages = (name: string): string[] =>
+    (w.getRestore(name).status?.conditions ?? []).map(({ message }) => message);
 
-  test.each(HINDRANCES)("reports %s", async (_, said, words) => {
-    w.restore("back");
+  test.each(BLOCKERS)("reports %s", async (_, report, expected) => {
+    w.createRestore("back");
     await w.run();
     await w.run();
-    kubernetes(said);
+    simulateKubernetes(report);
     w.nowMs += 10_000;
     await w.run();
-    expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
+    expect(conditionMessages("back")).toEqual([
+      expect.stringMatching(expected),
+      expect.stringMatching(expected),
+    ]);
     await w.run();
-    expect(w.events("Refused")).toEqual([expect.stringMatching(words)]);
+    expect(w.events("Refused")).toEqual([expect.stringMatching(expected)]);
   });
 
   test.each<[string, Partial<MySQLRestoreSpec>, RegExp]>([
@@ -132,19 +135,25 @@ describe("a MySQLRestore", () => {
       { store: undefined, path: undefined, backup: "nightly" },
       /^Waiting for MySQLBackup nightly, which does not exist\.$/,
     ],
-  ])("reports %s", async (_, spec, words) => {
-    w.restore("back", spec);
+  ])("reports %s", async (_, spec, expected) => {
+    w.createRestore("back", spec);
     await w.run();
-    expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
+    expect(conditionMessages("back")).toEqual([
+      expect.stringMatching(expected),
+      expect.stringMatching(expected),
+    ]);
   });
 
   test("reports a rejected Job", async () => {
     refusesJobs();
-    w.restore("back");
+    w.createRestore("back");
     await w.run();
     await w.run();
-    const words = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
-    expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
+    const expected = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
+    expect(conditionMessages("back")).toEqual([
+      expect.stringMatching(expected),
+      expect.stringMatching(expected),
+    ]);
   });
 
   test("fails immediately when the store's volume is on a node without a member", async () => {
@@ -154,26 +163,29 @@ describe("a MySQLRestore", () => {
       spec: { accessModes: ["ReadWriteOnce"] },
     };
     w.kube.put({ ...disk, metadata: { name: "backups", namespace: "retail" } });
-    w.restore("back", { store: "disk" });
+    w.createRestore("back", { store: "disk" });
     await w.run();
     await w.run();
     const message =
       "0/3 nodes are available: 3 node(s) didn't match PersistentVolume's node affinity. preemption: 0/3";
-    kubernetes({ of: "Pod", reason: "x", message: "", status: noNode(message) });
+    simulateKubernetes({ of: "Pod", reason: "x", message: "", status: noNode(message) });
     w.nowMs += 10_000;
     await w.run();
-    expect(w.told("back")).toMatch(
+    expect(w.describeRestore("back")).toMatch(
       /^Failed: Failed to prepare the restored data: The store's volume backups is on a different node from the members' data volumes.* The current data is unchanged\.$/,
     );
   });
 });
 
 describe("a new cluster", () => {
-  const restored = { backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c/base/x" } } };
+  const restored = {
+    backup: SAMPLE_BACKUP_STORES,
+    bootstrap: { restore: { store: "main", path: "5e0c/base/x" } },
+  };
   const ofSql: MySQLClusterSpec = { bootstrap: { init: { sqlFrom: [{ configMap: "schema" }] } } };
   const schema = { apiVersion: "v1", kind: "ConfigMap", data: { "1.sql": "SELECT 1" } };
   const create = async (spec: MySQLClusterSpec): Promise<void> => {
-    const cluster = sample(spec);
+    const cluster = buildSampleCluster(spec);
     const creationTimestamp = new Date(w.nowMs).toISOString();
     w.kube.put({ ...cluster, metadata: { ...cluster.metadata, creationTimestamp } });
     w.kube.put({ ...schema, metadata: { name: "schema", namespace: "retail" } });
@@ -181,20 +193,20 @@ describe("a new cluster", () => {
   };
   const stalled = () => w.condition("Stalled");
 
-  test.each(HINDRANCES)(
+  test.each(BLOCKERS)(
     "reports %s while bootstrapping from a backup or from SQL",
-    async (_, said, words) => {
+    async (_, report, expected) => {
       for (const [spec, reason] of [
         [restored, "RestoreFailed"],
         [ofSql, "InitFailed"],
       ] as const) {
-        w = new PlayedRestores();
+        w = new RestoreTestHarness();
         await create(spec);
-        kubernetes(said);
+        simulateKubernetes(report);
         w.nowMs += 10_000;
         await w.run();
-        expect(w.condition("Reconciling").message).toMatch(words);
-        expect(stalled()).toMatchObject({ status: "True", reason, message: expect.stringMatching(words) });
+        expect(w.condition("Reconciling").message).toMatch(expected);
+        expect(stalled()).toMatchObject({ status: "True", reason, message: expect.stringMatching(expected) });
       }
     },
   );
@@ -220,16 +232,16 @@ describe("a new cluster", () => {
       { bootstrap: { init: { sqlFrom: [{ secret: "accounts" }] } } },
       /^Waiting for Secret accounts, which does not exist\./,
     ],
-  ])("is stalled when %s is still missing after a minute", async (_, spec, words) => {
+  ])("is stalled when %s is still missing after a minute", async (_, spec, expected) => {
     await create(spec);
     expect(stalled().status).toBe("False");
     w.nowMs += 61_000;
     await w.run();
-    expect(stalled()).toMatchObject({ status: "True", message: expect.stringMatching(words) });
+    expect(stalled()).toMatchObject({ status: "True", message: expect.stringMatching(expected) });
   });
 
   test("is not stalled while its backup is still running", async () => {
-    w.ask("nightly");
+    w.createBackup("nightly");
     w.kube.put({ ...w.backup("nightly")!, status: { phase: "Running" } } as never);
     await create({ bootstrap: { restore: { backup: "nightly" } } });
     w.nowMs += 61_000;

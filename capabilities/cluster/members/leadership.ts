@@ -6,49 +6,54 @@ import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatu
 import type { ObservedInstance } from "../instance";
 
 /** The member reports that it is the primary, whether or not it accepts writes. */
-export const leads = (member: MemberStatus | undefined): boolean => member?.role === "primary";
+export const reportsPrimaryRole = (member: MemberStatus | undefined): boolean => member?.role === "primary";
 
 /** A partitioned primary may briefly continue to report that it accepts writes. */
-export const isOpen = (member: MemberStatus | undefined): boolean => leads(member) && member?.ready === true;
+export const isWritablePrimary = (member: MemberStatus | undefined): boolean =>
+  reportsPrimaryRole(member) && member?.ready === true;
 
 /** The real primary, which has the highest term, comes first. */
-export const openMembers = (answers: readonly MemberStatus[]): readonly MemberStatus[] =>
-  answers.filter(isOpen).sort((a, b) => b.term - a.term);
+export const listWritablePrimaries = (answers: readonly MemberStatus[]): readonly MemberStatus[] =>
+  answers.filter(isWritablePrimary).sort((a, b) => b.term - a.term);
 
 /** Returns 0 before the first election. */
-export const highestTerm = (answers: readonly MemberStatus[]): number =>
+export const getHighestTerm = (answers: readonly MemberStatus[]): number =>
   Math.max(0, ...answers.map(({ term }) => term));
 
 /** Returns a phrase such as "in term 3". */
-export const inTerm = ({ term }: MemberStatus): string => `in term ${term}`;
+export const formatTermPhrase = ({ term }: MemberStatus): string => `in term ${term}`;
 
 /** Returns a key that changes with every election, even if the same member wins. */
-export const leadershipOf = (member: MemberStatus): string => `${member.memberId} ${inTerm(member)}`;
+export const getLeadershipKey = (member: MemberStatus): string =>
+  `${member.memberId} ${formatTermPhrase(member)}`;
 
 /** Operations store this record, and later pass its term to `wasElectedAfterTerm`. */
-export function recordOf({ name, term }: MemberStatus): { readonly primary: string; readonly term: string } {
+export function buildLeadershipRecord({ name, term }: MemberStatus): {
+  readonly primary: string;
+  readonly term: string;
+} {
   return { primary: name, term: String(term) };
 }
 
-export const isElectedAfter = (leader: MemberStatus, recorded: string | undefined): boolean =>
+export const wasElectedAfterTerm = (leader: MemberStatus, recorded: string | undefined): boolean =>
   leader.term > Number(recorded ?? 0);
 
 /** Checks that no other election came between the recorded term and this leader's. */
-export const isNextAfter = (leader: MemberStatus, recorded: string | undefined): boolean =>
+export const wasElectedInNextTerm = (leader: MemberStatus, recorded: string | undefined): boolean =>
   recorded !== undefined && leader.term === Number(recorded) + 1;
 
 /**
  * Measures from the start of the election, or the failure that caused it, until the new primary was writable.
  */
-export const outageMs = ({ phasesMs }: FailoverRecord): number =>
+export const computeFailoverOutageMs = ({ phasesMs }: FailoverRecord): number =>
   Object.values(phasesMs).reduce((sum, ms) => sum + ms, 0);
 
 /** Returns undefined if the member's last failover record belongs to another term. */
-export const openedInMs = ({ lastFailover, term }: MemberStatus): number | undefined =>
-  lastFailover?.term === term ? outageMs(lastFailover) : undefined;
+export const getCurrentTermOutageMs = ({ lastFailover, term }: MemberStatus): number | undefined =>
+  lastFailover?.term === term ? computeFailoverOutageMs(lastFailover) : undefined;
 
 /** Falls back to the first instance if none reports having been the primary. */
-export function lastLeader(instances: readonly ObservedInstance[]): ObservedInstance | undefined {
+export function findLastPrimary(instances: readonly ObservedInstance[]): ObservedInstance | undefined {
   const ledTerm = ({ name, member }: ObservedInstance): number =>
     member?.lastFailover?.to === name ? member.lastFailover.term : 0;
   return [...instances].sort((a, b) => ledTerm(b) - ledTerm(a))[0];

@@ -1,26 +1,30 @@
 import { expect, test } from "vitest";
 import type { MemberKind } from "../../../api/kinds/members";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { member, sample } from "../../../testkit/controller/fakes";
+import { buildSampleMemberStatus, buildSampleCluster } from "../../../testkit/controller/fakes";
 import type { ObservedInstance } from "../instance";
-import { membersFrom } from "./members";
+import { buildClusterMembers } from "./members";
 
-const knows = (...names: string[]): MemberStatus["configuration"] => ({
+const buildConfiguration = (...names: string[]): MemberStatus["configuration"] => ({
   term: 3,
   version: 1,
   k: 1,
   voters: names.map((name) => `${name}.1`),
   witnesses: names.filter((name) => name === "witness").map((name) => `${name}.1`),
 });
-const configuration = knows("a", "b", "c");
+const configuration = buildConfiguration("a", "b", "c");
 const quorum = { voters: 3, needed: 2, alive: 3 };
 const follows = { term: 3, configuration };
 const leads = { ...follows, role: "primary", quorum } as const;
 
-function one(name: string, says?: Partial<MemberStatus>, kind: MemberKind = "voter"): ObservedInstance {
+function buildInstance(
+  name: string,
+  status?: Partial<MemberStatus>,
+  kind: MemberKind = "voter",
+): ObservedInstance {
   const pod = { uid: name, phase: "Running", terminating: false };
   const own = { name, kind, group: "", wanted: true, pod };
-  return { ...own, ...(says && { member: member(name, says) }) };
+  return { ...own, ...(status && { member: buildSampleMemberStatus(name, status) }) };
 }
 
 interface State {
@@ -37,13 +41,13 @@ interface State {
 const states: readonly State[] = [
   {
     is: "one primary and two replicas",
-    instances: [one("a", leads), one("b", follows), one("c", follows)],
+    instances: [buildInstance("a", leads), buildInstance("b", follows), buildInstance("c", follows)],
     writers: ["a"],
     spare: ["b", "c"],
   },
   {
     is: "no primary, so that no member can be disrupted",
-    instances: [one("a", follows), one("b", follows), one("c")],
+    instances: [buildInstance("a", follows), buildInstance("b", follows), buildInstance("c")],
     writers: [],
     unfit: { c: "agent is not responding" },
     spare: [],
@@ -51,30 +55,46 @@ const states: readonly State[] = [
   },
   {
     is: "a primary that is not writable yet",
-    instances: [one("a", { ...leads, ready: false, phase: "opens" }), one("b", follows), one("c", follows)],
+    instances: [
+      buildInstance("a", { ...leads, ready: false, phase: "opens" }),
+      buildInstance("b", follows),
+      buildInstance("c", follows),
+    ],
     writers: [],
     unfit: { a: "opens" },
     spare: [],
   },
   {
     is: "a partitioned former primary that still reports its role",
-    instances: [one("a", { ...leads, term: 2 }), one("b", leads), one("c", follows)],
+    instances: [
+      buildInstance("a", { ...leads, term: 2 }),
+      buildInstance("b", leads),
+      buildInstance("c", follows),
+    ],
     writers: ["b"],
     unfit: { a: "in term 2, but the primary is in term 3" },
     spare: ["a", "c"],
   },
   {
     is: "a replica cluster, in which no member accepts writes",
-    instances: [one("a", { ...follows, leader: "a.1" }), one("b", follows), one("c", follows)],
+    instances: [
+      buildInstance("a", { ...follows, leader: "a.1" }),
+      buildInstance("b", follows),
+      buildInstance("c", follows),
+    ],
     writers: [],
     spare: [],
   },
   {
     is: "an instance that is not a voter yet",
     instances: [
-      one("a", { ...leads, configuration: knows("a", "b"), quorum: { voters: 2, needed: 2, alive: 2 } }),
-      one("b", follows),
-      one("c", { term: 3 }),
+      buildInstance("a", {
+        ...leads,
+        configuration: buildConfiguration("a", "b"),
+        quorum: { voters: 2, needed: 2, alive: 2 },
+      }),
+      buildInstance("b", follows),
+      buildInstance("c", { term: 3 }),
     ],
     writers: ["a"],
     unfit: { c: "not a voter yet" },
@@ -83,9 +103,9 @@ const states: readonly State[] = [
   {
     is: "a witness that counts as a voter",
     instances: [
-      one("a", { ...leads, configuration: knows("a", "b", "witness") }),
-      one("b", follows),
-      one("witness", { ...follows, role: "witness" }, "witness"),
+      buildInstance("a", { ...leads, configuration: buildConfiguration("a", "b", "witness") }),
+      buildInstance("b", follows),
+      buildInstance("witness", { ...follows, role: "witness" }, "witness"),
     ],
     writers: ["a"],
     spare: ["b", "witness"],
@@ -93,9 +113,9 @@ const states: readonly State[] = [
   {
     is: "a lagging replica",
     instances: [
-      one("a", leads),
-      one("b", { ...follows, lagMs: 600_000, lagsFor: "applies a large transaction" }),
-      one("c", follows),
+      buildInstance("a", leads),
+      buildInstance("b", { ...follows, lagMs: 600_000, lagsFor: "applies a large transaction" }),
+      buildInstance("c", follows),
     ],
     writers: ["a"],
     unfit: { b: "lagging behind the primary (b applies a large transaction)" },
@@ -104,10 +124,10 @@ const states: readonly State[] = [
   {
     is: "a lost voter, so that only it and a read replica can be disrupted",
     instances: [
-      one("a", { ...leads, quorum: { ...quorum, alive: 2 } }),
-      one("b", follows),
-      one("c"),
-      one("reports", { ...follows, role: "learner" }, "learner"),
+      buildInstance("a", { ...leads, quorum: { ...quorum, alive: 2 } }),
+      buildInstance("b", follows),
+      buildInstance("c"),
+      buildInstance("reports", { ...follows, role: "learner" }, "learner"),
     ],
     writers: ["a"],
     unfit: { c: "agent is not responding" },
@@ -119,15 +139,15 @@ const states: readonly State[] = [
 test.each(states)(
   "classifies the members given $is",
   ({ instances, writers, unfit = {}, spare, missing = [] }) => {
-    const members = membersFrom(sample(), instances);
+    const members = buildClusterMembers(buildSampleCluster(), instances);
     const lacking = members.all.flatMap((each) => {
-      const why = members.lacks(each);
+      const why = members.findHealthProblem(each);
       return why === undefined ? [] : [[each.name, why] as const];
     });
     expect(members.writers.map(({ name }) => name)).toEqual(writers);
     expect(members.writer?.name).toBe(writers[0]);
     expect(Object.fromEntries(lacking)).toEqual(unfit);
-    expect(members.all.filter(members.mayLose).map(({ name }) => name)).toEqual(spare);
+    expect(members.all.filter(members.canTolerateLossOf).map(({ name }) => name)).toEqual(spare);
     expect(members.missing).toEqual(missing);
   },
 );

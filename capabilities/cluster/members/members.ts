@@ -3,21 +3,21 @@
  * which can be disrupted. Knowledge of elections, terms and votes stays in this folder.
  */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { lagMaxMs, type Cluster } from "../cluster";
+import { getMaxReplicaLagMs, type DefaultedCluster } from "../cluster";
 import type { ObservedInstance } from "../instance";
-import { isSpare, maySilence, unfitness } from "./fitness";
-import { openMembers } from "./leadership";
+import { hasQuorumWithout, canRestartVoterAgent, findMemberHealthProblem } from "./fitness";
+import { listWritablePrimaries } from "./leadership";
 import {
-  changeOf,
-  countsOn,
+  getPendingMembershipChange,
+  isVoterIdInConfiguration,
   countVoters,
-  electable,
-  knowsVoteOf,
-  type MemberChange,
-  type Quorum,
+  listElectableInstances,
+  isVoterInConfiguration,
+  type PendingMembershipChange,
+  type QuorumCount,
 } from "./votes";
 
-export interface Members {
+export interface ClusterMembers {
   /** The members in the spec, in spec order. */
   readonly all: readonly ObservedInstance[];
   /** The members in the spec that are ready. */
@@ -36,34 +36,37 @@ export interface Members {
    */
   readonly leader?: MemberStatus;
   /** The leader's count is preferred, because it hears from the voters within milliseconds. */
-  readonly quorum: Quorum;
+  readonly quorum: QuorumCount;
   /** The voters that are unresponsive, or were replaced by a new member with an empty volume. */
   readonly missing: readonly string[];
   /** The members that could be elected now or soon. */
   readonly electable: readonly ObservedInstance[];
   /** The membership change in progress. */
-  readonly change?: MemberChange;
+  readonly change?: PendingMembershipChange;
   /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;
   /** Checks whether the leader's configuration still has this member ID, whose volume may be gone. */
-  countsOn(memberId: string): boolean;
+  hasVoterId(memberId: string): boolean;
   /** A member that still considers itself a voter could start an election, even after its removal. */
-  believesInVote(instance: Pick<ObservedInstance, "name" | "member">): boolean;
+  considersItselfVoter(instance: Pick<ObservedInstance, "name" | "member">): boolean;
   /** Returns a phrase to print after "<name>: ", or undefined if the member is healthy. */
-  lacks(instance: ObservedInstance): string | undefined;
+  findHealthProblem(instance: ObservedInstance): string | undefined;
   /**
    * Checks whether the cluster can continue without the member's pod or volume. Always false for the leader.
    */
-  mayLose(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
+  canTolerateLossOf(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
   /** Checks whether the member's agent can be briefly unresponsive while mysqld keeps running. */
-  mayPause(instance: Pick<ObservedInstance, "kind">): boolean;
+  canRestartAgent(instance: Pick<ObservedInstance, "kind">): boolean;
 }
 
 /** `instances` includes those that are no longer in the spec. */
-export function membersFrom(cluster: Pick<Cluster, "spec">, instances: readonly ObservedInstance[]): Members {
+export function buildClusterMembers(
+  cluster: Pick<DefaultedCluster, "spec">,
+  instances: readonly ObservedInstance[],
+): ClusterMembers {
   const all = instances.filter(({ wanted }) => wanted);
   const answers = instances.flatMap(({ member }) => member ?? []);
-  const writers = openMembers(answers).slice(0, 1);
+  const writers = listWritablePrimaries(answers).slice(0, 1);
   const [leader] = writers;
   const { quorum, missing } = countVoters(all, answers);
   return {
@@ -75,14 +78,15 @@ export function membersFrom(cluster: Pick<Cluster, "spec">, instances: readonly 
     leader,
     quorum: leader?.quorum ?? quorum,
     missing,
-    electable: electable(instances, answers),
-    change: leader && changeOf(leader),
-    hasVote: (name) => leader === undefined || knowsVoteOf(leader, name),
-    countsOn: (memberId) => leader !== undefined && countsOn(leader, memberId),
-    believesInVote: ({ name, member }) =>
-      member !== undefined && member.clusterId === leader?.clusterId && knowsVoteOf(member, name),
-    lacks: (instance) => unfitness(instance, leader, lagMaxMs(cluster)),
-    mayLose: (instance) => isSpare(instance, leader, instances),
-    mayPause: ({ kind }) => leader !== undefined && (kind === "learner" || maySilence(leader, all)),
+    electable: listElectableInstances(instances, answers),
+    change: leader && getPendingMembershipChange(leader),
+    hasVote: (name) => leader === undefined || isVoterInConfiguration(leader, name),
+    hasVoterId: (memberId) => leader !== undefined && isVoterIdInConfiguration(leader, memberId),
+    considersItselfVoter: ({ name, member }) =>
+      member !== undefined && member.clusterId === leader?.clusterId && isVoterInConfiguration(member, name),
+    findHealthProblem: (instance) => findMemberHealthProblem(instance, leader, getMaxReplicaLagMs(cluster)),
+    canTolerateLossOf: (instance) => hasQuorumWithout(instance, leader, instances),
+    canRestartAgent: ({ kind }) =>
+      leader !== undefined && (kind === "learner" || canRestartVoterAgent(leader, all)),
   };
 }

@@ -1,18 +1,18 @@
 /** Determines the voters from the Raft configurations that the members report. */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { instanceOfMember } from "../../../api/kinds/names";
-import { electionQuorum } from "../../../api/plan/quorum";
+import { getInstanceName } from "../../../api/kinds/names";
+import { computeElectionQuorum } from "../../../api/plan/quorum";
 import type { ObservedInstance } from "../instance";
 
 type Configuration = NonNullable<MemberStatus["configuration"]>;
 
-export interface Quorum {
+export interface QuorumCount {
   readonly voters: number;
   readonly needed: number;
   readonly alive: number;
 }
 
-export interface MemberChange {
+export interface PendingMembershipChange {
   readonly kind: "add" | "remove";
   /** The instance that is being added or removed. */
   readonly name: string;
@@ -24,18 +24,23 @@ export interface MemberChange {
  * Checks one member's configuration for an instance name. Returns true if there is no configuration, so that
  * no member is removed on a guess. A name remains until the member ID of its old volume is removed too.
  */
-export function knowsVoteOf({ configuration }: Pick<MemberStatus, "configuration">, name: string): boolean {
-  return configuration === undefined || configuration.voters.map(instanceOfMember).includes(name);
+export function isVoterInConfiguration(
+  { configuration }: Pick<MemberStatus, "configuration">,
+  name: string,
+): boolean {
+  return configuration === undefined || configuration.voters.map(getInstanceName).includes(name);
 }
 
 /** Checks for this exact member ID, whose volume may be gone. */
-export const countsOn = ({ configuration }: MemberStatus, memberId: string): boolean =>
+export const isVoterIdInConfiguration = ({ configuration }: MemberStatus, memberId: string): boolean =>
   configuration?.voters.includes(memberId) === true;
 
-export function changeOf({ membership }: Pick<MemberStatus, "membership">): MemberChange | undefined {
+export function getPendingMembershipChange({
+  membership,
+}: Pick<MemberStatus, "membership">): PendingMembershipChange | undefined {
   if (!membership) return undefined;
   const { kind, member, waitsFor } = membership;
-  return { kind, name: instanceOfMember(member), waitsFor };
+  return { kind, name: getInstanceName(member), waitsFor };
 }
 
 /** Returns a clause that explains why the leader has not started a membership change, if it reports a reason. */
@@ -46,7 +51,7 @@ export function describeMembershipWait(leader: MemberStatus | undefined): string
 }
 
 /** A member with an empty volume has no configuration and has never seen an election. */
-export const isBlank = ({ configuration, term }: MemberStatus): boolean =>
+export const hasEmptyRaftState = ({ configuration, term }: MemberStatus): boolean =>
   configuration === undefined && term === 0;
 
 /**
@@ -56,23 +61,26 @@ export const isBlank = ({ configuration, term }: MemberStatus): boolean =>
 export function countVoters(
   wanted: readonly ObservedInstance[],
   answers: readonly MemberStatus[],
-): { readonly quorum: Quorum; readonly missing: readonly string[] } {
+): { readonly quorum: QuorumCount; readonly missing: readonly string[] } {
   const newest = newestConfiguration(answers);
   const present = new Set(answers.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
   const voting = wanted.filter(({ kind }) => kind !== "learner");
   const silent = voting.filter(({ member }) => member === undefined || member.fenced).map(({ name }) => name);
   const voters = newest?.voters.length ?? voting.length;
-  const missing = newest?.voters.filter((id) => !present.has(id)).map(instanceOfMember) ?? silent;
-  return { quorum: { voters, needed: electionQuorum(voters), alive: voters - missing.length }, missing };
+  const missing = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
+  return {
+    quorum: { voters, needed: computeElectionQuorum(voters), alive: voters - missing.length },
+    missing,
+  };
 }
 
 /** Returns the voters that hold data, and the instances that are about to become voters. */
-export function electable(
+export function listElectableInstances(
   instances: readonly ObservedInstance[],
   answers: readonly MemberStatus[],
 ): readonly ObservedInstance[] {
   const newest = newestConfiguration(answers);
-  const names = newest?.voters.filter((id) => !newest.witnesses.includes(id)).map(instanceOfMember) ?? [];
+  const names = newest?.voters.filter((id) => !newest.witnesses.includes(id)).map(getInstanceName) ?? [];
   return instances.filter(({ name, kind, wanted }) => names.includes(name) || (wanted && kind === "voter"));
 }
 

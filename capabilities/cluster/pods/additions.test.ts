@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { holds } from "../../../kube/apply";
-import { settings } from "../../../testkit/controller/fakes";
-import { buildPod, type PodOptions, type PodRecipe } from "./pod";
-import { hardened, podSecurity } from "./security";
+import { containsDesiredFields } from "../../../kube/apply";
+import { SAMPLE_CONTROLLER_SETTINGS } from "../../../testkit/controller/fakes";
+import { buildPodTemplate, type UserPodOptions, type PodDefinition } from "./pod";
+import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
 
-const build = (options: PodOptions, more: Partial<PodRecipe> = {}) =>
-  buildPod({
-    settings,
+const build = (options: UserPodOptions, more: Partial<PodDefinition> = {}) =>
+  buildPodTemplate({
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: {},
     recipe: {
       graceSeconds: 10,
@@ -65,11 +65,11 @@ test("overrides the default pod and container settings field by field", () => {
   expect(spec).toMatchObject({
     runtimeClassName: "kata",
     dnsConfig: { searches: ["corp"] },
-    securityContext: { ...podSecurity, fsGroup: 1000, supplementalGroups: [4] },
+    securityContext: { ...POD_SECURITY_CONTEXT, fsGroup: 1000, supplementalGroups: [4] },
   });
   expect(spec.volumes?.at(-1)).toEqual({ name: "certs" });
   expect(spec.containers[0]).toMatchObject({
-    securityContext: { ...hardened, readOnlyRootFilesystem: false },
+    securityContext: { ...CONTAINER_SECURITY_CONTEXT, readOnlyRootFilesystem: false },
     lifecycle: { preStop: { sleep: { seconds: 5 } } },
     volumeMounts: [expect.objectContaining({ name: "bin" }), { name: "certs", mountPath: "/certs" }],
   });
@@ -118,5 +118,5 @@ test("omits values that Kubernetes drops, so that they are not reapplied forever
     securityContext: restricted,
     terminationMessagePath: "/dev/termination-log",
   };
-  expect(holds(stored, built)).toBe(true);
+  expect(containsDesiredFields(stored, built)).toBe(true);
 });

@@ -12,56 +12,64 @@ import type {
   V1Volume,
   V1VolumeMount,
 } from "@kubernetes/client-node";
-import { asStored } from "./asStored";
+import { omitUnstoredFields } from "./asStored";
 
 /** A Kubernetes structure. The CRD lists its keys and leaves further validation to Kubernetes. */
-type Written = Readonly<Record<string, unknown>>;
+type RawKubernetesValue = Readonly<Record<string, unknown>>;
 type Named = { readonly name: string };
 
-export interface Additions {
+export interface UserPodAdditions {
   readonly runtimeClassName?: string | undefined;
-  readonly dnsConfig?: Written | undefined;
+  readonly dnsConfig?: RawKubernetesValue | undefined;
   /** Applies to the pod. */
-  readonly securityContext?: Written | undefined;
+  readonly securityContext?: RawKubernetesValue | undefined;
   /** Applies to the main container, as do `envFrom`, `volumeMounts` and `lifecycle`. */
-  readonly containerSecurityContext?: Written | undefined;
-  readonly envFrom?: readonly Written[] | undefined;
+  readonly containerSecurityContext?: RawKubernetesValue | undefined;
+  readonly envFrom?: readonly RawKubernetesValue[] | undefined;
   readonly volumeMounts?: readonly (Named & { readonly mountPath: string })[] | undefined;
-  readonly lifecycle?: { readonly postStart?: Written; readonly preStop?: Written } | undefined;
+  readonly lifecycle?:
+    | { readonly postStart?: RawKubernetesValue; readonly preStop?: RawKubernetesValue }
+    | undefined;
   readonly volumes?: readonly Named[] | undefined;
   readonly initContainers?: readonly Named[] | undefined;
   readonly sidecars?: readonly Named[] | undefined;
 }
 
-export function withAdditions(pod: V1PodSpec, added: Additions): V1PodSpec {
+export function applyUserPodAdditions(pod: V1PodSpec, added: UserPodAdditions): V1PodSpec {
   const { runtimeClassName, dnsConfig, securityContext } = added;
   const [main, ...beside] = pod.containers;
-  const volumes = asStored<V1Volume[]>(added.volumes ?? []);
-  const { before, next } = containersOf(pod, added);
+  const volumes = omitUnstoredFields<V1Volume[]>(added.volumes ?? []);
+  const { before, next } = buildUserContainers(pod, added);
   return {
     ...pod,
     ...(runtimeClassName !== undefined && { runtimeClassName }),
-    ...(dnsConfig && { dnsConfig: asStored<V1PodDNSConfig>(dnsConfig) }),
+    ...(dnsConfig && { dnsConfig: omitUnstoredFields<V1PodDNSConfig>(dnsConfig) }),
     ...(securityContext && {
-      securityContext: { ...pod.securityContext, ...asStored<V1PodSecurityContext>(securityContext) },
+      securityContext: {
+        ...pod.securityContext,
+        ...omitUnstoredFields<V1PodSecurityContext>(securityContext),
+      },
     }),
     ...(before.length > 0 && { initContainers: [...(pod.initContainers ?? []), ...before] }),
-    containers: [...(main ? [withOwn(main, added)] : []), ...beside, ...next],
+    containers: [...(main ? [applyContainerAdditions(main, added)] : []), ...beside, ...next],
     ...(volumes.length > 0 && { volumes: [...(pod.volumes ?? []), ...volumes] }),
   };
 }
 
-function withOwn(main: V1Container, added: Additions): V1Container {
+function applyContainerAdditions(main: V1Container, added: UserPodAdditions): V1Container {
   const { containerSecurityContext, lifecycle } = added;
-  const envFrom = asStored<V1EnvFromSource[]>(added.envFrom ?? []);
-  const mounts = asStored<V1VolumeMount[]>(added.volumeMounts ?? []);
-  const hooks = asStored<V1Container["lifecycle"]>(lifecycle ?? {});
+  const envFrom = omitUnstoredFields<V1EnvFromSource[]>(added.envFrom ?? []);
+  const mounts = omitUnstoredFields<V1VolumeMount[]>(added.volumeMounts ?? []);
+  const hooks = omitUnstoredFields<V1Container["lifecycle"]>(lifecycle ?? {});
   return {
     ...main,
-    ...(envFrom.length > 0 && { envFrom, env: [...UNTOUCHED, ...(main.env ?? [])] }),
+    ...(envFrom.length > 0 && { envFrom, env: [...CLEARED_NODE_VARIABLES, ...(main.env ?? [])] }),
     ...(hooks && Object.keys(hooks).length > 0 && { lifecycle: { ...main.lifecycle, ...hooks } }),
     ...(containerSecurityContext && {
-      securityContext: secured(main.securityContext, asStored(containerSecurityContext)),
+      securityContext: mergeSecurityContext(
+        main.securityContext,
+        omitUnstoredFields(containerSecurityContext),
+      ),
     }),
     ...(mounts.length > 0 && { volumeMounts: [...(main.volumeMounts ?? []), ...mounts] }),
   };
@@ -71,20 +79,24 @@ function withOwn(main: V1Container, added: Additions): V1Container {
  * Admission cannot see the variables that `envFrom` will supply. These could make the agent's Node.js run
  * arbitrary code or trust any certificate, so they are cleared in `env`, which takes precedence.
  */
-const UNTOUCHED = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", "NODE_EXTRA_CA_CERTS"].map((name) => ({
-  name,
-  value: "",
-}));
+const CLEARED_NODE_VARIABLES = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", "NODE_EXTRA_CA_CERTS"].map(
+  (name) => ({
+    name,
+    value: "",
+  }),
+);
 
 /**
  * Sidecars are ordinary containers, so MySQL neither waits for their images nor exits with them. A Job's pod
  * would never complete that way, so it gets native sidecars, which Kubernetes starts first and stops last.
  */
-function containersOf(
+function buildUserContainers(
   { restartPolicy }: V1PodSpec,
-  { initContainers = [], sidecars = [] }: Additions,
+  { initContainers = [], sidecars = [] }: UserPodAdditions,
 ): { readonly before: V1Container[]; readonly next: V1Container[] } {
-  const [own, next] = [initContainers, sidecars].map((list) => asStored<V1Container[]>(list).map(restricted));
+  const [own, next] = [initContainers, sidecars].map((list) =>
+    omitUnstoredFields<V1Container[]>(list).map(applyRestrictedDefaults),
+  );
   if (restartPolicy !== "Never") return { before: own ?? [], next: next ?? [] };
   const attached = (next ?? []).map((one) => ({ ...one, restartPolicy: "Always" }));
   return { before: [...(own ?? []), ...attached], next: [] };
@@ -96,14 +108,18 @@ const RESTRICTED: V1SecurityContext = {
   capabilities: { drop: ["ALL"] },
 };
 
-const restricted = (container: V1Container): V1Container => ({
+const applyRestrictedDefaults = (container: V1Container): V1Container => ({
   ...container,
-  securityContext: secured(RESTRICTED, container.securityContext ?? {}),
+  securityContext: mergeSecurityContext(RESTRICTED, container.securityContext ?? {}),
 });
 
 /** Kubernetes rejects a privileged container that also forbids privilege escalation. */
-function secured(ours: V1SecurityContext = {}, own: V1SecurityContext): V1SecurityContext {
-  const { allowPrivilegeEscalation, ...rest } = ours;
-  const isPrivileged = own.privileged === true || own.capabilities?.add?.includes("SYS_ADMIN") === true;
-  return { ...(!isPrivileged && { allowPrivilegeEscalation }), ...rest, ...own };
+function mergeSecurityContext(
+  defaults: V1SecurityContext = {},
+  overrides: V1SecurityContext,
+): V1SecurityContext {
+  const { allowPrivilegeEscalation, ...rest } = defaults;
+  const isPrivileged =
+    overrides.privileged === true || overrides.capabilities?.add?.includes("SYS_ADMIN") === true;
+  return { ...(!isPrivileged && { allowPrivilegeEscalation }), ...rest, ...overrides };
 }

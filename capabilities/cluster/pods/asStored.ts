@@ -4,7 +4,7 @@
  */
 
 /** Kubernetes omits these fields when they have these values. */
-const NOTHING: Readonly<Record<string, unknown>> = {
+const OMITTED_VALUES: Readonly<Record<string, unknown>> = {
   readOnly: false,
   stdin: false,
   stdinOnce: false,
@@ -14,15 +14,15 @@ const NOTHING: Readonly<Record<string, unknown>> = {
 };
 
 /** In YAML, a key without a value is null. */
-const saysNothing = (key: string, value: unknown): boolean =>
-  value === null || value === undefined || (key in NOTHING && NOTHING[key] === value);
+const isOmitted = (key: string, value: unknown): boolean =>
+  value === null || value === undefined || (key in OMITTED_VALUES && OMITTED_VALUES[key] === value);
 
 /** The cast to `T` is unchecked. Kubernetes validates the value. */
-export const asStored = <T>(written: unknown): T => plain(written) as T;
+export const omitUnstoredFields = <T>(value: unknown): T => prune(value) as T;
 
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
+function prune(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(prune);
   if (typeof value !== "object" || value === null) return value;
-  const said = Object.entries(value).filter(([key, inner]) => !saysNothing(key, inner));
-  return Object.fromEntries(said.map(([key, inner]) => [key, plain(inner)]));
+  const entries = Object.entries(value).filter(([key, inner]) => !isOmitted(key, inner));
+  return Object.fromEntries(entries.map(([key, inner]) => [key, prune(inner)]));
 }

@@ -1,25 +1,25 @@
 import { describe, expect, test } from "vitest";
-import { sample, settings } from "../../../testkit/controller/fakes";
-import { buildPod, type ContainerRecipe, type PodRecipe } from "./pod";
-import { hardened, podSecurity } from "./security";
-import { readOnly } from "./volumes";
+import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../testkit/controller/fakes";
+import { buildPodTemplate, type BundleContainerDefinition, type PodDefinition } from "./pod";
+import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
+import { mountReadOnly } from "./volumes";
 
-const container: ContainerRecipe = {
+const container: BundleContainerDefinition = {
   name: "main",
   runsOn: "porpoise",
   program: { bundle: "own.js", words: ["go"], files: ["node", "own.js"] },
   env: [],
   resources: { requests: { cpu: "1" } },
-  volumes: [readOnly({ name: "own", emptyDir: {} }, "/own")],
+  volumes: [mountReadOnly({ name: "own", emptyDir: {} }, "/own")],
 };
-const beside: ContainerRecipe = { ...container, runsOn: "engine" };
-const cluster = sample({ imagePullPolicy: "Always", imagePullSecrets: [{ name: "registry" }] });
+const beside: BundleContainerDefinition = { ...container, runsOn: "engine" };
+const cluster = buildSampleCluster({ imagePullPolicy: "Always", imagePullSecrets: [{ name: "registry" }] });
 const own = { name: "own", mountPath: "/own", readOnly: true };
 const bin = { name: "bin", mountPath: "/porpoise" };
 
 interface Case {
   readonly what: string;
-  readonly recipe: Omit<PodRecipe, "graceSeconds">;
+  readonly recipe: Omit<PodDefinition, "graceSeconds">;
   /** The expected fields of the pod spec and of its only container. */
   readonly pod?: object;
   readonly main?: object;
@@ -31,7 +31,10 @@ test.each<Case>([
     what: "runs a bundle directly from the Porpoise image",
     recipe: { container },
     pod: { volumes: [{ name: "own", emptyDir: {} }] },
-    main: { image: settings.images.porpoise, command: ["/porpoise/node", "/porpoise/own.js", "go"] },
+    main: {
+      image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise,
+      command: ["/porpoise/node", "/porpoise/own.js", "go"],
+    },
     absent: ["initContainers", "imagePullSecrets", "affinity", "restartPolicy", "serviceAccountName"],
   },
   {
@@ -40,11 +43,11 @@ test.each<Case>([
     pod: {
       initContainers: [
         expect.objectContaining({
-          image: settings.images.porpoise,
+          image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise,
           imagePullPolicy: "Always",
           command: ["/porpoise/node", "/porpoise/install.js", "/porpoise-bin", "node", "own.js"],
           resources: { requests: { cpu: "1" }, limits: { cpu: "1" } },
-          securityContext: hardened,
+          securityContext: CONTAINER_SECURITY_CONTEXT,
         }),
       ],
       volumes: [
@@ -66,8 +69,8 @@ test.each<Case>([
   },
   {
     what: "uses spec.image only for MySQL containers",
-    recipe: { cluster: sample({ image: "corp/mysql:9" }), container },
-    main: { image: settings.images.porpoise },
+    recipe: { cluster: buildSampleCluster({ image: "corp/mysql:9" }), container },
+    main: { image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise },
   },
   {
     what: "omits settings that the user did not specify",
@@ -81,27 +84,29 @@ test.each<Case>([
     pod: { restartPolicy: "Never", serviceAccountName: "teller" },
   },
 ])("$what", ({ recipe, pod = {}, main = {}, absent = [] }) => {
-  const { spec } = buildPod({
-    settings,
+  const { spec } = buildPodTemplate({
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: {},
     recipe: { graceSeconds: 10, ...recipe },
   });
   const always = {
-    securityContext: podSecurity,
+    securityContext: POD_SECURITY_CONTEXT,
     terminationGracePeriodSeconds: 10,
     enableServiceLinks: false,
   };
   expect(spec).toMatchObject({ ...always, ...pod });
-  expect(spec?.containers).toMatchObject([{ name: "main", securityContext: hardened, ...main }]);
+  expect(spec?.containers).toMatchObject([
+    { name: "main", securityContext: CONTAINER_SECURITY_CONTEXT, ...main },
+  ]);
   expect(Object.keys(spec ?? {}).filter((field) => absent.includes(field))).toEqual([]);
 });
 
 describe("without a Porpoise image", () => {
   const digest = "ab".repeat(32);
   const packages = (["agent", "backup"] as const).map((name) => ({ name, digest, pieces: 1 }));
-  const imageless = { ...settings, packages };
-  const specOf = (recipe: Omit<PodRecipe, "graceSeconds">) =>
-    buildPod({ settings: imageless, metadata: {}, recipe: { graceSeconds: 10, ...recipe } }).spec;
+  const imageless = { ...SAMPLE_CONTROLLER_SETTINGS, packages };
+  const specOf = (recipe: Omit<PodDefinition, "graceSeconds">) =>
+    buildPodTemplate({ settings: imageless, metadata: {}, recipe: { graceSeconds: 10, ...recipe } }).spec;
   const sources = (name: string) => [{ configMap: { name: `porpoise-${name}-abababababababab` } }];
   const program = { bundle: "backup.js", words: ["list"] };
 
@@ -130,8 +135,8 @@ describe("without a Porpoise image", () => {
 });
 
 test("does not let a user override Porpoise's labels", () => {
-  const { metadata } = buildPod({
-    settings,
+  const { metadata } = buildPodTemplate({
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: { labels: { part: "ours" }, annotations: { note: "ours" } },
     recipe: { graceSeconds: 10, options: { labels: { part: "theirs", team: "retail" } }, container },
   });
@@ -148,14 +153,17 @@ describe("a third-party container", () => {
     volumes: container.volumes,
     ports: [{ containerPort: 3306 }],
   };
-  const specOf = (more: Partial<PodRecipe>) =>
-    buildPod({ settings, metadata: {}, recipe: { graceSeconds: 10, cluster, container: recipe, ...more } })
-      .spec;
+  const specOf = (more: Partial<PodDefinition>) =>
+    buildPodTemplate({
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      metadata: {},
+      recipe: { graceSeconds: 10, cluster, container: recipe, ...more },
+    }).spec;
 
   test("uses its image's entrypoint, with the restricted security context and no bundle", () => {
     expect(specOf({})).toEqual({
       enableServiceLinks: false,
-      securityContext: podSecurity,
+      securityContext: POD_SECURITY_CONTEXT,
       terminationGracePeriodSeconds: 10,
       imagePullSecrets: [{ name: "registry" }],
       containers: [
@@ -167,7 +175,7 @@ describe("a third-party container", () => {
           resources: {},
           args: ["-f", "/own/haproxy.cfg"],
           ports: [{ containerPort: 3306 }],
-          securityContext: hardened,
+          securityContext: CONTAINER_SECURITY_CONTEXT,
           volumeMounts: [own],
         },
       ],

@@ -10,19 +10,19 @@ import type {
   V1PodTemplateSpec,
   V1ResourceRequirements,
 } from "@kubernetes/client-node";
-import { imageOf, type ImagePart } from "../../../api/mysql/images";
+import { resolveComponentImage, type ImageComponent } from "../../../api/mysql/images";
 import type { KubeObject } from "../../../kube/objects";
-import type { Cluster } from "../cluster";
-import type { Settings } from "../settings";
-import { withAdditions, type Additions } from "./additions";
-import { deliver, type Program } from "./programs";
-import { hardened, podSecurity } from "./security";
+import type { DefaultedCluster } from "../cluster";
+import type { ControllerSettings } from "../settings";
+import { applyUserPodAdditions, type UserPodAdditions } from "./additions";
+import { planBundleDelivery, type BundleInvocation } from "./programs";
+import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
 import type { PodVolumes } from "./volumes";
 
 /** The pod settings that a user can specify. */
-export type PodOptions = Partial<
+export type UserPodOptions = Partial<
   Pick<
-    Cluster["spec"]["pod"],
+    DefaultedCluster["spec"]["pod"],
     | "labels"
     | "annotations"
     | "nodeSelector"
@@ -32,18 +32,23 @@ export type PodOptions = Partial<
     | "topologySpreadConstraints"
   >
 > &
-  Additions;
+  UserPodAdditions;
 
 /** An auxiliary pod inherits the members' scheduling and security settings, unless it overrides them. */
-export function optionsBeside({ spec }: Cluster, own: PodOptions = {}): PodOptions {
+export function inheritMemberPodOptions(
+  { spec }: DefaultedCluster,
+  overrides: UserPodOptions = {},
+): UserPodOptions {
   const { nodeSelector, tolerations, priorityClassName, schedulerName } = spec.pod;
   const { runtimeClassName, dnsConfig, securityContext } = spec.pod;
   const where = { nodeSelector, tolerations, priorityClassName, schedulerName };
-  return { ...where, runtimeClassName, dnsConfig, securityContext, ...own };
+  return { ...where, runtimeClassName, dnsConfig, securityContext, ...overrides };
 }
 
 /** Limits how long a pod stays on an unreachable node before it is evicted. */
-export const leavesLostNode = (tolerationSeconds: number): NonNullable<PodOptions["tolerations"]> =>
+export const buildLostNodeTolerations = (
+  tolerationSeconds: number,
+): NonNullable<UserPodOptions["tolerations"]> =>
   ["not-ready", "unreachable"].map((state) => ({
     key: `node.kubernetes.io/${state}`,
     operator: "Exists",
@@ -51,7 +56,7 @@ export const leavesLostNode = (tolerationSeconds: number): NonNullable<PodOption
     tolerationSeconds,
   }));
 
-interface AnyContainer {
+interface BaseContainerDefinition {
   readonly name: string;
   readonly env: V1EnvVar[];
   readonly resources: V1ResourceRequirements;
@@ -63,14 +68,14 @@ interface AnyContainer {
 }
 
 /** A container that runs one of Porpoise's bundles. */
-export interface ContainerRecipe extends AnyContainer {
+export interface BundleContainerDefinition extends BaseContainerDefinition {
   /** Selects the container's image. */
-  readonly runsOn: ImagePart;
-  readonly program: Program;
+  readonly runsOn: ImageComponent;
+  readonly program: BundleInvocation;
 }
 
 /** A container that runs its image's own software, such as a proxy or an exporter. */
-export interface ForeignRecipe extends AnyContainer {
+export interface ThirdPartyContainerDefinition extends BaseContainerDefinition {
   readonly image: string;
   /** Defaults to the image's entrypoint. */
   readonly command?: readonly string[];
@@ -78,7 +83,7 @@ export interface ForeignRecipe extends AnyContainer {
 }
 
 /** The parts that differ between pods. `buildPodSpec` adds the common ones. */
-export interface PodRecipe {
+export interface PodDefinition {
   /** The pod runs to completion and is never restarted. */
   readonly runsOnce?: true;
   /** Kubernetes injects the addresses of all Services as environment variables. */
@@ -86,29 +91,29 @@ export interface PodRecipe {
   readonly graceSeconds: number;
   readonly account?: Pick<V1PodSpec, "serviceAccountName" | "automountServiceAccountToken">;
   /** The cluster whose images and pull settings apply, if the pod belongs to one. */
-  readonly cluster?: Cluster;
+  readonly cluster?: DefaultedCluster;
   readonly affinity?: V1Affinity;
-  readonly options?: PodOptions;
-  readonly container: ContainerRecipe | ForeignRecipe;
+  readonly options?: UserPodOptions;
+  readonly container: BundleContainerDefinition | ThirdPartyContainerDefinition;
   /** Additional containers. */
-  readonly beside?: readonly (ContainerRecipe | ForeignRecipe)[];
+  readonly beside?: readonly (BundleContainerDefinition | ThirdPartyContainerDefinition)[];
 }
 
-export interface PodInput {
-  readonly settings: Pick<Settings, "images" | "packages">;
+export interface PodTemplateInput {
+  readonly settings: Pick<ControllerSettings, "images" | "packages">;
   /** Porpoise's labels and annotations, which override the user's. */
   readonly metadata: Pick<KubeObject["metadata"], "labels" | "annotations">;
-  readonly recipe: PodRecipe;
+  readonly recipe: PodDefinition;
 }
 
-export function buildPod({ settings, metadata, recipe }: PodInput): V1PodTemplateSpec {
+export function buildPodTemplate({ settings, metadata, recipe }: PodTemplateInput): V1PodTemplateSpec {
   const { labels, annotations, ...options } = recipe.options ?? {};
   return {
     metadata: {
       labels: { ...labels, ...metadata.labels },
       annotations: { ...annotations, ...metadata.annotations },
     },
-    spec: withAdditions(specOf(recipe, settings), options),
+    spec: applyUserPodAdditions(buildPodSpec(recipe, settings), options),
   };
 }
 
@@ -116,35 +121,39 @@ export function buildPod({ settings, metadata, recipe }: PodInput): V1PodTemplat
  * The fields follow the order of the definition's properties, so that the output can be compared as text with
  * that of earlier releases (golden files).
  */
-function specOf(recipe: PodRecipe, settings: PodInput["settings"]): V1PodSpec {
+function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["settings"]): V1PodSpec {
   const { account, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = recipe;
   const { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints } = options;
-  const fields: Readonly<Record<keyof PodRecipe, object | undefined>> = {
+  const fields: Readonly<Record<keyof PodDefinition, object | undefined>> = {
     runsOnce: { restartPolicy: "Never" },
     hasServiceLinks: undefined,
     graceSeconds: {
       ...(!hasServiceLinks && { enableServiceLinks: false }),
-      securityContext: podSecurity,
+      securityContext: POD_SECURITY_CONTEXT,
       terminationGracePeriodSeconds: graceSeconds,
     },
     account,
     cluster: { imagePullSecrets: cluster?.spec.imagePullSecrets?.map(({ name }) => ({ name })) },
     affinity: { affinity },
     options: { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints },
-    container: contentsOf(recipe, settings),
+    container: buildContainersAndVolumes(recipe, settings),
     beside: undefined,
   };
-  const named = Object.keys(recipe) as (keyof PodRecipe)[];
+  const named = Object.keys(recipe) as (keyof PodDefinition)[];
   const all = named.flatMap((part) => Object.entries(fields[part] ?? {}));
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as unknown as V1PodSpec;
 }
 
-type Contents = Pick<V1PodSpec, "initContainers" | "containers" | "volumes">;
+type PodContents = Pick<V1PodSpec, "initContainers" | "containers" | "volumes">;
 
-function contentsOf(recipe: PodRecipe, settings: PodInput["settings"]): Contents {
+function buildContainersAndVolumes(
+  recipe: PodDefinition,
+  settings: PodTemplateInput["settings"],
+): PodContents {
   const all = [recipe.container, ...(recipe.beside ?? [])].map((one) => ({
     recipe: one,
-    running: "image" in one ? foreign(one) : ours(one, recipe.cluster, settings),
+    running:
+      "image" in one ? resolveThirdPartyRuntime(one) : resolveBundleRuntime(one, recipe.cluster, settings),
   }));
   const installers = all.flatMap(({ running }) => running.installers);
   const volumes = [
@@ -153,20 +162,20 @@ function contentsOf(recipe: PodRecipe, settings: PodInput["settings"]): Contents
   ];
   return {
     ...(installers.length > 0 && { initContainers: installers }),
-    containers: all.map((one) => containerOf(one.recipe, one.running)),
+    containers: all.map((one) => buildContainer(one.recipe, one.running)),
     volumes: volumes.flatMap((one) => one.volumes),
   };
 }
 
 /** A container's image, command and code volumes. */
-interface Running extends Required<Pick<V1Container, "image" | "imagePullPolicy">> {
+interface ContainerRuntime extends Required<Pick<V1Container, "image" | "imagePullPolicy">> {
   readonly started: Pick<V1Container, "command" | "args">;
   readonly folders: readonly PodVolumes[];
 }
 
-const containerOf = (
-  { name, env, ports, resources, probes, ending, volumes }: AnyContainer,
-  { image, imagePullPolicy, started, folders }: Running,
+const buildContainer = (
+  { name, env, ports, resources, probes, ending, volumes }: BaseContainerDefinition,
+  { image, imagePullPolicy, started, folders }: ContainerRuntime,
 ): V1Container => ({
   name,
   image,
@@ -175,23 +184,23 @@ const containerOf = (
   env,
   ...(ports && { ports }),
   resources,
-  securityContext: hardened,
+  securityContext: CONTAINER_SECURITY_CONTEXT,
   ...probes,
   ...ending,
   volumeMounts: [...folders, ...volumes].flatMap(({ mounts }) => mounts),
 });
 
-function ours(
-  { program, runsOn, resources }: ContainerRecipe,
-  cluster: Cluster | undefined,
-  settings: PodInput["settings"],
-): Running & { readonly installers: V1Container[] } {
+function resolveBundleRuntime(
+  { program, runsOn, resources }: BundleContainerDefinition,
+  cluster: DefaultedCluster | undefined,
+  settings: PodTemplateInput["settings"],
+): ContainerRuntime & { readonly installers: V1Container[] } {
   const { imagePullPolicy = "IfNotPresent" } = cluster?.spec ?? {};
   const { images } = settings;
   const host = { ...settings, runsOn, resources, imagePullPolicy };
-  const { image, command, installers, folders } = deliver(program, host);
+  const { image, command, installers, folders } = planBundleDelivery(program, host);
   return {
-    image: image ?? (cluster ? imageOf(runsOn, cluster.spec, images) : images[runsOn]),
+    image: image ?? (cluster ? resolveComponentImage(runsOn, cluster.spec, images) : images[runsOn]),
     // `spec.imagePullPolicy` does not apply to containers that run the Porpoise image.
     imagePullPolicy: runsOn === "porpoise" ? "IfNotPresent" : imagePullPolicy,
     started: { command },
@@ -200,11 +209,11 @@ function ours(
   };
 }
 
-const foreign = ({
+const resolveThirdPartyRuntime = ({
   image,
   command,
   args,
-}: ForeignRecipe): Running & { readonly installers: V1Container[] } => ({
+}: ThirdPartyContainerDefinition): ContainerRuntime & { readonly installers: V1Container[] } => ({
   image,
   imagePullPolicy: "IfNotPresent",
   installers: [],
@@ -213,7 +222,7 @@ const foreign = ({
 });
 
 /** Exposes a pod field, such as `status.podIP`, as an environment variable. */
-export const podField = (name: string, fieldPath: string): V1EnvVar => ({
+export const buildDownwardApiEnvVar = (name: string, fieldPath: string): V1EnvVar => ({
   name,
   valueFrom: { fieldRef: { apiVersion: "v1", fieldPath } },
 });

@@ -4,21 +4,21 @@
  * stock Node.js image.
  */
 import type { V1Container, V1ResourceRequirements } from "@kubernetes/client-node";
-import type { ImagePart } from "../../../api/mysql/images";
+import type { ImageComponent } from "../../../api/mysql/images";
 import {
-  packageVolume,
-  PACKAGES_FOLDER,
-  unpackCommand,
-  UNPACKED_FOLDER,
-  type ProgramPackage,
+  buildBundleVolume,
+  BUNDLE_CHUNKS_FOLDER,
+  buildUnpackCommand,
+  UNPACKED_BUNDLES_FOLDER,
+  type ProgramBundle,
 } from "../../../api/wire/packages";
 import { POD_PATHS } from "../../../api/wire/paths";
-import type { Settings } from "../settings";
-import { limited } from "./resources";
-import { hardened } from "./security";
-import { readOnly, type PodVolumes } from "./volumes";
+import type { ControllerSettings } from "../settings";
+import { withDefaultResourceLimits } from "./resources";
+import { CONTAINER_SECURITY_CONTEXT } from "./security";
+import { mountReadOnly, type PodVolumes } from "./volumes";
 
-export interface Program {
+export interface BundleInvocation {
   /** The file to run, such as `supervisor.js`. `words` are its arguments. */
   readonly bundle: string;
   readonly nodeOptions?: readonly string[];
@@ -30,13 +30,13 @@ export interface Program {
 }
 
 /** The container that runs the bundle. */
-interface ProgramHost extends Pick<Settings, "images" | "packages"> {
-  readonly runsOn: ImagePart;
+interface BundleHost extends Pick<ControllerSettings, "images" | "packages"> {
+  readonly runsOn: ImageComponent;
   readonly resources: V1ResourceRequirements;
   readonly imagePullPolicy: string;
 }
 
-interface DeliveredProgram {
+interface BundleDelivery {
   /** Replaces the Porpoise image. */
   readonly image?: string;
   readonly command: string[];
@@ -46,39 +46,41 @@ interface DeliveredProgram {
   readonly folders: readonly PodVolumes[];
 }
 
-export function deliver(program: Program, host: ProgramHost): DeliveredProgram {
+export function planBundleDelivery(program: BundleInvocation, host: BundleHost): BundleDelivery {
   const { bundle, nodeOptions = [], words = [], isRenewed } = program;
   const { packages, runsOn, images } = host;
-  const isOurs = runsOn === "porpoise";
+  const usesPorpoiseImage = runsOn === "porpoise";
   // The stock Node.js image needs no copy of Node.js.
-  const isThere = isOurs && packages !== undefined;
-  const [place, node] = isThere ? [UNPACKED_FOLDER, "node"] : [POD_PATHS.bin, `${POD_PATHS.bin}/node`];
-  const command = [node, ...nodeOptions, `${place}/${bundle}`, ...words];
-  if (isOurs && !packages) return { command, installers: [], folders: [] };
+  const usesNodeImage = usesPorpoiseImage && packages !== undefined;
+  const [directory, node] = usesNodeImage
+    ? [UNPACKED_BUNDLES_FOLDER, "node"]
+    : [POD_PATHS.bin, `${POD_PATHS.bin}/node`];
+  const command = [node, ...nodeOptions, `${directory}/${bundle}`, ...words];
+  if (usesPorpoiseImage && !packages) return { command, installers: [], folders: [] };
   const folder: PodVolumes = {
     volumes: [{ name: "bin", emptyDir: {} }],
-    mounts: [{ name: "bin", mountPath: place, ...(!isRenewed && { readOnly: true }) }],
+    mounts: [{ name: "bin", mountPath: directory, ...(!isRenewed && { readOnly: true }) }],
   };
-  if (!packages) return { command, installers: [installer(program, host)], folders: [folder] };
-  const own = packages.filter(({ name }) => name === PACKAGE_OF[bundle]);
-  const packed = readOnly(packageVolume(own), PACKAGES_FOLDER);
-  const unpack = unpackCommand(UNPACKED_FOLDER, own, { withNode: !isOurs });
-  const unpacker = installerWith(host, { image: images.node, command: unpack, mounts: packed.mounts });
+  if (!packages) return { command, installers: [buildImageInstaller(program, host)], folders: [folder] };
+  const own = packages.filter(({ name }) => name === PACKAGE_BY_BUNDLE[bundle]);
+  const packed = mountReadOnly(buildBundleVolume(own), BUNDLE_CHUNKS_FOLDER);
+  const unpack = buildUnpackCommand(UNPACKED_BUNDLES_FOLDER, own, { withNode: !usesPorpoiseImage });
+  const unpacker = buildInitContainer(host, { image: images.node, command: unpack, mounts: packed.mounts });
   // The main container needs only the unpacked files.
   const folders = [folder, { volumes: packed.volumes, mounts: [] }];
-  return { ...(isOurs && { image: images.node }), command, installers: [unpacker], folders };
+  return { ...(usesPorpoiseImage && { image: images.node }), command, installers: [unpacker], folders };
 }
 
-const PACKAGE_OF: Readonly<Record<string, ProgramPackage["name"]>> = {
+const PACKAGE_BY_BUNDLE: Readonly<Record<string, ProgramBundle["name"]>> = {
   "supervisor.js": "agent",
   "backup.js": "backup",
   "metrics.js": "backup",
   "guide.js": "backup",
 };
 
-function installer({ files = [] }: Program, host: ProgramHost): V1Container {
-  const command = [`${POD_PATHS.bin}/node`, `${POD_PATHS.bin}/install.js`, UNPACKED_FOLDER, ...files];
-  return installerWith(host, { image: host.images.porpoise, command, mounts: [] });
+function buildImageInstaller({ files = [] }: BundleInvocation, host: BundleHost): V1Container {
+  const command = [`${POD_PATHS.bin}/node`, `${POD_PATHS.bin}/install.js`, UNPACKED_BUNDLES_FOLDER, ...files];
+  return buildInitContainer(host, { image: host.images.porpoise, command, mounts: [] });
 }
 
 interface Installer {
@@ -87,8 +89,8 @@ interface Installer {
   readonly mounts: PodVolumes["mounts"];
 }
 
-const installerWith = (
-  { imagePullPolicy, resources }: ProgramHost,
+const buildInitContainer = (
+  { imagePullPolicy, resources }: BundleHost,
   { image, command, mounts }: Installer,
 ): V1Container => ({
   name: "porpoise",
@@ -97,7 +99,7 @@ const installerWith = (
   command,
   // Matching the main container's resources costs nothing extra on a node or in a quota, satisfies the same
   // LimitRange, and preserves the Guaranteed QoS class.
-  resources: limited(resources),
-  securityContext: hardened,
-  volumeMounts: [{ name: "bin", mountPath: UNPACKED_FOLDER }, ...mounts],
+  resources: withDefaultResourceLimits(resources),
+  securityContext: CONTAINER_SECURITY_CONTEXT,
+  volumeMounts: [{ name: "bin", mountPath: UNPACKED_BUNDLES_FOLDER }, ...mounts],
 });

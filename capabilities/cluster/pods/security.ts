@@ -4,9 +4,9 @@ import type { V1PodSecurityContext, V1SecurityContext } from "@kubernetes/client
 /** The "mysql" user in the MySQL images. */
 const MYSQL_UID = 999;
 /** Secret files are readable through the pod's fsGroup, and not by others. */
-export const SECRET_MODE = 0o440;
+export const SECRET_FILE_MODE = 0o440;
 
-export const podSecurity: V1PodSecurityContext = {
+export const POD_SECURITY_CONTEXT: V1PodSecurityContext = {
   runAsNonRoot: true,
   runAsUser: MYSQL_UID,
   runAsGroup: MYSQL_UID,
@@ -15,7 +15,7 @@ export const podSecurity: V1PodSecurityContext = {
   seccompProfile: { type: "RuntimeDefault" },
 };
 
-export const hardened: V1SecurityContext = {
+export const CONTAINER_SECURITY_CONTEXT: V1SecurityContext = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ["ALL"] },

@@ -1,16 +1,16 @@
 /** The dashboard for one cluster's availability, data safety and capacity. */
-import type { Dashboard } from "./panel";
+import type { DashboardDefinition } from "./panel";
 
 const of = 'namespace="$namespace",cluster="$cluster"';
-export const CLUSTER_VARIABLES: Dashboard["variables"] = [
+export const CLUSTER_DASHBOARD_VARIABLES: DashboardDefinition["variables"] = [
   { name: "namespace", query: "label_values(porpoise_agent_up, namespace)" },
   { name: "cluster", query: 'label_values(porpoise_agent_up{namespace="$namespace"}, cluster)' },
 ];
 
-export const CLUSTER: Dashboard = {
+export const CLUSTER_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-cluster",
   title: "Porpoise: Cluster",
-  variables: CLUSTER_VARIABLES,
+  variables: CLUSTER_DASHBOARD_VARIABLES,
   of,
   rows: [
     {

@@ -1,7 +1,7 @@
 /** The dashboard for the controller and the admission webhooks. */
-import type { Dashboard } from "./panel";
+import type { DashboardDefinition } from "./panel";
 
-export const CONTROLLER_DASHBOARD: Dashboard = {
+export const CONTROLLER_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-controller",
   title: "Porpoise: Controller",
   variables: [],

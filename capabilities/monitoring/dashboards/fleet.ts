@@ -1,9 +1,9 @@
 /** The overview dashboard for all clusters. */
-import type { Dashboard } from "./panel";
+import type { DashboardDefinition } from "./panel";
 
 const by = "by (namespace, cluster)";
 
-export const FLEET: Dashboard = {
+export const FLEET_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-fleet",
   title: "Porpoise: All clusters",
   variables: [{ name: "namespace", query: "label_values(porpoise_agent_up, namespace)", isMany: true }],

@@ -1,17 +1,26 @@
 /** Converts a dashboard definition to Grafana's JSON model. */
-import { queryOf, type Dashboard, type Panel, type Row, type Variable } from "./panel";
+import {
+  expandPanelQuery,
+  type DashboardDefinition,
+  type DashboardPanel,
+  type DashboardRow,
+  type DashboardVariable,
+} from "./panel";
 
-const COLUMNS = 24;
-const SOURCE = { type: "prometheus", uid: "${source}" };
-const TYPES = { lines: "timeseries", figure: "stat", table: "table" } as const;
-const SIZES: Readonly<Record<Panel["kind"], readonly [width: number, height: number]>> = {
+const GRID_COLUMNS = 24;
+const DATA_SOURCE = { type: "prometheus", uid: "${source}" };
+const PANEL_TYPES = { lines: "timeseries", figure: "stat", table: "table" } as const;
+const PANEL_SIZES: Readonly<Record<DashboardPanel["kind"], readonly [width: number, height: number]>> = {
   lines: [8, 7],
   figure: [4, 4],
   table: [24, 8],
 };
 
 /** `defaults` holds the initial values of the dashboard's variables. */
-export function grafanaOf(dashboard: Dashboard, chosen: Readonly<Record<string, string>> = {}): object {
+export function buildGrafanaDashboard(
+  dashboard: DashboardDefinition,
+  defaults: Readonly<Record<string, string>> = {},
+): object {
   return {
     uid: dashboard.uid,
     title: dashboard.title,
@@ -24,17 +33,17 @@ export function grafanaOf(dashboard: Dashboard, chosen: Readonly<Record<string, 
     templating: {
       list: [
         { name: "source", label: "Prometheus", type: "datasource", query: "prometheus" },
-        ...dashboard.variables.map((variable) => variableOf(variable, chosen[variable.name])),
+        ...dashboard.variables.map((variable) => buildVariable(variable, defaults[variable.name])),
       ],
     },
-    panels: panelsIn(dashboard),
+    panels: layOutPanels(dashboard),
   };
 }
 
-const variableOf = ({ name, query, isMany }: Variable, value: string | undefined): object => ({
+const buildVariable = ({ name, query, isMany }: DashboardVariable, value: string | undefined): object => ({
   name,
   type: "query",
-  datasource: SOURCE,
+  datasource: DATA_SOURCE,
   refresh: 2,
   sort: 1,
   definition: query,
@@ -44,18 +53,18 @@ const variableOf = ({ name, query, isMany }: Variable, value: string | undefined
   ...(value === undefined && isMany && { current: { text: "All", value: "$__all" } }),
 });
 
-function panelsIn({ rows, of }: Dashboard): object[] {
+function layOutPanels({ rows, of }: DashboardDefinition): object[] {
   let [id, y] = [0, 0];
   const next = (): number => (id += 1);
-  return rows.flatMap((row: Row) => {
+  return rows.flatMap((row: DashboardRow) => {
     const head = { id: next(), type: "row", title: row.title, collapsed: false };
-    const heading = { ...head, gridPos: { x: 0, y, w: COLUMNS, h: 1 }, panels: [] };
+    const heading = { ...head, gridPos: { x: 0, y, w: GRID_COLUMNS, h: 1 }, panels: [] };
     y += 1;
     let [x, height] = [0, 0];
     const panels = row.panels.map((panel) => {
-      const [w, h] = SIZES[panel.kind];
-      if (x + w > COLUMNS) [x, y, height] = [0, y + height, 0];
-      const made = panelOf(panel, { of, id: next(), gridPos: { x, y, w, h } });
+      const [w, h] = PANEL_SIZES[panel.kind];
+      if (x + w > GRID_COLUMNS) [x, y, height] = [0, y + height, 0];
+      const made = buildPanel(panel, { of, id: next(), gridPos: { x, y, w, h } });
       [x, height] = [x + w, Math.max(height, h)];
       return made;
     });
@@ -64,19 +73,19 @@ function panelsIn({ rows, of }: Dashboard): object[] {
   });
 }
 
-interface Place {
+interface PanelContext {
   readonly of: string;
   readonly id: number;
   readonly gridPos: object;
 }
 
-function panelOf(panel: Panel, { of, id, gridPos }: Place): object {
+function buildPanel(panel: DashboardPanel, { of, id, gridPos }: PanelContext): object {
   const { title, about, kind, unit = "short", queries, isNamed } = panel;
   return {
     id,
     title,
-    type: TYPES[kind],
-    datasource: SOURCE,
+    type: PANEL_TYPES[kind],
+    datasource: DATA_SOURCE,
     gridPos,
     ...(about !== undefined && { description: about }),
     fieldConfig: { defaults: { unit, ...(kind === "lines" && { min: 0 }) }, overrides: [] },
@@ -85,8 +94,8 @@ function panelOf(panel: Panel, { of, id, gridPos }: Place): object {
     }),
     targets: Object.entries(queries).map(([legend, query], at) => ({
       refId: String.fromCharCode(65 + at),
-      datasource: SOURCE,
-      expr: queryOf(query, of),
+      datasource: DATA_SOURCE,
+      expr: expandPanelQuery(query, of),
       ...(kind === "lines" ? { legendFormat: legend } : { legendFormat: legend, instant: true }),
       ...(kind === "table" && { format: "table" }),
     })),

@@ -1,6 +1,6 @@
 /** The types that define a dashboard. grafana.ts converts them to Grafana's format. */
 
-export type Unit =
+export type GrafanaUnit =
   | "short"
   | "s"
   | "ms"
@@ -11,24 +11,24 @@ export type Unit =
   | "dateTimeFromNow"
   | "none";
 
-export interface Panel {
+export interface DashboardPanel {
   readonly title: string;
   /** The panel's description: what it shows and which values indicate a problem. */
   readonly about?: string;
   readonly kind: "lines" | "figure" | "table";
-  readonly unit?: Unit;
+  readonly unit?: GrafanaUnit;
   /** Makes a stat panel show the series name instead of its value. */
   readonly isNamed?: true;
   /** Queries by legend. `$of` is a placeholder for the dashboard's label matchers. */
   readonly queries: Readonly<Record<string, string>>;
 }
 
-export interface Row {
+export interface DashboardRow {
   readonly title: string;
-  readonly panels: readonly Panel[];
+  readonly panels: readonly DashboardPanel[];
 }
 
-export interface Variable {
+export interface DashboardVariable {
   readonly name: string;
   /** The query that lists the variable's values. */
   readonly query: string;
@@ -36,19 +36,19 @@ export interface Variable {
   readonly isMany?: true;
 }
 
-export interface Dashboard {
+export interface DashboardDefinition {
   /** Part of the dashboard's URL in Grafana, so it must never change. */
   readonly uid: string;
   readonly title: string;
-  readonly variables: readonly Variable[];
+  readonly variables: readonly DashboardVariable[];
   /** The label matchers that replace `$of` in each query. */
   readonly of: string;
-  readonly rows: readonly Row[];
+  readonly rows: readonly DashboardRow[];
 }
 
-export const panelsOf = ({ rows }: Pick<Dashboard, "rows">): readonly Panel[] =>
+export const listDashboardPanels = ({ rows }: Pick<DashboardDefinition, "rows">): readonly DashboardPanel[] =>
   rows.flatMap(({ panels }) => panels);
 
 /** Replaces `$of` with the label matchers. Grafana substitutes its own variables later. */
-export const queryOf = (text: string, of: string): string =>
-  of === "" ? text.replaceAll("{$of}", "").replaceAll("$of,", "") : text.replaceAll("$of", of);
+export const expandPanelQuery = (text: string, matchers: string): string =>
+  matchers === "" ? text.replaceAll("{$of}", "").replaceAll("$of,", "") : text.replaceAll("$of", matchers);

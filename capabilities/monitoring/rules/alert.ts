@@ -1,6 +1,6 @@
 /** The types that define alerting and recording rules. */
 
-export interface Alert {
+export interface AlertDefinition {
   /** The name in Alertmanager. It must never change. */
   readonly name: string;
   readonly severity: "critical" | "warning";
@@ -18,19 +18,19 @@ export interface Alert {
   readonly isOfOne?: true;
 }
 
-export interface Recording {
+export interface RecordingRule {
   readonly record: string;
   readonly expr: string;
 }
 
 /** Selects the clusters that a rule covers. An empty scope covers all clusters. */
-export interface Scope {
+export interface PrometheusRuleScope {
   readonly namespace?: string;
   readonly cluster?: string;
 }
 
 /** Replaces `$of` with the scope's label matchers. */
-export function scoped(expr: string, { namespace, cluster }: Scope = {}): string {
+export function applyRuleScope(expr: string, { namespace, cluster }: PrometheusRuleScope = {}): string {
   const labels = Object.entries({ namespace, cluster }).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}="${value}"`],
   );

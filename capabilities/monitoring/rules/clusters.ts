@@ -1,8 +1,8 @@
 /** Per-cluster alerts, based on metrics from the exporter pod and the controller. */
-import type { Alert, Recording } from "./alert";
+import type { AlertDefinition, RecordingRule } from "./alert";
 
 const by = "by (namespace, cluster)";
-const SHOP = "{{ $labels.namespace }}/{{ $labels.cluster }}";
+const CLUSTER = "{{ $labels.namespace }}/{{ $labels.cluster }}";
 const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}";
 
 /**
@@ -10,39 +10,42 @@ const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.clu
  * count as a minute of downtime. The agents measure shorter outages to the millisecond, except when the new
  * primary restarted during the outage and does not know when it began.
  */
-const WRITABLE: Recording = {
+const WRITABLE: RecordingRule = {
   record: "porpoise:writable",
   expr: `clamp_max(sum ${by} (max_over_time(porpoise_primary{$of}[1m])), 1)`,
 };
 
 /** Write availability over a window: the lower of what Prometheus observed and what the agents measured. */
-function writableOver(window: string): Recording {
-  const counted = `1 - sum ${by} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${secondsOf(window)}`;
+function buildAvailabilityRule(window: string): RecordingRule {
+  const counted = `1 - sum ${by} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${parseWindowSeconds(window)}`;
   return {
     record: `porpoise:writable:ratio_${window}`,
     expr: `(avg_over_time(porpoise:writable{$of}[${window}]) < (${counted})) or (${counted})`,
   };
 }
 
-const secondsOf = (window: string): number =>
+const parseWindowSeconds = (window: string): number =>
   Number.parseInt(window, 10) * (window.endsWith("d") ? 86_400 : window.endsWith("h") ? 3_600 : 60);
 
-export const CLUSTER_RECORDINGS: readonly Recording[] = [WRITABLE, ...["5m", "1h", "30d"].map(writableOver)];
+export const CLUSTER_RECORDING_RULES: readonly RecordingRule[] = [
+  WRITABLE,
+  ...["5m", "1h", "30d"].map(buildAvailabilityRule),
+];
 
 /** Allows 21 minutes of write downtime per month. */
-export const GOAL = 0.9995;
+export const WRITE_AVAILABILITY_OBJECTIVE = 0.9995;
 /** At this burn rate, the monthly error budget lasts two days. */
-const PACE = 15;
-const WORST = Number((1 - PACE * (1 - GOAL)).toFixed(4));
+const MAX_BURN_RATE = 15;
+const MIN_AVAILABILITY = Number((1 - MAX_BURN_RATE * (1 - WRITE_AVAILABILITY_OBJECTIVE)).toFixed(4));
 
-export const CLUSTER_ALERTS: readonly Alert[] = [
+export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNoMetrics",
     severity: "warning",
     expr: `absent(porpoise_agent_up{$of})`,
     for: "10m",
     isOfOne: true,
-    summary: `Metrics for MySQL cluster ${SHOP} are missing, so alerts that depend on them cannot fire.`,
+    summary: `Metrics for MySQL cluster ${CLUSTER} are missing, so alerts that depend on them cannot fire.`,
     remedy:
       "Check status.pending of the MySQLCluster, and check that Prometheus discovers the cluster's exporter pod.",
     page: "monitoring.md#missing-metrics",
@@ -52,7 +55,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "critical",
     expr: `sum ${by} (porpoise_primary{$of}) == 0`,
     for: "1m",
-    summary: `MySQL cluster ${SHOP} has no primary and is not accepting writes.`,
+    summary: `MySQL cluster ${CLUSTER} has no primary and is not accepting writes.`,
     remedy: "Run kubectl porpoise status to see which members are down, and bring a majority back online.",
     page: "failover.md#failure-scenarios",
   },
@@ -63,7 +66,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     // PorpoiseNobodyWrites fires instead.
     expr: `max ${by} (porpoise_commits_waiting{$of}) > 0 and sum ${by} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
     for: "1m",
-    summary: `All commits in MySQL cluster ${SHOP} are blocked by a transaction that the replicas have not yet received.`,
+    summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.`,
     remedy:
       "The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.",
     page: "troubleshooting.md#a-session-that-blocks-all-writes",
@@ -73,7 +76,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `max ${by} (porpoise_voters_alive{$of}) <= max ${by} (porpoise_voters_needed{$of}) and max ${by} (porpoise_voters_alive{$of}) < max ${by} (porpoise_voters{$of})`,
     for: "5m",
-    summary: `MySQL cluster ${SHOP} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
+    summary: `MySQL cluster ${CLUSTER} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
     remedy:
       "Run kubectl porpoise status to find the unavailable member, then bring it back online or rebuild it.",
     page: "troubleshooting.md#symptoms",
@@ -121,7 +124,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "critical",
     expr: `max by (namespace, cluster, account, address) (porpoise_external_acknowledger{$of}) == 1`,
     for: "0m",
-    summary: `Account {{ $labels.account }} connected to ${SHOP} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.`,
+    summary: `Account {{ $labels.account }} connected to ${CLUSTER} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.`,
     remedy: "Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.",
     page: "failover.md#external-replicas-and-cdc-clients",
   },
@@ -130,7 +133,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_cluster_trouble{$of,condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1`,
     for: "15m",
-    summary: `Agents of ${SHOP} lack a data-safety fix of the installed Porpoise release.`,
+    summary: `Agents of ${CLUSTER} lack a data-safety fix of the installed Porpoise release.`,
     remedy: "Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.",
     page: "failover.md#agents-that-lack-a-data-safety-fix",
   },
@@ -139,7 +142,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0) > 2 * 86400`,
     for: "10m",
-    summary: `The last successful backup of MySQL cluster ${SHOP} is {{ $value | humanizeDuration }} old.`,
+    summary: `The last successful backup of MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} old.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
   },
@@ -148,7 +151,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_last_good_backup_timestamp_seconds{$of} == 0`,
     for: "26h",
-    summary: `MySQL cluster ${SHOP} has a backup schedule, but no backup has succeeded.`,
+    summary: `MySQL cluster ${CLUSTER} has a backup schedule, but no backup has succeeded.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
   },
@@ -157,7 +160,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_archive_lag_seconds{$of} > 900`,
     for: "5m",
-    summary: `Binary log archiving for MySQL cluster ${SHOP} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
+    summary: `Binary log archiving for MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
     remedy:
       "Check the cluster's Recoverable condition for a problem with the backup store or the archiver pod.",
     page: "archive.md#archive-lag",
@@ -167,7 +170,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_cluster_trouble{$of,condition="Recoverable",reason="ArchiveGap"} == 1`,
     for: "5m",
-    summary: `The binary log archive of MySQL cluster ${SHOP} has a gap, so some points in time cannot be restored.`,
+    summary: `The binary log archive of MySQL cluster ${CLUSTER} has a gap, so some points in time cannot be restored.`,
     remedy: "Take a backup now. Point-in-time recovery is available again from that backup onwards.",
     page: "archive.md#gaps-in-the-archive",
   },
@@ -223,7 +226,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4`,
     for: "0m",
-    summary: `The primary of MySQL cluster ${SHOP} changed {{ $value | humanize }} times in the last hour.`,
+    summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:
       "The cluster's events give the cause of each change. Check the members' nodes, network and memory.",
     page: "failover.md",
@@ -231,9 +234,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
   {
     name: "PorpoiseWritesMissTheirGoal",
     severity: "warning",
-    expr: `porpoise:writable:ratio_1h{$of} < ${WORST} and porpoise:writable:ratio_5m{$of} < ${WORST}`,
+    expr: `porpoise:writable:ratio_1h{$of} < ${MIN_AVAILABILITY} and porpoise:writable:ratio_5m{$of} < ${MIN_AVAILABILITY}`,
     for: "2m",
-    summary: `MySQL cluster ${SHOP} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,
+    summary: `MySQL cluster ${CLUSTER} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,
     remedy: "Check the cluster's other alerts for the cause.",
     page: "monitoring.md#availability-objective-slo",
   },

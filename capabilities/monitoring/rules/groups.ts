@@ -1,11 +1,11 @@
 /** Converts the rule definitions to the format of a Prometheus rules file. */
-import { scoped, type Alert, type Recording, type Scope } from "./alert";
-import { CLUSTER_ALERTS, CLUSTER_RECORDINGS } from "./clusters";
+import { applyRuleScope, type AlertDefinition, type RecordingRule, type PrometheusRuleScope } from "./alert";
+import { CLUSTER_ALERTS, CLUSTER_RECORDING_RULES } from "./clusters";
 import { INSTALLATION_ALERTS } from "./installation";
 
-export interface RuleGroup {
+export interface PrometheusRuleGroup {
   readonly name: string;
-  readonly rules: readonly (AlertRule | Recording)[];
+  readonly rules: readonly (AlertRule | RecordingRule)[];
 }
 
 interface AlertRule {
@@ -16,31 +16,34 @@ interface AlertRule {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-export const alertRule = (alert: Alert, scope?: Scope): AlertRule => ({
+export const buildAlertRule = (alert: AlertDefinition, scope?: PrometheusRuleScope): AlertRule => ({
   alert: alert.name,
-  expr: scoped(alert.expr, scope),
+  expr: applyRuleScope(alert.expr, scope),
   for: alert.for,
   labels: { severity: alert.severity },
   annotations: { summary: alert.summary, description: alert.remedy, page: `docs/${alert.page}` },
 });
 
-export const recordingRule = ({ record, expr }: Recording, scope?: Scope): Recording => ({
+export const buildRecordingRule = (
+  { record, expr }: RecordingRule,
+  scope?: PrometheusRuleScope,
+): RecordingRule => ({
   record,
-  expr: scoped(expr, scope),
+  expr: applyRuleScope(expr, scope),
 });
 
 /** Without a scope, the rules cover every cluster that Prometheus scrapes. */
-export const clusterGroups = (scope?: Scope): readonly RuleGroup[] => [
-  { name: "porpoise-goals", rules: CLUSTER_RECORDINGS.map((one) => recordingRule(one, scope)) },
+export const buildClusterRuleGroups = (scope?: PrometheusRuleScope): readonly PrometheusRuleGroup[] => [
+  { name: "porpoise-goals", rules: CLUSTER_RECORDING_RULES.map((one) => buildRecordingRule(one, scope)) },
   {
     name: "porpoise-clusters",
     rules: CLUSTER_ALERTS.filter(({ isOfOne }) => !isOfOne || scope?.cluster !== undefined).map((one) =>
-      alertRule(one, scope),
+      buildAlertRule(one, scope),
     ),
   },
 ];
 
 /** Builds the rules for the controller and the admission webhooks. */
-export const installationGroups = (): readonly RuleGroup[] => [
-  { name: "porpoise-installation", rules: INSTALLATION_ALERTS.map((one) => alertRule(one)) },
+export const buildInstallationRuleGroups = (): readonly PrometheusRuleGroup[] => [
+  { name: "porpoise-installation", rules: INSTALLATION_ALERTS.map((one) => buildAlertRule(one)) },
 ];

@@ -3,22 +3,32 @@
  * HAProxy can therefore start before the members, and membership changes do not restart it.
  */
 import { parseDurationMs } from "../../../api/kinds/duration";
-import { HEALTH_PORT } from "../../../api/wire/agent";
-import { ORDERS, PROXY_PATHS, PROXY_PORTS, WAITING_ROOM } from "../../../api/wire/proxy";
-import { CONNECTIONS, hasBothFamilies, threadsOf, type Proxy } from "../kind";
+import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
+import {
+  PROXY_ADMIN_SOCKET,
+  PROXY_PATHS,
+  PROXY_PORTS,
+  PLACEHOLDER_SERVER_SOCKETS,
+} from "../../../api/wire/proxy";
+import {
+  DEFAULT_MAX_PROXY_CONNECTIONS,
+  isDualStackProxy,
+  computeProxyThreads,
+  type ProxySpec,
+} from "../kind";
 
 /** Reserved for health checks and metrics. */
-const FURTHER_CONNECTIONS = 50;
+const RESERVED_CONNECTIONS = 50;
 
 /** How long a client waits for a primary. */
-const WAIT_MS = 10_000;
+const PRIMARY_WAIT_MS = 10_000;
 /**
  * The timeout for connecting to a member, which is also HAProxy's delay after a refused connection. A crashed
  * primary is retried until the new one is known. The timeout can be too short between regions.
  */
-const TRY_MS = 250;
+const CONNECT_TIMEOUT_MS = 250;
 
-export interface Places {
+export interface HaproxyEnvironment {
   /** Listen addresses in HAProxy syntax, without ports. */
   readonly listen: readonly string[];
   /** The directory for Unix sockets. */
@@ -26,33 +36,36 @@ export interface Places {
 }
 
 /** Listens on the pod IP, and on the loopback address for `kubectl port-forward`. */
-const IN_POD: Places = { listen: ['"${POD_IP}"', "127.0.0.1"], run: PROXY_PATHS.run };
-const BOTH_FAMILIES = ["[::]"];
+const POD_ENVIRONMENT: HaproxyEnvironment = { listen: ['"${POD_IP}"', "127.0.0.1"], run: PROXY_PATHS.run };
+const DUAL_STACK_ADDRESSES = ["[::]"];
 
-const binds = (listen: readonly string[], port: number, words = ""): string[] =>
+const buildBindLines = (listen: readonly string[], port: number, options = ""): string[] =>
   listen.map((address) => {
     const both = address === "[::]" ? " v4v6" : "";
-    return `    bind ${address}:${port}${both}${words}`.replace(`":${port}`, `:${port}"`);
+    return `    bind ${address}:${port}${both}${options}`.replace(`":${port}`, `:${port}"`);
   });
 
 /**
  * HAProxy's own check of read backends tests only reachability. It never decides which member is the primary.
  */
-export function checkOf({ check = {} }: Proxy): string {
+export function buildHaproxyCheckOptions({ check = {} }: ProxySpec): string {
   const { interval = "1s", fall = 3, rise = 2 } = check;
   const every = `inter ${parseDurationMs(interval)}ms fall ${fall} rise ${rise}`;
-  return `check port ${HEALTH_PORT} ${every} on-marked-down shutdown-sessions`;
+  return `check port ${AGENT_HEALTH_PORT} ${every} on-marked-down shutdown-sessions`;
 }
 
 /** Returns the lines that precede `proxy.config`. */
-function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, run: string): string[] {
+function buildPreamble(
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {} }: ProxySpec,
+  run: string,
+): string[] {
   return [
     "global",
     "    log stdout format raw local0 notice",
-    `    stats socket ${run}/${ORDERS} mode 660 level admin`,
-    `    maxconn ${maxConnections + FURTHER_CONNECTIONS}`,
+    `    stats socket ${run}/${PROXY_ADMIN_SOCKET} mode 660 level admin`,
+    `    maxconn ${maxConnections + RESERVED_CONNECTIONS}`,
     // By default, HAProxy would start a thread for every core of the node.
-    `    nbthread ${threadsOf(resources)}`,
+    `    nbthread ${computeProxyThreads(resources)}`,
     "",
     "defaults porpoise",
     "    mode tcp",
@@ -62,9 +75,9 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, run: stri
     "    option redispatch 1",
     "    # Who has gone while waiting takes no place at the next primary.",
     "    option abortonclose",
-    `    retries ${WAIT_MS / TRY_MS}`,
-    `    timeout connect ${TRY_MS}ms`,
-    `    timeout queue ${WAIT_MS}ms`,
+    `    retries ${PRIMARY_WAIT_MS / CONNECT_TIMEOUT_MS}`,
+    `    timeout connect ${CONNECT_TIMEOUT_MS}ms`,
+    `    timeout queue ${PRIMARY_WAIT_MS}ms`,
     "    timeout check 1s",
     "    # MySQL ends silent connections by itself.",
     "    timeout client 24d",
@@ -73,15 +86,21 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, run: stri
   ];
 }
 
-function doors({ maxConnections = CONNECTIONS }: Proxy, listen: readonly string[]): string[] {
-  const door = (name: string, to: string, lines: readonly string[]): string[] => [
+function buildFrontends(
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS }: ProxySpec,
+  listen: readonly string[],
+): string[] {
+  const buildFrontend = (name: string, backend: string, lines: readonly string[]): string[] => [
     ...["", `frontend ${name} from porpoise`, "    mode tcp", `    maxconn ${maxConnections}`],
-    ...[...lines, `    default_backend ${to}`],
+    ...[...lines, `    default_backend ${backend}`],
   ];
   const { write, announced, read } = PROXY_PORTS;
   return [
-    ...door("writes", "write", [...binds(listen, write), ...binds(listen, announced, " accept-proxy")]),
-    ...door("reads", "read", binds(listen, read)),
+    ...buildFrontend("writes", "write", [
+      ...buildBindLines(listen, write),
+      ...buildBindLines(listen, announced, " accept-proxy"),
+    ]),
+    ...buildFrontend("reads", "read", buildBindLines(listen, read)),
   ];
 }
 
@@ -89,41 +108,51 @@ function doors({ maxConnections = CONNECTIONS }: Proxy, listen: readonly string[
  * Without a primary, clients are routed to the `waiting` server, which is always full
  * (proxy/haproxy/waitingRoom.ts), so they queue until a primary is available.
  */
-const servers = (run: string): string[] => [
+const buildBackends = (run: string): string[] => [
   ...["", "frontend entrance from porpoise", "    mode tcp"],
-  ...[`    bind ${run}/${WAITING_ROOM.entrance} mode 660`, "    default_backend write"],
+  ...[`    bind ${run}/${PLACEHOLDER_SERVER_SOCKETS.entrance} mode 660`, "    default_backend write"],
   ...["", "backend write from porpoise", "    mode tcp", "    balance roundrobin", "    option allbackups"],
   "    use-server waiting if { fe_name entrance }",
-  `    server waiting unix@${run}/${WAITING_ROOM.inside} backup maxconn 1`,
+  `    server waiting unix@${run}/${PLACEHOLDER_SERVER_SOCKETS.inside} backup maxconn 1`,
   ...["", "backend read from porpoise", "    mode tcp", "    balance leastconn"],
   "    option httpchk GET /livez",
 ];
 
-const about = (listen: readonly string[]): string[] => [
+const buildMetricsFrontend = (listen: readonly string[]): string[] => [
   ...["", "frontend about from porpoise", "    mode http"],
-  ...binds(listen, PROXY_PORTS.metrics),
+  ...buildBindLines(listen, PROXY_PORTS.metrics),
   "    timeout client 10s",
   "    http-request return status 200 if { path /healthz }",
   "    http-request use-service prometheus-exporter if { path /metrics }",
   "    http-request return status 404",
 ];
 
-export function haproxyConfig(proxy: Proxy, places: Places = IN_POD): string {
+export function buildHaproxyConfig(
+  proxy: ProxySpec,
+  environment: HaproxyEnvironment = POD_ENVIRONMENT,
+): string {
   const { config = "" } = proxy;
-  const listen = hasBothFamilies(proxy) ? BOTH_FAMILIES : places.listen;
-  const lines = [...head(proxy, places.run), ...ownLines(config), ...doors(proxy, listen)];
-  return [...lines, ...servers(places.run), ...about(listen), ""].join("\n");
+  const listen = isDualStackProxy(proxy) ? DUAL_STACK_ADDRESSES : environment.listen;
+  const lines = [
+    ...buildPreamble(proxy, environment.run),
+    ...splitUserConfig(config),
+    ...buildFrontends(proxy, listen),
+  ];
+  return [...lines, ...buildBackends(environment.run), ...buildMetricsFrontend(listen), ""].join("\n");
 }
 
-const ownLines = (config: string): string[] => (config === "" ? [] : config.replace(/\n$/, "").split("\n"));
+const splitUserConfig = (config: string): string[] =>
+  config === "" ? [] : config.replace(/\n$/, "").split("\n");
 
 /** Returns undefined if HAProxy exited for a reason other than its configuration. */
-export function refusalIn(said: string, proxy: Proxy): string | undefined {
-  const found = /\[ALERT\][^\n]*?\[[^\]\n]*:(\d+)\]\s*:\s*([^\n]*)/.exec(said);
+export function parseHaproxyConfigError(output: string, proxy: ProxySpec): string | undefined {
+  const found = /\[ALERT\][^\n]*?\[[^\]\n]*:(\d+)\]\s*:\s*([^\n]*)/.exec(output);
   if (!found) return undefined;
-  const [, at = "", why = ""] = found;
-  const own = ownLines(proxy.config ?? "");
-  const line = Number(at) - head(proxy, "").length;
-  const isOwn = line >= 1 && line <= own.length;
-  return isOwn ? `line ${line} of spec.proxy.config, "${own[line - 1]?.trim()}": ${why}` : why;
+  const [, at = "", message = ""] = found;
+  const userLines = splitUserConfig(proxy.config ?? "");
+  const line = Number(at) - buildPreamble(proxy, "").length;
+  const isUserLine = line >= 1 && line <= userLines.length;
+  return isUserLine
+    ? `line ${line} of spec.proxy.config, "${userLines[line - 1]?.trim()}": ${message}`
+    : message;
 }

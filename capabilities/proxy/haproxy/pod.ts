@@ -1,46 +1,62 @@
 /** Defines the HAProxy container of a proxy pod. */
-import type { Images } from "../../../api/mysql/images";
+import type { InstallationImages } from "../../../api/mysql/images";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
-import type { ForeignRecipe } from "../../cluster/pods/pod";
-import { annotationFile, readOnly, writable } from "../../cluster/pods/volumes";
-import { chosen, CONTAINER, portOf, type ProxyInput, type ProxyKind } from "../kind";
-import { checkOf, haproxyConfig, refusalIn } from "./config";
+import type { ThirdPartyContainerDefinition } from "../../cluster/pods/pod";
+import { buildAnnotationVolumeItem, mountReadOnly, mountWritable } from "../../cluster/pods/volumes";
+import {
+  buildProxyContainerOptions,
+  PROXY_CONTAINER_NAME,
+  buildTcpContainerPort,
+  type ProxyDeploymentInput,
+  type ProxyKind,
+} from "../kind";
+import { buildHaproxyCheckOptions, buildHaproxyConfig, parseHaproxyConfigError } from "./config";
 
-const FILE = "haproxy.cfg";
+const CONFIG_FILE = "haproxy.cfg";
 
-export const haproxyGuide = ({ proxy }: ProxyInput) =>
-  ({ proxy: "haproxy", run: PROXY_PATHS.run, check: checkOf(proxy) }) as const;
+export const buildHaproxySidecarSettings = ({ proxy }: ProxyDeploymentInput) =>
+  ({ proxy: "haproxy", run: PROXY_PATHS.run, check: buildHaproxyCheckOptions(proxy) }) as const;
 
-export const haproxy: ProxyKind = {
-  files: ({ proxy }) => ({ [ANNOTATION.proxy]: haproxyConfig(proxy) }),
-  guide: haproxyGuide,
-  containers: (input, images) => [haproxyContainer(input, images)],
-  refusal: (said, proxy) => refusalIn(said(CONTAINER), proxy),
+export const haproxyKind: ProxyKind = {
+  buildConfigFiles: ({ proxy }) => ({ [ANNOTATION.proxy]: buildHaproxyConfig(proxy) }),
+  buildSidecarSettings: buildHaproxySidecarSettings,
+  buildContainers: (input, images) => [buildHaproxyContainer(input, images)],
+  findConfigError: (readOutput, proxy) => parseHaproxyConfigError(readOutput(PROXY_CONTAINER_NAME), proxy),
 };
 
-export function haproxyContainer({ proxy }: Pick<ProxyInput, "proxy">, images: Images): ForeignRecipe {
-  const { write, read, announced, metrics, guide: told } = PROXY_PORTS;
-  const items = [annotationFile(FILE, ANNOTATION.proxy), annotationFile("guide.json", ANNOTATION.job)];
+export function buildHaproxyContainer(
+  { proxy }: Pick<ProxyDeploymentInput, "proxy">,
+  images: InstallationImages,
+): ThirdPartyContainerDefinition {
+  const { write, read, announced, metrics, guide: sidecarPort } = PROXY_PORTS;
+  const items = [
+    buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
+    buildAnnotationVolumeItem("guide.json", ANNOTATION.job),
+  ];
   return {
-    name: CONTAINER,
+    name: PROXY_CONTAINER_NAME,
     image: images.haproxy,
-    command: ["haproxy", "-db", "-f", `${PROXY_PATHS.config}/${FILE}`],
-    ...chosen(proxy),
+    command: ["haproxy", "-db", "-f", `${PROXY_PATHS.config}/${CONFIG_FILE}`],
+    ...buildProxyContainerOptions(proxy),
     ports: [
-      ...[portOf("mysql", write), portOf("reads", read), portOf("announced", announced)],
-      portOf("metrics", metrics),
+      ...[
+        buildTcpContainerPort("mysql", write),
+        buildTcpContainerPort("reads", read),
+        buildTcpContainerPort("announced", announced),
+      ],
+      buildTcpContainerPort("metrics", metrics),
     ],
     // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { httpGet: { path: "/healthz", port: metrics }, periodSeconds: 2 } },
     ending: {
       // The sidecar responds once all client connections have drained.
-      lifecycle: { preStop: { httpGet: { path: "/ended", port: told } } },
+      lifecycle: { preStop: { httpGet: { path: "/ended", port: sidecarPort } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },
     volumes: [
-      readOnly({ name: "config", downwardAPI: { items } }, PROXY_PATHS.config),
-      writable({ name: "run", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } }, PROXY_PATHS.run),
+      mountReadOnly({ name: "config", downwardAPI: { items } }, PROXY_PATHS.config),
+      mountWritable({ name: "run", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } }, PROXY_PATHS.run),
     ],
   };
 }

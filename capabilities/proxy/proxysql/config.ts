@@ -2,16 +2,21 @@
  * Builds the ProxySQL configuration. It contains no servers, accounts or passwords, because the sidecar
  * (proxy/proxysql) adds them at run time. Routing depends on the port, never on the account.
  */
-import { ADMIN, ORDERS, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
-import { CONNECTIONS, hasBothFamilies, threadsOf, type Proxy } from "../kind";
+import { PROXYSQL_ADMIN_LOGIN, PROXY_ADMIN_SOCKET, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
+import {
+  DEFAULT_MAX_PROXY_CONNECTIONS,
+  isDualStackProxy,
+  computeProxyThreads,
+  type ProxySpec,
+} from "../kind";
 import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 /** How long a client waits for a primary. */
-const WAIT_MS = 10_000;
+const PRIMARY_WAIT_MS = 10_000;
 /** Written when the container starts, and included by the configuration. */
-const CREDENTIALS = "credentials.cnf";
+const CREDENTIALS_FILE = "credentials.cnf";
 
-export interface ProxysqlPlaces {
+export interface ProxysqlEnvironment {
   /** The listen address, without a port. */
   readonly listen: string;
   /** The directory for Unix sockets. */
@@ -29,47 +34,50 @@ export const PROXYSQL_PATHS = {
   accounts: "/etc/porpoise/accounts",
 } as const;
 
-export function inPod(proxy: Proxy, version = ""): ProxysqlPlaces {
-  const isSix = hasBothFamilies(proxy) || proxy.service?.ipFamilies?.[0] === "IPv6";
-  const listen = isSix ? "[::]" : "0.0.0.0";
+export function buildProxysqlPodEnvironment(proxy: ProxySpec, version = ""): ProxysqlEnvironment {
+  const usesIpv6 = isDualStackProxy(proxy) || proxy.service?.ipFamilies?.[0] === "IPv6";
+  const listen = usesIpv6 ? "[::]" : "0.0.0.0";
   return { listen, version, run: PROXY_PATHS.run, data: PROXYSQL_PATHS.data };
 }
 
 /** Returns the lines that precede `proxy.config`. */
-function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: ProxysqlPlaces): string[] {
+function buildPreamble(
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {} }: ProxySpec,
+  environment: ProxysqlEnvironment,
+): string[] {
   const { write, read, split, metrics } = PROXY_PORTS;
-  const doors = [write, read, split].map((port) => `${places.listen}:${port}`);
+  const interfaces = [write, read, split].map((port) => `${environment.listen}:${port}`);
   return [
-    `datadir="${places.data}"`,
+    `datadir="${environment.data}"`,
     "",
     "admin_variables =",
     "{",
-    `@include "${places.run}/${CREDENTIALS}"`,
-    `    mysql_ifaces="${places.run}/${ORDERS}"`,
+    `@include "${environment.run}/${CREDENTIALS_FILE}"`,
+    `    mysql_ifaces="${environment.run}/${PROXY_ADMIN_SOCKET}"`,
     // ProxySQL 3 also speaks the PostgreSQL protocol, by default on ports 6132 (admin) and 6133 of all addresses.
-    `    pgsql_ifaces="${places.run}/pgsql-admin.sock"`,
+    `    pgsql_ifaces="${environment.run}/pgsql-admin.sock"`,
     "    restapi_enabled=true",
     `    restapi_port=${metrics}`,
     "}",
     "",
     "pgsql_variables =",
     "{",
-    `    interfaces="${places.run}/pgsql.sock"`,
+    `    interfaces="${environment.run}/pgsql.sock"`,
     "}",
     "",
     "mysql_variables =",
     "{",
-    `    interfaces="${doors.join(";")}"`,
-    `    threads=${threadsOf(resources)}`,
+    `    interfaces="${interfaces.join(";")}"`,
+    `    threads=${computeProxyThreads(resources)}`,
     `    max_connections=${maxConnections}`,
     '    default_authentication_plugin="caching_sha2_password"',
-    `    server_version="${places.version}"`,
+    `    server_version="${environment.version}"`,
     "    have_ssl=true",
     "    # A write whose answer was lost may have been committed: twice would be wrong.",
     "    query_retries_on_failure=0",
     "    set_query_lock_on_hostgroup=1",
     "    connect_timeout_server=500",
-    `    connect_timeout_server_max=${WAIT_MS}`,
+    `    connect_timeout_server_max=${PRIMARY_WAIT_MS}`,
     "    shun_recovery_time_sec=1",
     "    # The agents say who leads, and who may be read.",
     "    monitor_enabled=false",
@@ -78,30 +86,30 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: P
 }
 
 /** The first matching rule applies. A statement that matches none goes to the primary. */
-const RULES: readonly (readonly [port: number, digest: string, hostgroup: number])[] = [
+const QUERY_RULES: readonly (readonly [port: number, digest: string, hostgroup: number])[] = [
   [PROXY_PORTS.read, ".", 1],
   [PROXY_PORTS.split, "^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)", 0],
   [PROXY_PORTS.split, "^SELECT.*_LOCK", 0],
   [PROXY_PORTS.split, "^SELECT", 1],
 ];
 
-function rules(): string[] {
-  const lines = RULES.map(([port, digest, hostgroup], at) => {
+function buildQueryRules(): string[] {
+  const lines = QUERY_RULES.map(([port, digest, hostgroup], at) => {
     const match = `proxy_port=${port} match_digest="${digest}"`;
     return `    { rule_id=${at + 1} active=1 ${match} destination_hostgroup=${hostgroup} apply=1 }`;
   });
   return ["}", "", "mysql_query_rules =", "(", lines.join(",\n"), ")", ""];
 }
 
-const ownLines = ({ config = "" }: Proxy): string[] =>
+const splitUserConfig = ({ config = "" }: ProxySpec): string[] =>
   config === "" ? [] : config.replace(/\n$/, "").split("\n");
 
-export const proxysqlConfig = (proxy: Proxy, places: ProxysqlPlaces): string =>
-  [...head(proxy, places), ...ownLines(proxy), ...rules()].join("\n");
+export const buildProxysqlConfig = (proxy: ProxySpec, environment: ProxysqlEnvironment): string =>
+  [...buildPreamble(proxy, environment), ...splitUserConfig(proxy), ...buildQueryRules()].join("\n");
 
 /** Returns the names of the variables set in `proxy.config`. */
-export const variablesIn = (proxy: Proxy): readonly string[] =>
-  ownLines(proxy).flatMap((line) => /^\s*(\w+)\s*[=:]/.exec(line)?.[1] ?? []);
+export const listCustomProxysqlVariables = (proxy: ProxySpec): readonly string[] =>
+  splitUserConfig(proxy).flatMap((line) => /^\s*(\w+)\s*[=:]/.exec(line)?.[1] ?? []);
 
 const PASSWORD_BYTES = 24;
 
@@ -114,22 +122,22 @@ function generateCredentials(run: string): string {
     `${name}=$(od -An -v -N${PASSWORD_BYTES} -tx1 /dev/urandom | tr -dc 0-9a-f)`,
     `[ \${#${name}} = ${2 * PASSWORD_BYTES} ]`,
   ];
-  const settings = `admin_credentials="${ADMIN.user}:%s"\\nstats_credentials="stats:%s"\\n`;
+  const settings = `admin_credentials="${PROXYSQL_ADMIN_LOGIN.user}:%s"\\nstats_credentials="stats:%s"\\n`;
   const commands = [
     "umask 027",
     ...generate("admin"),
     ...generate("stats"),
-    `printf %s $admin > ${run}/${ADMIN.passwordFile}`,
-    `printf '${settings}' $admin $stats > ${run}/${CREDENTIALS}`,
+    `printf %s $admin > ${run}/${PROXYSQL_ADMIN_LOGIN.passwordFile}`,
+    `printf '${settings}' $admin $stats > ${run}/${CREDENTIALS_FILE}`,
   ];
-  return `{ [ -s ${run}/${CREDENTIALS} ] || (${commands.join(" && ")}); }`;
+  return `{ [ -s ${run}/${CREDENTIALS_FILE} ] || (${commands.join(" && ")}); }`;
 }
 
 /**
  * Links the certificate files under the names that ProxySQL expects. The data directory is kept, so ProxySQL
  * accepts logins immediately after a container restart.
  */
-export const proxysqlStart = (
+export const buildProxysqlStartScript = (
   file: string,
   { run, data, tls }: Readonly<Record<"run" | "data" | "tls", string>>,
   { minVersion }: TlsRules,
@@ -146,20 +154,22 @@ export const proxysqlStart = (
   ].join(" && ");
 
 /** Returns undefined if ProxySQL exited for a reason other than a syntax error. */
-export function refusalIn(said: string, proxy: Proxy): string | undefined {
-  const found = /Parse error at [^\n]*?:(\d+) - ([^\n]*)/.exec(said);
+export function parseProxysqlConfigError(output: string, proxy: ProxySpec): string | undefined {
+  const found = /Parse error at [^\n]*?:(\d+) - ([^\n]*)/.exec(output);
   if (!found) return undefined;
-  const [, at = "", why = ""] = found;
-  const own = ownLines(proxy);
-  const line = Number(at) - head(proxy, inPod(proxy)).length;
-  const isOwn = line >= 1 && line <= own.length;
-  return isOwn ? `line ${line} of spec.proxy.config, "${own[line - 1]?.trim()}": ${why}` : why;
+  const [, at = "", message = ""] = found;
+  const userLines = splitUserConfig(proxy);
+  const line = Number(at) - buildPreamble(proxy, buildProxysqlPodEnvironment(proxy)).length;
+  const isUserLine = line >= 1 && line <= userLines.length;
+  return isUserLine
+    ? `line ${line} of spec.proxy.config, "${userLines[line - 1]?.trim()}": ${message}`
+    : message;
 }
 
 /** ProxySQL ignores an unknown variable, so the sidecar logs it under the key `variable` and exits. */
-export function unknownIn(said: string, proxy: Proxy): string | undefined {
-  const [, name] = /"variable":"(\w+)"/.exec(said) ?? [];
+export function parseUnknownProxysqlVariable(output: string, proxy: ProxySpec): string | undefined {
+  const [, name] = /"variable":"(\w+)"/.exec(output) ?? [];
   if (name === undefined) return undefined;
-  const line = ownLines(proxy).findIndex((one) => new RegExp(`^\\s*${name}\\b`).test(one)) + 1;
+  const line = splitUserConfig(proxy).findIndex((one) => new RegExp(`^\\s*${name}\\b`).test(one)) + 1;
   return `line ${line} of spec.proxy.config: ProxySQL has no variable ${name}`;
 }

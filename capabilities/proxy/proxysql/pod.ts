@@ -1,65 +1,93 @@
 /** Defines the ProxySQL container of a proxy pod. */
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { names } from "../../../api/kinds/names";
-import type { Images } from "../../../api/mysql/images";
-import { seriesOf } from "../../../api/mysql/versions";
-import { ACCOUNTS, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
-import type { ForeignRecipe } from "../../cluster/pods/pod";
-import { annotationFile, readOnly, secretVolume, writable } from "../../cluster/pods/volumes";
-import { chosen, CONNECTIONS, CONTAINER, GUIDE, portOf, type ProxyInput, type ProxyKind } from "../kind";
-import { tlsRulesOf } from "../tlsRules";
+import { resourceNames } from "../../../api/kinds/names";
+import type { InstallationImages } from "../../../api/mysql/images";
+import { getMysqlSeriesName } from "../../../api/mysql/versions";
+import { PROXY_ACCOUNTS_FILE, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
+import type { ThirdPartyContainerDefinition } from "../../cluster/pods/pod";
 import {
-  proxysqlConfig,
+  buildAnnotationVolumeItem,
+  mountReadOnly,
+  buildSecretVolume,
+  mountWritable,
+} from "../../cluster/pods/volumes";
+import {
+  buildProxyContainerOptions,
+  DEFAULT_MAX_PROXY_CONNECTIONS,
+  PROXY_CONTAINER_NAME,
+  PROXY_SIDECAR_NAME,
+  buildTcpContainerPort,
+  type ProxyDeploymentInput,
+  type ProxyKind,
+} from "../kind";
+import { getClusterTlsRules } from "../tlsRules";
+import {
+  buildProxysqlConfig,
   PROXYSQL_PATHS,
-  proxysqlStart,
-  refusalIn,
-  unknownIn,
-  variablesIn,
-  inPod,
+  buildProxysqlStartScript,
+  parseProxysqlConfigError,
+  parseUnknownProxysqlVariable,
+  listCustomProxysqlVariables,
+  buildProxysqlPodEnvironment,
 } from "./config";
 
-const FILE = "proxysql.cnf";
+const CONFIG_FILE = "proxysql.cnf";
 
-export const proxysql: ProxyKind = {
-  files: ({ cluster, proxy }) => ({
-    [ANNOTATION.proxy]: proxysqlConfig(proxy, inPod(proxy, `${seriesOf(cluster.spec.version)}.0`)),
+export const proxysqlKind: ProxyKind = {
+  buildConfigFiles: ({ cluster, proxy }) => ({
+    [ANNOTATION.proxy]: buildProxysqlConfig(
+      proxy,
+      buildProxysqlPodEnvironment(proxy, `${getMysqlSeriesName(cluster.spec.version)}.0`),
+    ),
   }),
-  guide: ({ cluster, proxy }) => ({
+  buildSidecarSettings: ({ cluster, proxy }) => ({
     proxy: "proxysql",
     run: PROXY_PATHS.run,
     accounts: PROXYSQL_PATHS.accounts,
     tls: PROXYSQL_PATHS.tls,
-    variables: variablesIn(proxy),
-    maxConnections: proxy.maxConnections ?? CONNECTIONS,
-    requiresTls: tlsRulesOf(cluster.spec).required,
+    variables: listCustomProxysqlVariables(proxy),
+    maxConnections: proxy.maxConnections ?? DEFAULT_MAX_PROXY_CONNECTIONS,
+    requiresTls: getClusterTlsRules(cluster.spec).required,
   }),
-  containers: (input, images) => [proxysqlContainer(input, images)],
+  buildContainers: (input, images) => [buildProxysqlContainer(input, images)],
   forGuide: (["accounts", "tls"] as const).map((name) => ({
     name,
     mountPath: PROXYSQL_PATHS[name],
     readOnly: true,
   })),
-  refusal: (said, proxy) => refusalIn(said(CONTAINER), proxy) ?? unknownIn(said(GUIDE), proxy),
+  findConfigError: (readOutput, proxy) =>
+    parseProxysqlConfigError(readOutput(PROXY_CONTAINER_NAME), proxy) ??
+    parseUnknownProxysqlVariable(readOutput(PROXY_SIDECAR_NAME), proxy),
 };
 
-function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): ForeignRecipe {
-  const { name: c } = cluster.metadata;
+function buildProxysqlContainer(
+  { cluster, proxy }: ProxyDeploymentInput,
+  images: InstallationImages,
+): ThirdPartyContainerDefinition {
+  const { name: clusterName } = cluster.metadata;
   const { write, read, split, metrics, guide } = PROXY_PORTS;
-  const items = [annotationFile(FILE, ANNOTATION.proxy), annotationFile("guide.json", ANNOTATION.job)];
+  const items = [
+    buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
+    buildAnnotationVolumeItem("guide.json", ANNOTATION.job),
+  ];
   return {
-    name: CONTAINER,
+    name: PROXY_CONTAINER_NAME,
     image: images.proxysql,
     command: [
       "sh",
       "-c",
-      proxysqlStart(`${PROXY_PATHS.config}/${FILE}`, PROXYSQL_PATHS, tlsRulesOf(cluster.spec)),
+      buildProxysqlStartScript(
+        `${PROXY_PATHS.config}/${CONFIG_FILE}`,
+        PROXYSQL_PATHS,
+        getClusterTlsRules(cluster.spec),
+      ),
     ],
-    ...chosen(proxy),
+    ...buildProxyContainerOptions(proxy),
     ports: [
-      portOf("mysql", write),
-      portOf("reads", read),
-      portOf("split", split),
-      portOf("metrics", metrics),
+      buildTcpContainerPort("mysql", write),
+      buildTcpContainerPort("reads", read),
+      buildTcpContainerPort("split", split),
+      buildTcpContainerPort("metrics", metrics),
     ],
     // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { tcpSocket: { port: write }, periodSeconds: 2 } },
@@ -68,12 +96,18 @@ function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): Fore
       terminationMessagePolicy: "FallbackToLogsOnError",
     },
     volumes: [
-      readOnly({ name: "config", downwardAPI: { items } }, PROXY_PATHS.config),
+      mountReadOnly({ name: "config", downwardAPI: { items } }, PROXY_PATHS.config),
       // The volume is in memory because ProxySQL stores the accounts there.
-      writable({ name: "run", emptyDir: { medium: "Memory", sizeLimit: "64Mi" } }, PROXY_PATHS.run),
-      readOnly(secretVolume("tls", names.tlsSecret(c), ["tls.crt", "tls.key", "ca.crt"]), PROXYSQL_PATHS.tls),
+      mountWritable({ name: "run", emptyDir: { medium: "Memory", sizeLimit: "64Mi" } }, PROXY_PATHS.run),
+      mountReadOnly(
+        buildSecretVolume("tls", resourceNames.tlsSecret(clusterName), ["tls.crt", "tls.key", "ca.crt"]),
+        PROXYSQL_PATHS.tls,
+      ),
       // Only the sidecar mounts this volume.
-      { volumes: [secretVolume("accounts", names.proxy(c), [ACCOUNTS])], mounts: [] },
+      {
+        volumes: [buildSecretVolume("accounts", resourceNames.proxy(clusterName), [PROXY_ACCOUNTS_FILE])],
+        mounts: [],
+      },
     ],
   };
 }

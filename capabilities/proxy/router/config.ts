@@ -2,50 +2,55 @@
  * Builds the MySQL Router configuration: one port that routes each statement to the primary or a replica. Its
  * backends are the ports of HAProxy in the same pod, so the configuration does not depend on the members.
  */
-import { PROXY_PATHS, PROXY_PORTS, type RouterConfig } from "../../../api/wire/proxy";
-import { CONNECTIONS, threadsOf, type Certificate, type Proxy } from "../kind";
+import { PROXY_PATHS, PROXY_PORTS, type RouterMetadataConfig } from "../../../api/wire/proxy";
+import {
+  DEFAULT_MAX_PROXY_CONNECTIONS,
+  computeProxyThreads,
+  type ProxyCertificateInfo,
+  type ProxySpec,
+} from "../kind";
 import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
-export interface RouterPlaces {
+export interface RouterEnvironment {
   /** The directory for files that Router writes. */
   readonly run: string;
   /** The directory with tls.crt, tls.key and ca.crt. */
   readonly tls: string;
-  readonly certificate: Certificate;
+  readonly certificate: ProxyCertificateInfo;
   readonly tlsRules: TlsRules;
 }
 
 export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpoise/tls" } as const;
 
 /** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
-export const ROUTER_GUIDE: RouterConfig = {
+export const ROUTER_SIDECAR_CONFIG: RouterMetadataConfig = {
   asked: `127.0.0.1:${PROXY_PORTS.asked}`,
   write: `127.0.0.1:${PROXY_PORTS.write}`,
   read: `127.0.0.1:${PROXY_PORTS.read}`,
 };
 
 /** Returns the lines that precede `proxy.config`. */
-function head(
-  { maxConnections = CONNECTIONS, resources = {}, config = "" }: Proxy,
-  places: RouterPlaces,
+function buildPreamble(
+  { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {}, config = "" }: ProxySpec,
+  environment: RouterEnvironment,
 ): string[] {
-  const { run, tls, certificate } = places;
+  const { run, tls, certificate } = environment;
   return [
     "[DEFAULT]",
     "unknown_config_option=error",
     "logging_folder=",
     `runtime_folder=${run}`,
     `data_folder=${run}`,
-    `dynamic_state=${run}/${STATE}`,
-    `keyring_path=${run}/${KEYRING}`,
-    `master_key_path=${run}/${KEYRING}.key`,
+    `dynamic_state=${run}/${STATE_FILE}`,
+    `keyring_path=${run}/${KEYRING_FILE}`,
+    `master_key_path=${run}/${KEYRING_FILE}.key`,
     `max_total_connections=${maxConnections}`,
     "",
     "[logger]",
     "level=warning",
     "",
     "[io]",
-    `threads=${threadsOf(resources)}`,
+    `threads=${computeProxyThreads(resources)}`,
     "",
     "[connection_pool]",
     `max_idle_server_connections=${maxConnections}`,
@@ -53,7 +58,7 @@ function head(
     "[metadata_cache:porpoise]",
     "cluster_type=gr",
     "router_id=1",
-    `user=${NOBODY}`,
+    `user=${METADATA_USER}`,
     "metadata_cluster=porpoise",
     "ttl=1",
     "ssl_mode=DISABLED",
@@ -69,7 +74,7 @@ function head(
     "connection_sharing=1",
     "# Kubernetes looks whether it listens, and says nothing: that is no attack.",
     "max_connect_errors=4294967295",
-    ...clientTlsOptions(config, places),
+    ...buildClientTlsOptions(config, environment),
     `# ${certificate.digest}`,
     `client_ssl_cert=${tls}/tls.crt`,
     `client_ssl_key=${tls}/tls.key`,
@@ -81,7 +86,7 @@ function head(
 }
 
 /** Router rejects an option that appears twice, so those that `proxy.config` may set are left out here. */
-function clientTlsOptions(config: string, { certificate, tlsRules }: RouterPlaces): string[] {
+function buildClientTlsOptions(config: string, { certificate, tlsRules }: RouterEnvironment): string[] {
   const [section = ""] = config.split(/^\s*\[/m);
   // Without TLS, a client encrypts its password with the certificate's key, which works only with RSA.
   const mode = tlsRules.required || !certificate.hasRsaKey ? "REQUIRED" : "PREFERRED";
@@ -94,15 +99,15 @@ function clientTlsOptions(config: string, { certificate, tlsRules }: RouterPlace
   ];
 }
 
-const STATE = "state.json";
-const KEYRING = "keyring";
+const STATE_FILE = "state.json";
+const KEYRING_FILE = "keyring";
 /** A placeholder: the sidecar's metadata server does not authenticate. */
-const NOBODY = "nobody";
+const METADATA_USER = "nobody";
 
-export const routerConfig = (proxy: Proxy, places: RouterPlaces): string =>
-  [...head(proxy, places), (proxy.config ?? "").replace(/\n$/, ""), ""].join("\n");
+export const buildRouterConfig = (proxy: ProxySpec, environment: RouterEnvironment): string =>
+  [...buildPreamble(proxy, environment), (proxy.config ?? "").replace(/\n$/, ""), ""].join("\n");
 
-export interface RouterStart extends Pick<RouterPlaces, "run" | "tlsRules"> {
+export interface RouterStartOptions extends Pick<RouterEnvironment, "run" | "tlsRules"> {
   readonly file: string;
   /** The listen address, as a shell expression. */
   readonly listen: string;
@@ -114,16 +119,16 @@ export interface RouterStart extends Pick<RouterPlaces, "run" | "tlsRules"> {
  * Creates the three files that Router requires: a keyring with an empty password, its key, and a state file
  * that names the initial metadata server.
  */
-export function routerStart({ file, run, listen, asked, tlsRules }: RouterStart): string {
+export function buildRouterStartScript({ file, run, listen, asked, tlsRules }: RouterStartOptions): string {
   const servers = { "group-replication-id": "porpoise", "cluster-metadata-servers": [`mysql://${asked}`] };
   const state = { "metadata-cache": servers, version: "1.0.0" };
-  const keyring = `--master-key-file=${run}/${KEYRING}.key ${run}/${KEYRING}`;
+  const keyring = `--master-key-file=${run}/${KEYRING_FILE}.key ${run}/${KEYRING_FILE}`;
   return [
     `rm -rf ${run}`,
     `mkdir -m 700 ${run}`,
     `mysqlrouter_keyring init ${keyring}`,
-    `mysqlrouter_keyring set ${keyring} ${NOBODY} password ''`,
-    `echo '${JSON.stringify(state)}' > ${run}/${STATE}`,
+    `mysqlrouter_keyring set ${keyring} ${METADATA_USER} password ''`,
+    `echo '${JSON.stringify(state)}' > ${run}/${STATE_FILE}`,
     // Router's own minimum is TLS 1.2.
     ...(tlsRules.minVersion === "1.3" ? restrictTlsVersions(run, "1.3") : []),
     `exec mysqlrouter -c ${file} --routing:split.bind_address=${listen}`,
@@ -131,7 +136,7 @@ export function routerStart({ file, run, listen, asked, tlsRules }: RouterStart)
 }
 
 /** Returns undefined if Router exited for a reason other than its configuration. */
-export function refusalIn(said: string): string | undefined {
-  const found = /\b(?:Configuration error|Error): ([^\n]*)/.exec(said);
+export function parseRouterConfigError(output: string): string | undefined {
+  const found = /\b(?:Configuration error|Error): ([^\n]*)/.exec(output);
   return found?.[1];
 }

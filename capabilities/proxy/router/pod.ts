@@ -3,57 +3,80 @@
  * backend.
  */
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { names } from "../../../api/kinds/names";
-import type { Images } from "../../../api/mysql/images";
+import { resourceNames } from "../../../api/kinds/names";
+import type { InstallationImages } from "../../../api/mysql/images";
 import { PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
-import type { ForeignRecipe } from "../../cluster/pods/pod";
-import { annotationFile, secretVolume } from "../../cluster/pods/volumes";
-import { haproxyConfig } from "../haproxy/config";
-import { haproxyContainer, haproxyGuide } from "../haproxy/pod";
-import { chosen, hasBothFamilies, portOf, type Proxy, type ProxyInput, type ProxyKind } from "../kind";
-import { tlsRulesOf } from "../tlsRules";
-import { refusalIn, ROUTER_GUIDE, ROUTER_PATHS, routerConfig, routerStart } from "./config";
+import type { ThirdPartyContainerDefinition } from "../../cluster/pods/pod";
+import { buildAnnotationVolumeItem, buildSecretVolume } from "../../cluster/pods/volumes";
+import { buildHaproxyConfig } from "../haproxy/config";
+import { buildHaproxyContainer, buildHaproxySidecarSettings } from "../haproxy/pod";
+import {
+  buildProxyContainerOptions,
+  isDualStackProxy,
+  buildTcpContainerPort,
+  type ProxySpec,
+  type ProxyDeploymentInput,
+  type ProxyKind,
+} from "../kind";
+import { getClusterTlsRules } from "../tlsRules";
+import {
+  parseRouterConfigError,
+  ROUTER_SIDECAR_CONFIG,
+  ROUTER_PATHS,
+  buildRouterConfig,
+  buildRouterStartScript,
+} from "./config";
 
-const NAME = "router";
-const FILE = "router.conf";
-const OWN = "/etc/porpoise/router";
+const ROUTER_NAME = "router";
+const CONFIG_FILE = "router.conf";
+const CONFIG_DIRECTORY = "/etc/porpoise/router";
 
 /** `proxy.config` applies to Router, so HAProxy must not receive it. */
-const withoutLines = ({ config: _, ...proxy }: Proxy): Proxy => proxy;
+const omitUserConfig = ({ config: _, ...proxy }: ProxySpec): ProxySpec => proxy;
 
-export const router: ProxyKind = {
-  files: ({ cluster, proxy, certificate }) => ({
-    [ANNOTATION.proxy]: haproxyConfig(withoutLines(proxy)),
-    [ANNOTATION.router]: routerConfig(proxy, {
+export const routerKind: ProxyKind = {
+  buildConfigFiles: ({ cluster, proxy, certificate }) => ({
+    [ANNOTATION.proxy]: buildHaproxyConfig(omitUserConfig(proxy)),
+    [ANNOTATION.router]: buildRouterConfig(proxy, {
       ...ROUTER_PATHS,
       certificate,
-      tlsRules: tlsRulesOf(cluster.spec),
+      tlsRules: getClusterTlsRules(cluster.spec),
     }),
   }),
-  guide: (input) => ({ ...haproxyGuide(input), router: ROUTER_GUIDE }),
-  containers: (input, images) => [haproxyContainer(input, images), routerContainer(input, images)],
-  refusal: (said) => refusalIn(said(NAME)),
+  buildSidecarSettings: (input) => ({ ...buildHaproxySidecarSettings(input), router: ROUTER_SIDECAR_CONFIG }),
+  buildContainers: (input, images) => [
+    buildHaproxyContainer(input, images),
+    buildRouterContainer(input, images),
+  ],
+  findConfigError: (readOutput) => parseRouterConfigError(readOutput(ROUTER_NAME)),
 };
 
-function routerContainer({ cluster, proxy }: ProxyInput, images: Images): ForeignRecipe {
+function buildRouterContainer(
+  { cluster, proxy }: ProxyDeploymentInput,
+  images: InstallationImages,
+): ThirdPartyContainerDefinition {
   const { split, guide } = PROXY_PORTS;
   const { run } = ROUTER_PATHS;
-  const listen = hasBothFamilies(proxy) ? "::" : '"$POD_IP"';
-  const place = {
-    file: `${OWN}/${FILE}`,
+  const listen = isDualStackProxy(proxy) ? "::" : '"$POD_IP"';
+  const startOptions = {
+    file: `${CONFIG_DIRECTORY}/${CONFIG_FILE}`,
     run,
     listen,
-    asked: ROUTER_GUIDE.asked,
-    tlsRules: tlsRulesOf(cluster.spec),
+    asked: ROUTER_SIDECAR_CONFIG.asked,
+    tlsRules: getClusterTlsRules(cluster.spec),
   };
-  const items = [annotationFile(FILE, ANNOTATION.router)];
-  const tls = secretVolume("tls", names.tlsSecret(cluster.metadata.name), ["tls.crt", "tls.key", "ca.crt"]);
+  const items = [buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.router)];
+  const tls = buildSecretVolume("tls", resourceNames.tlsSecret(cluster.metadata.name), [
+    "tls.crt",
+    "tls.key",
+    "ca.crt",
+  ]);
   return {
-    name: NAME,
+    name: ROUTER_NAME,
     image: images.router,
-    command: ["sh", "-c", routerStart(place)],
-    ...chosen(proxy),
-    ports: [portOf("split", split)],
+    command: ["sh", "-c", buildRouterStartScript(startOptions)],
+    ...buildProxyContainerOptions(proxy),
+    ports: [buildTcpContainerPort("split", split)],
     probes: { readinessProbe: { tcpSocket: { port: split }, periodSeconds: 2 } },
     ending: {
       lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
@@ -61,9 +84,9 @@ function routerContainer({ cluster, proxy }: ProxyInput, images: Images): Foreig
     },
     volumes: [
       {
-        volumes: [{ name: NAME, downwardAPI: { items } }, tls],
+        volumes: [{ name: ROUTER_NAME, downwardAPI: { items } }, tls],
         mounts: [
-          { name: NAME, mountPath: OWN, readOnly: true },
+          { name: ROUTER_NAME, mountPath: CONFIG_DIRECTORY, readOnly: true },
           { name: "tls", mountPath: ROUTER_PATHS.tls, readOnly: true },
           { name: "run", mountPath: PROXY_PATHS.run },
         ],

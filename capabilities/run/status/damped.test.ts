@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { dampStatus } from "./damped";
-import { mergePatch } from "../../../kube/patch";
-import type { Status } from "./facts";
+import { throttleStatusUpdate } from "./damped";
+import { computeMergePatch } from "../../../kube/patch";
+import type { ClusterStatus } from "./facts";
 
 const member = (values: object = {}) => ({
   name: "shop-0",
@@ -13,7 +13,7 @@ const member = (values: object = {}) => ({
   disk: { free: "5000Mi", total: "10000Mi" },
   ...values,
 });
-const status = (values: object = {}, members = [member()]): Status => ({
+const status = (values: object = {}, members = [member()]): ClusterStatus => ({
   phase: "Ready",
   term: 3,
   lag: "3ms",
@@ -25,7 +25,7 @@ const status = (values: object = {}, members = [member()]): Status => ({
 const due = [...Array(10).keys()].filter((part) => {
   const changed = status({}, [member({ executed: "a:1-6" })]);
   const now = new Date(part * 30_000 + 1);
-  return dampStatus(status(), changed, { now, uid: "u1" }) === changed;
+  return throttleStatusUpdate(status(), changed, { now, uid: "u1" }) === changed;
 });
 const notDue = { now: new Date(((due[0] ?? 0) + 1) * 30_000), uid: "u1" };
 
@@ -39,7 +39,7 @@ test.each([
   ["less than 1% of the disk", {}, { disk: { free: "4950Mi", total: "10000Mi" } }],
 ])("skips the status write if the only change is %s", (_what, values, members) => {
   const before = status();
-  expect(dampStatus(before, status(values, [member(members)]), notDue)).toBe(before);
+  expect(throttleStatusUpdate(before, status(values, [member(members)]), notDue)).toBe(before);
 });
 
 test.each([
@@ -52,7 +52,7 @@ test.each([
   ["the phase", { phase: "Degraded" }, {}],
 ])("writes the full status for a significant change: %s", (_what, values, members) => {
   const after = status(values, [member({ executed: "a:1-9", ...members })]);
-  expect(dampStatus(status(), after, notDue)).toBe(after);
+  expect(throttleStatusUpdate(status(), after, notDue)).toBe(after);
 });
 
 test("ignores the order in which the API server returns fields", () => {
@@ -62,14 +62,16 @@ test("ignores the order in which the API server returns fields", () => {
     const entries = Object.entries(value).sort(([a], [b]) => a.localeCompare(b));
     return Object.fromEntries(entries.map(([key, one]) => [key, sorted(one)]));
   };
-  expect(mergePatch(sorted(status()), status())).toBeUndefined();
-  expect(mergePatch(sorted(status()), status({}, [member({ ready: false })]))).toHaveProperty("members");
-  const before = sorted(status()) as Status;
-  expect(dampStatus(before, status({}, [member({ executed: "a:1-6" })]), notDue)).toBe(before);
+  expect(computeMergePatch(sorted(status()), status())).toBeUndefined();
+  expect(computeMergePatch(sorted(status()), status({}, [member({ ready: false })]))).toHaveProperty(
+    "members",
+  );
+  const before = sorted(status()) as ClusterStatus;
+  expect(throttleStatusUpdate(before, status({}, [member({ executed: "a:1-6" })]), notDue)).toBe(before);
 });
 
 test("does not throttle the status of a cluster that was not Ready", () => {
   const after = status({}, [member({ executed: "a:1-6" })]);
-  expect(dampStatus(status({ phase: "Degraded" }), after, notDue)).toBe(after);
-  expect(dampStatus(undefined, after, notDue)).toBe(after);
+  expect(throttleStatusUpdate(status({ phase: "Degraded" }), after, notDue)).toBe(after);
+  expect(throttleStatusUpdate(undefined, after, notDue)).toBe(after);
 });

@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
-import type { Condition, Phase, Status } from "./facts";
-import { eventsOf } from "../../../testkit/controller/status";
+import type { ClusterCondition, ClusterPhase, ClusterStatus } from "./facts";
+import { computeTestClusterEvents } from "../../../testkit/controller/status";
 
-function status(phase: Phase, ...conditions: readonly [string, string, string][]): Status {
+function status(phase: ClusterPhase, ...conditions: readonly [string, string, string][]): ClusterStatus {
   const lastTransitionTime = "2026-11-21T12:00:00Z";
   const made = conditions.map(([type, state, reason]) => {
-    return { type, status: state, reason, message: `${type}.`, lastTransitionTime } as Condition;
+    return { type, status: state, reason, message: `${type}.`, lastTransitionTime } as ClusterCondition;
   });
   return { phase, conditions: made };
 }
 
 const pending = status("Ready", ["ConfigApplied", "False", "RestartPending"]);
 const applied: readonly [string, string, string] = ["ConfigApplied", "True", "AsExpected"];
-const reasons = (before: Status | undefined, after: Status) =>
-  eventsOf(before, after, {}).map(({ reason }) => reason);
+const reasons = (before: ClusterStatus | undefined, after: ClusterStatus) =>
+  computeTestClusterEvents(before, after, {}).map(({ reason }) => reason);
 
 test("emits ConfigApplied when the last pending restart completes", () => {
   expect(reasons(pending, status("Ready", [...applied]))).toEqual(["ConfigApplied"]);

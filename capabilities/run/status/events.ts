@@ -1,13 +1,16 @@
 /** Derives events from a status change, for each reconciler and for the cluster as a whole. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { Change, Reconciler } from "../reconciler";
-import { conditionIn, type Blocker } from "./facts";
+import type { ClusterStatusChange, Reconciler } from "../reconciler";
+import { findClusterCondition, type ReconcileBlocker } from "./facts";
 
-export function eventsOf(reconcilers: readonly Reconciler[], change: Change): ClusterEvent[] {
+export function buildStatusChangeEvents(
+  reconcilers: readonly Reconciler[],
+  change: ClusterStatusChange,
+): ClusterEvent[] {
   return [
-    ...refusal(change),
+    ...buildRefusedEvents(change),
     ...reconcilers.flatMap((reconciler) => reconciler.events?.(change) ?? []),
-    ...stopAndStart(change),
+    ...buildStopStartEvents(change),
   ];
 }
 
@@ -17,17 +20,17 @@ const BLOCKERS: readonly string[] = [
   "ForeignVolumes",
   "QuotaExceeded",
   "Forbidden",
-] satisfies Blocker["reason"][];
+] satisfies ReconcileBlocker["reason"][];
 
 /** Emits an event only when the reason or the message changes. */
-function refusal({ before, after }: Change): ClusterEvent[] {
-  const [was, is] = [conditionIn(before, "Stalled"), conditionIn(after, "Stalled")];
+function buildRefusedEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  const [was, is] = [findClusterCondition(before, "Stalled"), findClusterCondition(after, "Stalled")];
   if (!is || !BLOCKERS.includes(is.reason)) return [];
-  const isTold = was?.reason === is.reason && was.message === is.message;
-  return isTold ? [] : [{ reason: "Refused", message: is.message }];
+  const isUnchanged = was?.reason === is.reason && was.message === is.message;
+  return isUnchanged ? [] : [{ reason: "Refused", message: is.message }];
 }
 
-function stopAndStart({ before, after }: Change): ClusterEvent[] {
+function buildStopStartEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
   if (after.phase === "Stopped" && before?.phase !== "Stopped")
     return [
       {
@@ -35,8 +38,8 @@ function stopAndStart({ before, after }: Change): ClusterEvent[] {
         message: "Stopped the cluster. All pods have been removed, and the volumes are kept.",
       },
     ];
-  const wasStopped = conditionIn(before, "Available")?.reason === "Stopped";
-  if (!wasStopped || conditionIn(after, "Available")?.status !== "True") return [];
+  const wasStopped = findClusterCondition(before, "Available")?.reason === "Stopped";
+  if (!wasStopped || findClusterCondition(after, "Available")?.status !== "True") return [];
   const message = `Started the cluster: ${after.primary ?? ""} is accepting writes in term ${after.term ?? 0}.`;
   return [{ reason: "Started", message }];
 }

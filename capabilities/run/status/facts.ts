@@ -1,20 +1,20 @@
 /** The inputs from which the status is built, and helpers for building conditions. */
-import { GOOD, type ConditionType, type Reason } from "../../../api/kinds/conditions";
+import { HEALTHY_REASON, type ConditionType, type ConditionReason } from "../../../api/kinds/conditions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { isStopped, type Cluster } from "../../cluster/cluster";
-import type { Members } from "../../cluster/members/members";
-import type { Settings } from "../../cluster/settings";
-import type { Observed } from "../observed";
+import { isStopRequested, type DefaultedCluster } from "../../cluster/cluster";
+import type { ClusterMembers } from "../../cluster/members/members";
+import type { ControllerSettings } from "../../cluster/settings";
+import type { ObservedClusterState } from "../observed";
 
-export type Status = NonNullable<MySQLCluster["status"]>;
-export type Phase = NonNullable<Status["phase"]>;
-export type Condition = NonNullable<Status["conditions"]>[number];
+export type ClusterStatus = NonNullable<MySQLCluster["status"]>;
+export type ClusterPhase = NonNullable<ClusterStatus["phase"]>;
+export type ClusterCondition = NonNullable<ClusterStatus["conditions"]>[number];
 
 /** A condition without its lastTransitionTime. */
-export interface Finding {
+export interface ConditionFinding {
   readonly type: ConditionType;
   readonly status: "True" | "False" | "Unknown";
-  readonly reason: Reason;
+  readonly reason: ConditionReason;
   readonly message: string;
 }
 
@@ -23,57 +23,68 @@ export interface Finding {
  * rules run again while it is set (previousSpec.ts), and admission allows the fields that it names to be
  * reverted. A rejection by the API server is QuotaExceeded or Forbidden (errors.ts).
  */
-export interface Blocker {
+export interface ReconcileBlocker {
   readonly reason: "Refused" | "NameTaken" | "ForeignVolumes" | "QuotaExceeded" | "Forbidden";
   readonly message: string;
 }
 
-export interface Facts {
-  readonly cluster: Cluster;
-  readonly observed: Partial<Observed>;
-  readonly members: Members;
+export interface ClusterStatusContext {
+  readonly cluster: DefaultedCluster;
+  readonly observed: Partial<ObservedClusterState>;
+  readonly members: ClusterMembers;
   readonly clusterId: string;
   readonly formerClusterIds: readonly string[];
   readonly initialised: boolean;
-  readonly blocker?: Blocker;
-  readonly settings: Settings;
+  readonly blocker?: ReconcileBlocker;
+  readonly settings: ControllerSettings;
   readonly now: Date;
 }
 
 /** The limit in the CRD schema. */
-const MESSAGE_MAX = 4_000;
+const MAX_MESSAGE_LENGTH = 4_000;
 
-export const good = (type: ConditionType, message: string): Finding => ({
+export const trueCondition = (type: ConditionType, message: string): ConditionFinding => ({
   type,
   status: "True",
-  reason: GOOD,
+  reason: HEALTHY_REASON,
   message,
 });
 
-export const bad = (type: ConditionType, reason: Reason, message: string): Finding => ({
+export const falseCondition = (
+  type: ConditionType,
+  reason: ConditionReason,
+  message: string,
+): ConditionFinding => ({
   type,
   status: "False",
   reason,
-  message: message.slice(0, MESSAGE_MAX),
+  message: message.slice(0, MAX_MESSAGE_LENGTH),
 });
 
 /** Reports that the cluster cannot progress without intervention. */
-export const stuck = (reason: Reason, message: string): Finding => ({
+export const stalledCondition = (reason: ConditionReason, message: string): ConditionFinding => ({
   type: "Stalled",
   status: "True",
   reason,
-  message: message.slice(0, MESSAGE_MAX),
+  message: message.slice(0, MAX_MESSAGE_LENGTH),
 });
 
 /** A condition that depends on running members is Unknown while the cluster is stopped. */
-export function whileRunning(type: ConditionType, { cluster }: Facts, find: () => Finding): Finding {
-  if (!isStopped(cluster)) return find();
-  return { type, status: "Unknown", reason: GOOD, message: "The cluster is stopped." };
+export function evaluateConditionUnlessStopped(
+  type: ConditionType,
+  { cluster }: ClusterStatusContext,
+  find: () => ConditionFinding,
+): ConditionFinding {
+  if (!isStopRequested(cluster)) return find();
+  return { type, status: "Unknown", reason: HEALTHY_REASON, message: "The cluster is stopped." };
 }
 
-export const namesOf = (instances: readonly { readonly name: string }[]): string =>
+export const joinInstanceNames = (instances: readonly { readonly name: string }[]): string =>
   instances.map(({ name }) => name).join(", ");
 
-export function conditionIn(status: Status | undefined, type: ConditionType): Condition | undefined {
+export function findClusterCondition(
+  status: ClusterStatus | undefined,
+  type: ConditionType,
+): ClusterCondition | undefined {
   return status?.conditions?.find((one) => one.type === type);
 }

@@ -4,29 +4,33 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { schemaOf, type Crd, type Schema } from "../../../scripts/generate/schema";
-import { member, sample, settings } from "../../../testkit/controller/fakes";
-import { withApprovals } from "../approvals";
+import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../../scripts/generate/schema";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../../testkit/controller/fakes";
+import { withAccessApprovals } from "../approvals";
 import type { ObservedInstance } from "../../cluster/instance";
-import type { Observed } from "../observed";
-import { statusOf } from "../../../testkit/controller/status";
+import type { ObservedClusterState } from "../observed";
+import { computeTestClusterStatus } from "../../../testkit/controller/status";
 
-const crd = load(readFileSync(join(__dirname, "../../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
+const crd = load(readFileSync(join(__dirname, "../../../crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
 
 /** Skips the fields that are marked as not filled yet. */
-function described(schema: Schema, here = ""): string[] {
+function listSchemaPaths(schema: CrdSchema, here = ""): string[] {
   if (/Not filled yet/.test(schema.description ?? "")) return [];
   const { properties } = schema.items ?? schema;
   if (properties === undefined) return [here];
-  return Object.entries(properties).flatMap(([name, below]) => described(below, `${here}.${name}`));
+  return Object.entries(properties).flatMap(([name, below]) => listSchemaPaths(below, `${here}.${name}`));
 }
 
 /** A map with user-defined keys counts as one path. */
-function written(value: unknown, here = ""): string[] {
+function listPopulatedPaths(value: unknown, here = ""): string[] {
   if (value === undefined) return [];
-  if (Array.isArray(value)) return value.flatMap((item) => written(item, here));
+  if (Array.isArray(value)) return value.flatMap((item) => listPopulatedPaths(item, here));
   if (typeof value !== "object" || value === null || here === ".effective") return [here];
-  return Object.entries(value).flatMap(([name, below]) => written(below, `${here}.${name}`));
+  return Object.entries(value).flatMap(([name, below]) => listPopulatedPaths(below, `${here}.${name}`));
 }
 
 const place = { node: "node1", zone: "a" };
@@ -39,7 +43,7 @@ const instance = (name: string, status?: Partial<MemberStatus>): ObservedInstanc
   pod,
   target: { revision: "b", settled: true },
   volumeDeleted: true,
-  ...(status && { member: member(name, status) }),
+  ...(status && { member: buildSampleMemberStatus(name, status) }),
 });
 
 test("populates exactly the status fields that the CRD describes", () => {
@@ -52,7 +56,7 @@ test("populates exactly the status fields that the CRD describes", () => {
   const lastEnd = { at, how: "ended by itself: code 1", errors: ["[ERROR] x"] };
   const site = { phase: "follows", epoch: 1, writer: "d", lagMs: 12, isCurrent: true, givenUp: "a:7" };
   const own = { lastEnd, executed: "a:1-9", lagMs: 3, disk, mysqlVersion: "9.7.4" };
-  const observed: Partial<Observed> = {
+  const observed: Partial<ObservedClusterState> = {
     instances: [
       instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site, lossy: true }),
       instance("shop-1", { ...own, discarded }),
@@ -95,17 +99,25 @@ test("populates exactly the status fields that the CRD describes", () => {
   // shop-2 has responded before.
   const former = { members: [{ name: "shop-2", role: "replica" as const, ready: true }] };
   const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
-  const cluster = { ...sample(), status: { ...former, access: { approvals } } };
-  const status = statusOf(cluster, { ...ids, observed, settings, now: new Date("2026-11-21T12:00:00Z") });
-  const wanted = described(schemaOf(crd).properties?.["status"] ?? {});
-  // Only a cluster that has no data yet reports a bootstrap error.
-  const { bootstrapError } = statusOf(sample({ bootstrap: { restore: { backup: "nightly" } } }), {
+  const cluster = { ...buildSampleCluster(), status: { ...former, access: { approvals } } };
+  const status = computeTestClusterStatus(cluster, {
     ...ids,
-    initialised: false,
-    observed: { bootstrapResult: { error: "The store is unreachable." } },
-    settings,
-    now: new Date(at),
+    observed,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date("2026-11-21T12:00:00Z"),
   });
-  const filled = written({ ...withApprovals(cluster, status), bootstrapError });
+  const wanted = listSchemaPaths(getCrdSchema(crd).properties?.["status"] ?? {});
+  // Only a cluster that has no data yet reports a bootstrap error.
+  const { bootstrapError } = computeTestClusterStatus(
+    buildSampleCluster({ bootstrap: { restore: { backup: "nightly" } } }),
+    {
+      ...ids,
+      initialised: false,
+      observed: { bootstrapResult: { error: "The store is unreachable." } },
+      settings: SAMPLE_CONTROLLER_SETTINGS,
+      now: new Date(at),
+    },
+  );
+  const filled = listPopulatedPaths({ ...withAccessApprovals(cluster, status), bootstrapError });
   expect([...new Set(filled)].sort()).toEqual(wanted.sort());
 });

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
-import { sample } from "../../../testkit/controller/fakes";
-import { membersFrom } from "../../cluster/members/members";
-import { pendingOf } from "./pending";
-import type { Observed } from "../observed";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { buildClusterMembers } from "../../cluster/members/members";
+import { listPendingChanges } from "./pending";
+import type { ObservedClusterState } from "../observed";
 
-const members = membersFrom(sample(), []);
+const members = buildClusterMembers(buildSampleCluster(), []);
 const outdated = [
   { name: "shop-1", why: "innodb_page_cleaners" },
   { name: "shop-0", why: "pod template a -> b" },
 ];
 
-test.each<[string, Partial<Observed>, string[] | undefined]>([
+test.each<[string, Partial<ObservedClusterState>, string[] | undefined]>([
   ["nothing is pending", { rollout: { outdated: [], byHand: false } }, undefined],
   [
     "one wait blocks all restarts",
@@ -53,11 +53,12 @@ test.each<[string, Partial<Observed>, string[] | undefined]>([
   ],
   ["the cluster is stopped", { stop: {} }, undefined],
 ])("builds status.pending when %s", (_, observed, lines) =>
-  expect(pendingOf({ observed, members })).toEqual(lines),
+  expect(listPendingChanges({ observed, members })).toEqual(lines),
 );
 
 test("truncates status.pending to the schema's limits", () => {
   const many = Array.from({ length: 70 }, (_, i) => ({ name: `shop-${i}`, why: "x".repeat(600) }));
-  const lines = pendingOf({ observed: { rollout: { outdated: many, byHand: false } }, members }) ?? [];
+  const lines =
+    listPendingChanges({ observed: { rollout: { outdated: many, byHand: false } }, members }) ?? [];
   expect([lines.length, Math.max(...lines.map((line) => line.length))]).toEqual([64, 512]);
 });

@@ -1,13 +1,13 @@
 /** Builds `status.pending`: one line for each incomplete change, with what it is waiting for. */
 import { formatQuantity } from "../../../api/kinds/quantity";
-import type { Observed } from "../observed";
-import { moves } from "./scaling";
+import type { ObservedClusterState } from "../observed";
+import { listMembershipChanges } from "./scaling";
 
 /** The limits in the CRD schema. */
-const LINES_MAX = 64;
-const LENGTH_MAX = 512;
+const MAX_LINES = 64;
+const MAX_LINE_LENGTH = 512;
 
-const ofVolumes = ({ volumes = [] }: Partial<Observed>): string[] =>
+const describeVolumeChanges = ({ volumes = [] }: Partial<ObservedClusterState>): string[] =>
   volumes.flatMap(({ instance, wantedBytes, movesTo, waitsFor }) => {
     if (waitsFor === undefined) return [];
     const change =
@@ -18,15 +18,20 @@ const ofVolumes = ({ volumes = [] }: Partial<Observed>): string[] =>
   });
 
 /** Returns undefined if nothing is pending. */
-export function pendingOf({ observed, members }: Parameters<typeof moves>[0]): string[] | undefined {
+export function listPendingChanges({
+  observed,
+  members,
+}: Parameters<typeof listMembershipChanges>[0]): string[] | undefined {
   const { outdated = [], waitsFor = "its turn" } = observed.rollout ?? {};
   const { resizes = [] } = observed;
-  const [stop, byClock] = [observed.stop?.waitsFor, observed.hours?.waitsFor];
+  const [stop, scheduledStop] = [observed.stop?.waitsFor, observed.hours?.waitsFor];
   const lines = [
     ...(stop === undefined ? [] : [`Stopping the cluster: waiting for ${stop}`]),
-    ...(byClock === undefined ? [] : [`Stopping the cluster on schedule: waiting for ${byClock}`]),
-    ...moves({ observed, members }),
-    ...ofVolumes(observed),
+    ...(scheduledStop === undefined
+      ? []
+      : [`Stopping the cluster on schedule: waiting for ${scheduledStop}`]),
+    ...listMembershipChanges({ observed, members }),
+    ...describeVolumeChanges(observed),
     ...(observed.monitoring?.waitsFor === undefined
       ? []
       : [`Setting up monitoring: waiting for ${observed.monitoring.waitsFor}`]),
@@ -39,5 +44,7 @@ export function pendingOf({ observed, members }: Parameters<typeof moves>[0]): s
     // Whatever blocks the next restart blocks all of them.
     ...outdated.map(({ name, why }) => `Restarting ${name} (${why}): waiting for ${waitsFor}`),
   ];
-  return lines.length === 0 ? undefined : lines.slice(0, LINES_MAX).map((line) => line.slice(0, LENGTH_MAX));
+  return lines.length === 0
+    ? undefined
+    : lines.slice(0, MAX_LINES).map((line) => line.slice(0, MAX_LINE_LENGTH));
 }

@@ -1,10 +1,14 @@
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { member, sample, settings } from "../../../testkit/controller/fakes";
-import { mergePatch } from "../../../kube/patch";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../../testkit/controller/fakes";
+import { computeMergePatch } from "../../../kube/patch";
 import type { ObservedInstance } from "../../cluster/instance";
-import type { Status } from "./facts";
-import { eventsOf, statusOf } from "../../../testkit/controller/status";
+import type { ClusterStatus } from "./facts";
+import { computeTestClusterEvents, computeTestClusterStatus } from "../../../testkit/controller/status";
 
 const now = new Date("2026-11-21T12:00:00Z");
 const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewed: [] };
@@ -23,7 +27,7 @@ function instances(...sketches: Sketch[]): ObservedInstance[] {
       const trouble = { reason: sketch.trouble, message: "Kubernetes' own words" };
       return { ...base, pod: { ...running, phase: "Pending", trouble } };
     }
-    return { ...base, pod: running, member: member(base.name, sketch) };
+    return { ...base, pod: running, member: buildSampleMemberStatus(base.name, sketch) };
   });
 }
 
@@ -138,11 +142,17 @@ const rows: Row[] = [
   },
 ];
 
-const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings, now };
+const input = {
+  clusterId: "c",
+  formerClusterIds: [],
+  initialised: true,
+  settings: SAMPLE_CONTROLLER_SETTINGS,
+  now,
+};
 
 function status(observed: ObservedInstance[], isNew = false) {
-  const cluster = sample({ instances: observed.length });
-  return statusOf(cluster, {
+  const cluster = buildSampleCluster({ instances: observed.length });
+  return computeTestClusterStatus(cluster, {
     ...input,
     initialised: !isNew,
     observed: { instances: observed, tls, options: {} },
@@ -157,16 +167,16 @@ test.each(rows)("reports phase $phase when $name", ({ observed, isNew, phase, co
 
 test("waits for accounts before reporting Ready only in a new cluster", () => {
   const making = instances({ ...primary, accountsDue: true }, replica, replica);
-  const told = (phase: "Creating" | "Ready"): string[] => {
-    const cluster = sample();
+  const getPhaseAndReady = (phase: "Creating" | "Ready"): string[] => {
+    const cluster = buildSampleCluster();
     const before = { ...cluster, status: { ...cluster.status, phase } };
     const observed = { instances: making, tls, options: {} };
-    const after = statusOf(before, { ...input, initialised: true, observed });
+    const after = computeTestClusterStatus(before, { ...input, initialised: true, observed });
     const ready = after.conditions?.find(({ type }) => type === "Ready");
     return [after.phase ?? "", `${ready?.status}/${ready?.reason}`];
   };
-  expect(told("Creating")).toEqual(["Creating", "False/Creating"]);
-  expect(told("Ready")).toEqual(["Ready", "True/AsExpected"]);
+  expect(getPhaseAndReady("Creating")).toEqual(["Creating", "False/Creating"]);
+  expect(getPhaseAndReady("Ready")).toEqual(["Ready", "True/AsExpected"]);
 });
 
 test("chooses the higher term when two members report being the primary", () => {
@@ -196,16 +206,16 @@ test("reports connection exhaustion on the primary in the Available condition", 
 
 test("a condition keeps the time of its last change", () => {
   const before = status(instances(primary, replica, replica));
-  const cluster = { ...sample(), status: before };
+  const cluster = { ...buildSampleCluster(), status: before };
   const later = {
     clusterId: "c",
     formerClusterIds: [],
     initialised: true,
-    settings,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     now: new Date("2026-11-21T13:00:00Z"),
   };
   const observed = { instances: instances(primary, replica, "silent"), tls, options: {} };
-  const after = statusOf(cluster, { ...later, observed }).conditions ?? [];
+  const after = computeTestClusterStatus(cluster, { ...later, observed }).conditions ?? [];
   const times = Object.fromEntries(after.map((one) => [one.type, one.lastTransitionTime]));
   expect(times).toMatchObject({ Available: "2026-11-21T12:00:00Z", FaultTolerant: "2026-11-21T13:00:00Z" });
 });
@@ -215,11 +225,11 @@ test.each([
   { name: "has expired", end: "2026-11-20T00:00:00Z", expected: "False/Expired" },
 ])("TLSValid is $expected for a certificate that $name", ({ end, expected }) => {
   const observed = { instances: instances(primary), tls: { notAfter: new Date(end), renewed: [] } };
-  const { conditions } = statusOf(sample({ instances: 1 }), {
+  const { conditions } = computeTestClusterStatus(buildSampleCluster({ instances: 1 }), {
     clusterId: "c",
     formerClusterIds: [],
     initialised: true,
-    settings,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
     now,
     observed,
   });
@@ -241,7 +251,7 @@ test.each([
   { name: "a list, which is replaced", before: { a: [1, 2] }, after: { a: [1] }, patch: { a: [1] } },
   { name: "from nothing", before: undefined, after: { a: 1 }, patch: { a: 1 } },
 ])("builds a merge patch: $name", ({ before, after, patch }) => {
-  expect(mergePatch(before, after)).toEqual(patch);
+  expect(computeMergePatch(before, after)).toEqual(patch);
 });
 
 const GIB = 2 ** 30;
@@ -263,15 +273,18 @@ test.each([
     message: "",
     lastTransitionTime: "",
   };
-  const earlier = { phase: "Ready", term: 3, conditions: [told] } as NonNullable<Status>;
-  const cluster = { ...sample(), status: earlier };
+  const earlier = { phase: "Ready", term: 3, conditions: [told] } as NonNullable<ClusterStatus>;
+  const cluster = { ...buildSampleCluster(), status: earlier };
   const observed = instances(primary, { disk }, { disk: { ...disk, freeBytes: GIB } });
-  const after = statusOf(cluster, { ...input, observed: { instances: observed, tls, options: {} } });
+  const after = computeTestClusterStatus(cluster, {
+    ...input,
+    observed: { instances: observed, tls, options: {} },
+  });
   const found = after.conditions?.find(({ type }) => type === "StorageHealthy");
   expect(`${found?.status}/${found?.reason}`).toBe(is);
   if (found?.status === "False") expect(found.message).toContain("shop-1");
   expect(found?.message).not.toContain("shop-2");
-  expect(eventsOf(cluster.status, after, {}).map(({ reason }) => reason)).toEqual(
+  expect(computeTestClusterEvents(cluster.status, after, {}).map(({ reason }) => reason)).toEqual(
     event === undefined ? [] : [event],
   );
 });

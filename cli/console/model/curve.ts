@@ -1,12 +1,12 @@
 /** Geometry of the console's line charts. */
 
-export interface Sample {
+export interface ChartSample {
   readonly atMs: number;
   /** An undefined value leaves a gap in the line. */
   readonly value: number | undefined;
 }
 
-export interface Box {
+export interface ChartBounds {
   readonly width: number;
   readonly height: number;
   readonly fromMs: number;
@@ -16,7 +16,7 @@ export interface Box {
 }
 
 /** Returns the `d` attribute of an SVG path. A single sample is drawn as a dot. */
-export function lineThrough(samples: readonly Sample[], box: Box): string {
+export function buildChartPath(samples: readonly ChartSample[], box: ChartBounds): string {
   let isDrawing = false;
   const parts = samples.map(({ atMs, value }) => {
     if (value === undefined) {
@@ -34,8 +34,8 @@ export function lineThrough(samples: readonly Sample[], box: Box): string {
 }
 
 /** Rounds the largest value up to 1, 2, 5, 10 and so on, so that the scale is stable and its label short. */
-export function topFor(values: readonly number[], least: number): number {
-  const most = Math.max(least, ...values);
-  const power = 10 ** Math.floor(Math.log10(most));
-  return ([1, 2, 5, 10].find((step) => step * power >= most) ?? 10) * power;
+export function computeAxisMaximum(values: readonly number[], minimum: number): number {
+  const largest = Math.max(minimum, ...values);
+  const power = 10 ** Math.floor(Math.log10(largest));
+  return ([1, 2, 5, 10].find((step) => step * power >= largest) ?? 10) * power;
 }

@@ -3,25 +3,25 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
-import { latencyOf, remember, writesOf } from "./rates";
-import { rangeOf, reachable } from "./restorable";
-import { folded, happeningsOf } from "./timeline";
-import type { ClusterFacts, Live } from "./wire";
+import { computeCommitLatencies, appendToMetricsHistory, computeCommitRates } from "./rates";
+import { buildRecoveryWindow, findNearestRestorableTime } from "./restorable";
+import { collapseSuccessfulBackups, buildTimeline } from "./timeline";
+import type { ClusterDetailsResponse, LiveClusterMetrics } from "./wire";
 
 const nowMs = Date.parse("2026-11-21T12:00:00Z");
-const factsIn = (name: string): ClusterFacts => {
+const loadFixture = (name: string): ClusterDetailsResponse => {
   const file = join(__dirname, "..", "..", "plugin", "status", "testdata", name);
-  return { ...(load(readFileSync(file, "utf8")) as ClusterFacts), nowMs };
+  return { ...(load(readFileSync(file, "utf8")) as ClusterDetailsResponse), nowMs };
 };
-const [whole, trouble, bare] = ["healthy.yaml", "degraded.yaml", "unreconciled.yaml"].map(factsIn) as [
-  ClusterFacts,
-  ClusterFacts,
-  ClusterFacts,
+const [healthy, degraded, bare] = ["healthy.yaml", "degraded.yaml", "unreconciled.yaml"].map(loadFixture) as [
+  ClusterDetailsResponse,
+  ClusterDetailsResponse,
+  ClusterDetailsResponse,
 ];
 
 describe("timeline", () => {
   test("lists scheduled entries first and each failover only once", () =>
-    expect(happeningsOf(whole).map(({ sort, title }) => `${sort}: ${title}`)).toEqual([
+    expect(buildTimeline(healthy).map(({ sort, title }) => `${sort}: ${title}`)).toEqual([
       "plan: Certificate expires",
       "plan: Next backup",
       "backup: Backup succeeded",
@@ -30,7 +30,7 @@ describe("timeline", () => {
     ]));
 
   test("includes running actions and pending changes", () => {
-    const all = happeningsOf(trouble);
+    const all = buildTimeline(degraded);
     expect(all.filter(({ tone }) => tone === "busy").map(({ title }) => title)).toEqual([
       "Backup running",
       "Restart running",
@@ -51,7 +51,7 @@ describe("timeline", () => {
       ...[entry("backup", "plain", 9), entry("backup", "plain", 8), entry("backup", "plain", 7)],
       ...[entry("backup", "bad", 6), entry("backup", "plain", 5), entry("event", "plain", 4)],
     ];
-    expect(folded(all).map(({ title, atMs }) => [title, atMs])).toEqual([
+    expect(collapseSuccessfulBackups(all).map(({ title, atMs }) => [title, atMs])).toEqual([
       ["3 backups succeeded", 9],
       ["backup 6", 6],
       ["backup 5", 5],
@@ -59,53 +59,58 @@ describe("timeline", () => {
     ]);
   });
 
-  test("can be built for a cluster without a status", () => expect(happeningsOf(bare)).toBeDefined());
+  test("can be built for a cluster without a status", () => expect(buildTimeline(bare)).toBeDefined());
 });
 
 describe("recovery window", () => {
   test("includes the backups and clamps a time to the archived range", () => {
-    const range = rangeOf(whole)!;
+    const range = buildRecoveryWindow(healthy)!;
     expect(range.backups.map(({ name }) => name)).toEqual(["nightly-20261121"]);
     expect(range.startMs).toBe(Date.parse("2026-11-14T02:30:58Z"));
     const { fromMs, toMs } = range.reach!;
-    expect([reachable(range, 0), reachable(range, nowMs), reachable(range, toMs - 5)]).toEqual([
-      fromMs,
-      toMs,
-      toMs - 5,
-    ]);
+    expect([
+      findNearestRestorableTime(range, 0),
+      findNearestRestorableTime(range, nowMs),
+      findNearestRestorableTime(range, toMs - 5),
+    ]).toEqual([fromMs, toMs, toMs - 5]);
   });
 
   test("selects the nearest backup if there is no binary log archive", () => {
-    const { backup: _, ...status } = whole.cluster.status!;
-    const range = rangeOf({ ...whole, cluster: { ...whole.cluster, status } })!;
+    const { backup: _, ...status } = healthy.cluster.status!;
+    const range = buildRecoveryWindow({ ...healthy, cluster: { ...healthy.cluster, status } })!;
     expect(range.reach).toBeUndefined();
-    expect(reachable(range, nowMs)).toBe(Date.parse("2026-11-21T02:31:10Z"));
+    expect(findNearestRestorableTime(range, nowMs)).toBe(Date.parse("2026-11-21T02:31:10Z"));
   });
 
-  test("is undefined if there is no backup", () => expect(rangeOf(bare)).toBeUndefined());
+  test("is undefined if there is no backup", () => expect(buildRecoveryWindow(bare)).toBeUndefined());
 });
 
 describe("live metrics", () => {
-  const look = (second: number, commits?: number, role = "primary"): Live => ({
+  const poll = (second: number, commits?: number, role = "primary"): LiveClusterMetrics => ({
     atMs: second * 1_000,
     members: [{ name: "shop-0", role, commits }],
   });
 
   test("the commit rate is the difference between consecutive polls", () => {
-    const looks = [look(0, 100), look(2, 300), look(4), look(6, 500), look(8, 400)];
-    expect(writesOf(looks).map(({ value }) => value)).toEqual([100, undefined, undefined, 0]);
+    const polls = [poll(0, 100), poll(2, 300), poll(4), poll(6, 500), poll(8, 400)];
+    expect(computeCommitRates(polls).map(({ value }) => value)).toEqual([100, undefined, undefined, 0]);
   });
 
   test("the commit latency is the mean wait since the previous poll, or unknown without commits", () => {
-    const waited = (second: number, count: number, seconds: number, name = "shop-0"): Live => ({
+    const waited = (second: number, count: number, seconds: number, name = "shop-0"): LiveClusterMetrics => ({
       atMs: second * 1_000,
       members: [{ name, role: "primary", waits: { count, seconds } }],
     });
-    const looks = [waited(0, 100, 1), waited(2, 300, 1.5), waited(4, 300, 1.5), waited(6, 9, 0.1, "shop-1")];
-    expect(latencyOf(looks).map(({ value }) => value)).toEqual([2.5, undefined, undefined]);
-    expect(latencyOf([look(0), look(2)]).map(({ value }) => value)).toEqual([undefined]);
+    const polls = [waited(0, 100, 1), waited(2, 300, 1.5), waited(4, 300, 1.5), waited(6, 9, 0.1, "shop-1")];
+    expect(computeCommitLatencies(polls).map(({ value }) => value)).toEqual([2.5, undefined, undefined]);
+    expect(computeCommitLatencies([poll(0), poll(2)]).map(({ value }) => value)).toEqual([undefined]);
   });
 
   test("the history drops old polls", () =>
-    expect([0, 2, 400].reduce<readonly Live[]>((all, at) => remember(all, look(at)), [])).toHaveLength(1));
+    expect(
+      [0, 2, 400].reduce<readonly LiveClusterMetrics[]>(
+        (all, at) => appendToMetricsHistory(all, poll(at)),
+        [],
+      ),
+    ).toHaveLength(1));
 });

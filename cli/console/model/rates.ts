@@ -1,29 +1,32 @@
 /** Derives rates from the counters of consecutive polls. */
-import type { Sample } from "./curve";
-import type { Live, LiveMember } from "./wire";
+import type { ChartSample } from "./curve";
+import type { LiveClusterMetrics, LiveMemberMetrics } from "./wire";
 
-export const REMEMBERED_MS = 5 * 60_000;
+export const METRICS_HISTORY_MS = 5 * 60_000;
 
 /** Appends a poll to the history and drops those that are too old. */
-export const remember = (looks: readonly Live[], next: Live): readonly Live[] => [
-  ...looks.filter(({ atMs }) => next.atMs - atMs < REMEMBERED_MS && atMs < next.atMs),
+export const appendToMetricsHistory = (
+  history: readonly LiveClusterMetrics[],
+  next: LiveClusterMetrics,
+): readonly LiveClusterMetrics[] => [
+  ...history.filter(({ atMs }) => next.atMs - atMs < METRICS_HISTORY_MS && atMs < next.atMs),
   next,
 ];
 
-const primaryIn = ({ members }: Live): LiveMember | undefined =>
+const findPrimary = ({ members }: LiveClusterMetrics): LiveMemberMetrics | undefined =>
   members.find(({ role }) => role === "primary");
-const commitsOf = (look: Live): number | undefined => primaryIn(look)?.commits;
+const getPrimaryCommits = (poll: LiveClusterMetrics): number | undefined => findPrimary(poll)?.commits;
 
 /**
  * Returns commits per second on the primary. The counter is GTID-based, so it survives a change of primary.
  */
-export function writesOf(looks: readonly Live[]): Sample[] {
-  return looks.slice(1).map((look, at) => {
-    const before = looks[at] ?? look;
-    const [now, then] = [commitsOf(look), commitsOf(before)];
-    const seconds = (look.atMs - before.atMs) / 1_000;
+export function computeCommitRates(history: readonly LiveClusterMetrics[]): ChartSample[] {
+  return history.slice(1).map((poll, at) => {
+    const before = history[at] ?? poll;
+    const [now, then] = [getPrimaryCommits(poll), getPrimaryCommits(before)];
+    const seconds = (poll.atMs - before.atMs) / 1_000;
     const isKnown = now !== undefined && then !== undefined;
-    return { atMs: look.atMs, value: isKnown ? Math.max(0, now - then) / seconds : undefined };
+    return { atMs: poll.atMs, value: isKnown ? Math.max(0, now - then) / seconds : undefined };
   });
 }
 
@@ -31,31 +34,34 @@ export function writesOf(looks: readonly Live[]): Sample[] {
  * Returns the mean wait for a replica's acknowledgement per poll interval, in ms. Intervals without commits
  * have no value.
  */
-export function latencyOf(looks: readonly Live[]): Sample[] {
-  return looks.slice(1).map((look, at) => {
-    const [now, then] = [primaryIn(look), primaryIn(looks[at] ?? look)];
+export function computeCommitLatencies(history: readonly LiveClusterMetrics[]): ChartSample[] {
+  return history.slice(1).map((poll, at) => {
+    const [now, then] = [findPrimary(poll), findPrimary(history[at] ?? poll)];
     return {
-      atMs: look.atMs,
-      value: now?.name === then?.name ? meanWait(now?.waits, then?.waits) : undefined,
+      atMs: poll.atMs,
+      value: now?.name === then?.name ? computeMeanWaitMs(now?.waits, then?.waits) : undefined,
     };
   });
 }
 
-function meanWait(now: LiveMember["waits"], then: LiveMember["waits"]): number | undefined {
+function computeMeanWaitMs(
+  now: LiveMemberMetrics["waits"],
+  then: LiveMemberMetrics["waits"],
+): number | undefined {
   if (!now || !then || now.count <= then.count || now.seconds < then.seconds) return undefined;
   return (1_000 * (now.seconds - then.seconds)) / (now.count - then.count);
 }
 
-export const samplesOf = (
-  looks: readonly Live[],
+export const extractMemberSamples = (
+  history: readonly LiveClusterMetrics[],
   name: string,
-  read: (member: LiveMember) => number | undefined,
-): Sample[] =>
-  looks.map(({ atMs, members }) => {
+  read: (member: LiveMemberMetrics) => number | undefined,
+): ChartSample[] =>
+  history.map(({ atMs, members }) => {
     const member = members.find((one) => one.name === name);
     return { atMs, value: member && read(member) };
   });
 
 /** Returns the used fraction of the member's volume, from 0 to 1. */
-export const fullness = ({ disk }: LiveMember): number | undefined =>
+export const computeVolumeUsage = ({ disk }: LiveMemberMetrics): number | undefined =>
   disk && disk.totalBytes > 0 ? 1 - disk.freeBytes / disk.totalBytes : undefined;

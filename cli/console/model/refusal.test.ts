@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { plainly } from "./refusal";
+import { simplifyValidationError } from "./refusal";
 
 const NAME =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.' (e.g. 'example.com')";
@@ -17,4 +17,6 @@ test.each([
   ],
   [`MySQLBackup.porpoise.dev "b" is invalid: spec.cluster: Required value`, "spec.cluster: Required value"],
   ['mysqlclusters.porpoise.dev "shop" already exists', 'mysqlclusters.porpoise.dev "shop" already exists'],
-])("simplifies the API server error: %s", (reason, said) => expect(plainly(reason)).toBe(said));
+])("simplifies the API server error: %s", (reason, expected) =>
+  expect(simplifyValidationError(reason)).toBe(expected),
+);

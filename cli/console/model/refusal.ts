@@ -1,8 +1,8 @@
 /** Reduces an API server error to the parts that concern the user's input. */
 
-const PASSED_ON = /^admission webhook "[^"]*" denied the request: /;
-const INVALID = /^\S+ ".*?" is invalid: /;
-const NEXT =
+const WEBHOOK_PREFIX = /^admission webhook "[^"]*" denied the request: /;
+const INVALID_OBJECT_PREFIX = /^\S+ ".*?" is invalid: /;
+const CAUSE_SEPARATOR =
   /, (?=(?:<nil>|(?:spec|metadata)[\w.[\]"-]*): (?:Invalid value|Required value|Unsupported value|Forbidden|Too many|Too long|Duplicate value))/;
 /**
  * Matches "spec.instances: Invalid value: 0: …". An object-level rule has the path <nil> and names the field
@@ -14,28 +14,28 @@ const CAUSE =
 /**
  * Appends advice to an RBAC error. Other 403 responses, such as an exceeded quota, are returned unchanged.
  */
-export const withRemedy = (said: string): string =>
-  / is forbidden: User ".*" cannot /.test(said)
-    ? `${said}. Ask your Kubernetes administrator for this permission.`
-    : said;
+export const appendPermissionHint = (message: string): string =>
+  / is forbidden: User ".*" cannot /.test(message)
+    ? `${message}. Ask your Kubernetes administrator for this permission.`
+    : message;
 
-export function plainly(reason: string): string {
-  const words = reason.replace(PASSED_ON, "");
-  if (!INVALID.test(words)) return words;
+export function simplifyValidationError(reason: string): string {
+  const words = reason.replace(WEBHOOK_PREFIX, "");
+  if (!INVALID_OBJECT_PREFIX.test(words)) return words;
   const causes = words
-    .replace(INVALID, "")
+    .replace(INVALID_OBJECT_PREFIX, "")
     .replace(/^\[(.*)\]$/s, "$1")
-    .split(NEXT);
+    .split(CAUSE_SEPARATOR);
   const each = causes.map((cause) => {
-    const [, field = "", said = cause] = CAUSE.exec(cause) ?? [];
-    const isOwn = field === "<nil>" || said.startsWith(`${field}: `);
-    return { isOwn, text: isOwn || field === "" ? said : `${field}: ${said}` };
+    const [, field = "", message = cause] = CAUSE.exec(cause) ?? [];
+    const isOwn = field === "<nil>" || message.startsWith(`${field}: `);
+    return { isOwn, text: isOwn || field === "" ? message : `${field}: ${message}` };
   });
   // Porpoise's rules include a remedy, so they replace the Kubernetes messages about the same field.
   const own = each.filter(({ isOwn }) => isOwn);
-  const fieldOf = (text: string): string => text.split(": ")[0] ?? "";
+  const getField = (text: string): string => text.split(": ")[0] ?? "";
   const others = each.filter(
-    (one) => !one.isOwn && !own.some(({ text }) => fieldOf(text) === fieldOf(one.text)),
+    (one) => !one.isOwn && !own.some(({ text }) => getField(text) === getField(one.text)),
   );
   return [...new Set([...own, ...others].map(({ text }) => text))].join("\n");
 }

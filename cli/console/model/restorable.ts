@@ -1,8 +1,8 @@
 /** Models the recovery window bar, which shows the points in time that can be restored. */
-import { isOfAll } from "../../../api/kinds/mysqlbackup";
-import type { ClusterFacts } from "./wire";
+import { coversAllDatabases } from "../../../api/kinds/mysqlbackup";
+import type { ClusterDetailsResponse } from "./wire";
 
-export interface Tick {
+export interface BackupMarker {
   readonly name: string;
   readonly atMs: number;
   /** Position on the bar, from 0 to 1. */
@@ -10,7 +10,7 @@ export interface Tick {
   readonly size?: string;
 }
 
-export interface Range {
+export interface RecoveryWindow {
   /** The times at the two ends of the bar. */
   readonly startMs: number;
   readonly endMs: number;
@@ -19,16 +19,20 @@ export interface Range {
    */
   readonly reach?: { readonly fromMs: number; readonly toMs: number };
   /** Oldest first. */
-  readonly backups: readonly Tick[];
+  readonly backups: readonly BackupMarker[];
 }
 
 /** Returns undefined if there is nothing to restore, or nothing that the user is permitted to see. */
-export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | undefined {
+export function buildRecoveryWindow({
+  cluster,
+  backups,
+  nowMs,
+}: ClusterDetailsResponse): RecoveryWindow | undefined {
   const { restorableFrom, restorableTo } = cluster.status?.backup ?? {};
   const [fromMs, toMs] = [Date.parse(restorableFrom ?? ""), Date.parse(restorableTo ?? "")];
   const reach = fromMs < toMs ? { fromMs, toMs } : undefined;
-  const good = ("all" in backups ? backups.all : [])
-    .filter((one) => one.status?.phase === "Succeeded" && isOfAll(one))
+  const successful = ("all" in backups ? backups.all : [])
+    .filter((one) => one.status?.phase === "Succeeded" && coversAllDatabases(one))
     .map(({ metadata, status }) => ({
       name: metadata.name,
       atMs: Date.parse(status?.endTime ?? ""),
@@ -36,22 +40,22 @@ export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | unde
     }))
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .sort((a, b) => a.atMs - b.atMs);
-  const startMs = Math.min(reach?.fromMs ?? nowMs, good[0]?.atMs ?? nowMs);
+  const startMs = Math.min(reach?.fromMs ?? nowMs, successful[0]?.atMs ?? nowMs);
   if (startMs >= nowMs) return undefined;
   const at = (ms: number): number => (ms - startMs) / (nowMs - startMs);
   return {
     startMs,
     endMs: nowMs,
-    backups: good.map((one) => ({ ...one, at: at(one.atMs) })),
+    backups: successful.map((one) => ({ ...one, at: at(one.atMs) })),
     ...(reach && { reach }),
   };
 }
 
-export function reachable({ reach, backups }: Range, wantedMs: number): number {
-  const between = reach && Math.min(Math.max(wantedMs, reach.fromMs), reach.toMs);
-  const distance = (ms: number): number => Math.abs(ms - wantedMs);
+export function findNearestRestorableTime({ reach, backups }: RecoveryWindow, targetMs: number): number {
+  const between = reach && Math.min(Math.max(targetMs, reach.fromMs), reach.toMs);
+  const distance = (ms: number): number => Math.abs(ms - targetMs);
   return [...(between === undefined ? [] : [between]), ...backups.map(({ atMs }) => atMs)].reduce(
     (best, ms) => (distance(ms) < distance(best) ? ms : best),
-    between ?? backups[0]?.atMs ?? wantedMs,
+    between ?? backups[0]?.atMs ?? targetMs,
   );
 }

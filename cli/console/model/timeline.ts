@@ -1,14 +1,14 @@
 /** Merges failovers, operations, restores, backups, events and scheduled actions into one timeline. */
-import type { ApiObject } from "../../../api/kinds/object";
-import { listed, toldAt } from "../../plugin/status/accessors";
-import type { ToldEvent } from "../../../kube/events";
-import type { ClusterFacts } from "./wire";
+import type { PorpoiseResource } from "../../../api/kinds/object";
+import { getVisibleItems, getEventTimestamp } from "../../plugin/status/accessors";
+import type { StoredKubeEvent } from "../../../kube/events";
+import type { ClusterDetailsResponse } from "./wire";
 
-export type Sort = "failover" | "operation" | "restore" | "backup" | "event" | "plan";
+export type TimelineCategory = "failover" | "operation" | "restore" | "backup" | "event" | "plan";
 
-export interface Happening {
+export interface TimelineEntry {
   readonly key: string;
-  readonly sort: Sort;
+  readonly sort: TimelineCategory;
   readonly atMs: number;
   /** A label shown instead of the time, for an entry that has no fixed time. */
   readonly when?: string;
@@ -22,9 +22,9 @@ export interface Happening {
 }
 
 /** Collapses consecutive successful backups into one entry, so that they do not hide other activity. */
-export function folded(all: readonly Happening[]): Happening[] {
-  const isGood = ({ sort, tone }: Happening): boolean => sort === "backup" && tone === "plain";
-  return all.reduce<Happening[]>((before, one) => {
+export function collapseSuccessfulBackups(all: readonly TimelineEntry[]): TimelineEntry[] {
+  const isGood = ({ sort, tone }: TimelineEntry): boolean => sort === "backup" && tone === "plain";
+  return all.reduce<TimelineEntry[]>((before, one) => {
     const last = before.at(-1);
     if (!last || !isGood(last) || !isGood(one)) return [...before, one];
     const count = (last.count ?? 1) + 1;
@@ -37,20 +37,20 @@ export function folded(all: readonly Happening[]): Happening[] {
 }
 
 /** Returns the entries in reverse chronological order, which puts scheduled actions first. */
-export function happeningsOf(facts: ClusterFacts): Happening[] {
+export function buildTimeline(facts: ClusterDetailsResponse): TimelineEntry[] {
   return [
-    ...plans(facts),
-    ...failover(facts),
-    ...listed(facts.operations).map((one) => act(one, "operation", one.spec.type)),
-    ...listed(facts.restores).map((one) => act(one, "restore", "restore")),
-    ...listed(facts.backups).map((one) => act(one, "backup", "backup")),
-    ...events(facts),
+    ...buildScheduledEntries(facts),
+    ...buildFailoverEntries(facts),
+    ...getVisibleItems(facts.operations).map((one) => buildActionEntry(one, "operation", one.spec.type)),
+    ...getVisibleItems(facts.restores).map((one) => buildActionEntry(one, "restore", "restore")),
+    ...getVisibleItems(facts.backups).map((one) => buildActionEntry(one, "backup", "backup")),
+    ...buildEventEntries(facts),
   ]
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .sort((a, b) => b.atMs - a.atMs);
 }
 
-interface ActStatus {
+interface ActionStatus {
   readonly phase?: string;
   readonly startTime?: string;
   readonly result?: string;
@@ -63,30 +63,34 @@ interface ActStatus {
   }[];
 }
 
-const BAD = ["Failed", "Cancelled"];
-const DONE = ["Succeeded", "Accepted", "Reverted"];
+const FAILED_PHASES = ["Failed", "Cancelled"];
+const COMPLETED_PHASES = ["Succeeded", "Accepted", "Reverted"];
 
-export const toneOf = (phase = "Pending"): Happening["tone"] => {
-  if (BAD.includes(phase)) return "bad";
-  return DONE.includes(phase) ? "plain" : "busy";
+export const getActionPhaseTone = (phase = "Pending"): TimelineEntry["tone"] => {
+  if (FAILED_PHASES.includes(phase)) return "bad";
+  return COMPLETED_PHASES.includes(phase) ? "plain" : "busy";
 };
 
-function act(one: ApiObject<string, object, ActStatus>, sort: Sort, what: string): Happening {
-  const { kind, metadata, status = {} } = one;
+function buildActionEntry(
+  resource: PorpoiseResource<string, object, ActionStatus>,
+  sort: TimelineCategory,
+  label: string,
+): TimelineEntry {
+  const { kind, metadata, status = {} } = resource;
   const { phase = "Pending", startTime, conditions = [] } = status;
   const failed = conditions.find(({ type, status: is }) => type === "Failed" && is === "True")?.message;
   return {
     key: `${kind}/${metadata.name}`,
     sort,
-    tone: toneOf(phase),
+    tone: getActionPhaseTone(phase),
     act: { kind, name: metadata.name },
     atMs: Date.parse(startTime ?? metadata.creationTimestamp ?? ""),
-    title: `${what[0]?.toUpperCase()}${what.slice(1)} ${phase.replace(/(?<=.)[A-Z]/g, (letter) => ` ${letter}`).toLowerCase()}`,
+    title: `${label[0]?.toUpperCase()}${label.slice(1)} ${phase.replace(/(?<=.)[A-Z]/g, (letter) => ` ${letter}`).toLowerCase()}`,
     detail: failed ?? status.result ?? status.size ?? status.restoredTo ?? metadata.name,
   };
 }
 
-function failover({ cluster }: ClusterFacts): Happening[] {
+function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntry[] {
   const last = cluster.status?.lastFailover;
   if (last?.at === undefined) return [];
   const isPlanned = last.reason === "transfer";
@@ -103,24 +107,24 @@ function failover({ cluster }: ClusterFacts): Happening[] {
 }
 
 /** The last failover has its own entry, so a failover event this close to it is omitted. */
-const SAME_MS = 30_000;
+const DUPLICATE_FAILOVER_MS = 30_000;
 
-function events({ events: seen, cluster }: ClusterFacts): Happening[] {
+function buildEventEntries({ events: seen, cluster }: ClusterDetailsResponse): TimelineEntry[] {
   const lastMs = Date.parse(cluster.status?.lastFailover?.at ?? "");
-  const isTold = ({ reason }: ToldEvent, atMs: number): boolean =>
-    (reason === "FailedOver" || reason === "SwitchedOver") && Math.abs(atMs - lastMs) < SAME_MS;
-  return listed(seen).flatMap((event) => {
+  const isDuplicate = ({ reason }: StoredKubeEvent, atMs: number): boolean =>
+    (reason === "FailedOver" || reason === "SwitchedOver") && Math.abs(atMs - lastMs) < DUPLICATE_FAILOVER_MS;
+  return getVisibleItems(seen).flatMap((event) => {
     const { metadata, type, reason = "", message = "" } = event;
-    const atMs = Date.parse(toldAt(event));
-    if (isTold(event, atMs)) return [];
+    const atMs = Date.parse(getEventTimestamp(event));
+    if (isDuplicate(event, atMs)) return [];
     const sort = reason === "FailedOver" ? "failover" : "event";
     const tone = type === "Warning" ? "bad" : "plain";
     return [{ key: `event/${metadata.name}`, sort, atMs, tone, title: reason, detail: message }];
   });
 }
 
-function plans({ cluster, schedules, nowMs }: ClusterFacts): Happening[] {
-  const plan = (key: string, at: string | undefined, title: string, detail?: string): Happening => ({
+function buildScheduledEntries({ cluster, schedules, nowMs }: ClusterDetailsResponse): TimelineEntry[] {
+  const plan = (key: string, at: string | undefined, title: string, detail?: string): TimelineEntry => ({
     key: `plan/${key}`,
     sort: "plan",
     atMs: Date.parse(at ?? ""),
@@ -129,10 +133,15 @@ function plans({ cluster, schedules, nowMs }: ClusterFacts): Happening[] {
     detail,
   });
   const { tls, pending = [] } = cluster.status ?? {};
-  const isOver = Date.parse(tls?.notAfter ?? "") < nowMs;
+  const isExpired = Date.parse(tls?.notAfter ?? "") < nowMs;
   return [
-    plan("certificate", tls?.notAfter, isOver ? "Certificate expired" : "Certificate expires", tls?.issuer),
-    ...listed(schedules).map(({ metadata: { name }, status }) =>
+    plan(
+      "certificate",
+      tls?.notAfter,
+      isExpired ? "Certificate expired" : "Certificate expires",
+      tls?.issuer,
+    ),
+    ...getVisibleItems(schedules).map(({ metadata: { name }, status }) =>
       plan(name, status?.nextRun, "Next backup", name),
     ),
     ...pending.map((what, at) => ({

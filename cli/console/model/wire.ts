@@ -1,9 +1,9 @@
 /** Types exchanged between the console's server and its page. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { Statements } from "../../../api/wire/statements";
-import type { Facts, Seen } from "../../plugin/status/facts";
+import type { TopStatementsReport } from "../../../api/wire/statements";
+import type { ClusterWithRelatedResources, ResourceListResult } from "../../plugin/status/facts";
 
-export interface Overview {
+export interface ClusterListResponse {
   readonly nowMs: number;
   /** The namespace shown. If absent, all namespaces are shown. */
   readonly namespace?: string;
@@ -11,16 +11,16 @@ export interface Overview {
   readonly home: string;
   /** Explains why only one namespace is shown. */
   readonly narrowed?: string;
-  readonly clusters: Seen<MySQLCluster>;
+  readonly clusters: ResourceListResult<MySQLCluster>;
 }
 
-export interface Surroundings {
+export interface KubeContextResponse {
   readonly context: string;
 }
 
-export type ClusterFacts = Facts;
+export type ClusterDetailsResponse = ClusterWithRelatedResources;
 
-export interface LiveMember {
+export interface LiveMemberMetrics {
   readonly name: string;
   readonly role?: string;
   /** The total number of transactions that the member has executed. */
@@ -31,26 +31,26 @@ export interface LiveMember {
   readonly disk?: { readonly freeBytes: number; readonly totalBytes: number };
 }
 
-export interface Live {
+export interface LiveClusterMetrics {
   readonly atMs: number;
-  readonly members: readonly LiveMember[];
+  readonly members: readonly LiveMemberMetrics[];
   /** Explains why some metrics are missing or were taken from the cluster status. */
   readonly narrowed?: string;
 }
 
 /** The most expensive queries on the primary. */
-export interface Dearest extends Statements {
+export interface TopQueriesResponse extends TopStatementsReport {
   readonly nowMs: number;
 }
 
 /** The response to any failed request. `refused` is the error message. */
-export interface Refused {
+export interface ConsoleErrorResponse {
   readonly refused: string;
   /** True if the request failed because of a missing permission. */
   readonly forbidden: boolean;
 }
 
 /** The page's static files, keyed by request path. */
-export type PageFiles = Readonly<
+export type ConsolePageFiles = Readonly<
   Record<string, { readonly type: string; readonly text: string } | undefined>
 >;

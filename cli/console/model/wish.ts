@@ -1,12 +1,12 @@
 /** Requests and responses of the console's forms. */
 
-export const TASKS = [
+export const CONSOLE_ACTIONS = [
   ...["create", "change", "switchover", "backup", "restore"],
   // These apply to an operation or restore that is in progress.
   ...["cancel", "accept", "revert"],
 ] as const;
 
-export interface Wish {
+export interface ConsoleActionRequest {
   readonly task: string;
   readonly namespace: string;
   /** The name of the cluster, operation or restore. */
@@ -15,7 +15,7 @@ export interface Wish {
   readonly fields: Readonly<Record<string, string>>;
 }
 
-export interface Trial {
+export interface DryRunResponse {
   /** Describes missing input. If set, no dry run was performed. */
   readonly lacks?: string;
   readonly yaml: string;
@@ -26,13 +26,13 @@ export interface Trial {
 }
 
 /** The object that was created or changed. */
-export interface Done {
+export interface AppliedResourceRef {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
 }
 
-export interface ActTold {
+export interface ActionProgressResponse {
   readonly nowMs: number;
   readonly kind: string;
   readonly name: string;

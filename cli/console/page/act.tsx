@@ -1,41 +1,50 @@
 /** Shows the progress of an action and the buttons to cancel, accept or revert it. */
 import type { JSX } from "preact";
-import { age } from "../../plugin/frame/times";
-import type { ActTold } from "../model/wish";
-import { CONCLUSIONS } from "./conclude";
-import { Dot, Main, Trouble, Waiting } from "./parts";
-import { linkTo, type Route } from "./routes";
-import { query, useLook } from "./server";
+import { formatAge } from "../../plugin/frame/times";
+import type { ActionProgressResponse } from "../model/wish";
+import { FOLLOW_UP_FORMS } from "./conclude";
+import { StatusDot, MainContent, ErrorBanner, LoadingIndicator } from "./parts";
+import { buildRouteLink, type ConsoleRoute } from "./routes";
+import { buildQueryString, usePolling } from "./server";
 
-export function Act({ route }: { readonly route: Route }): JSX.Element {
+export function ActionProgressPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
   const { namespace, more } = route;
   const [kind = "", name = ""] = more;
-  const { data, error } = useLook<ActTold>(`act?${query({ kind, namespace, name })}`, 1_000);
+  const { data, error } = usePolling<ActionProgressResponse>(
+    `act?${buildQueryString({ kind, namespace, name })}`,
+    1_000,
+  );
   const cluster = data?.cluster ?? route.name;
   return (
-    <Main class="act">
+    <MainContent class="act">
       <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
-        <a href={linkTo("cluster", namespace, cluster)}>{cluster}</a>
+        <a href={buildRouteLink("cluster", namespace, cluster)}>{cluster}</a>
       </nav>
       <h1>{name}</h1>
-      <Trouble error={error} />
-      {!data && !error && <Waiting />}
+      <ErrorBanner error={error} />
+      {!data && !error && <LoadingIndicator />}
       {data && <Progress data={data} namespace={namespace} />}
-    </Main>
+    </MainContent>
   );
 }
 
-function Progress({ data, namespace }: { readonly data: ActTold; readonly namespace: string }): JSX.Element {
+function Progress({
+  data,
+  namespace,
+}: {
+  readonly data: ActionProgressResponse;
+  readonly namespace: string;
+}): JSX.Element {
   const { step, detail, end, since, nowMs, yaml, can, kind, name, cluster } = data;
   const tone = end ? (end.isGood ? "good" : "bad") : "busy";
   return (
     <>
       <div class="progress" role="status">
         <p class="phase">
-          <Dot tone={tone} />
+          <StatusDot tone={tone} />
           <strong>{end ? (end.isGood ? "Done" : "Failed") : "In progress"}</strong>
-          <span class="dim">started {age(since, nowMs) ?? "?"} ago</span>
+          <span class="dim">started {formatAge(since, nowMs) ?? "?"} ago</span>
         </p>
         <p>{end?.result ?? step}</p>
         {can.includes("accept") && <p>Check the restored data, then accept or revert the restore.</p>}
@@ -43,11 +52,15 @@ function Progress({ data, namespace }: { readonly data: ActTold; readonly namesp
       </div>
       <div class="tasks">
         {can.map((task) => (
-          <a key={task} class="button" href={linkTo("cluster", namespace, cluster, "act", kind, name, task)}>
-            {CONCLUSIONS[task].title}
+          <a
+            key={task}
+            class="button"
+            href={buildRouteLink("cluster", namespace, cluster, "act", kind, name, task)}
+          >
+            {FOLLOW_UP_FORMS[task].title}
           </a>
         ))}
-        <a class="button" href={linkTo("cluster", namespace, cluster)}>
+        <a class="button" href={buildRouteLink("cluster", namespace, cluster)}>
           Go to {cluster}
         </a>
       </div>

@@ -1,33 +1,44 @@
 /** The details page of one cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { age } from "../../plugin/frame/times";
-import { toneOfPhase } from "../../plugin/status/accessors";
-import { followsRows } from "../../plugin/status/follows";
-import { waitsOf } from "../../plugin/status/waits";
-import { remember } from "../model/rates";
-import type { ClusterFacts, Live } from "../model/wire";
-import { Curves } from "./curves";
-import { Members } from "./members";
-import { Dot, Main, Notice, Section, Time, Trouble, Waiting } from "./parts";
-import { Restorable } from "./restorable";
-import { clusterLink, type Route } from "./routes";
-import { query, useLook } from "./server";
-import { Statements } from "./statements";
-import { TimeLine } from "./timeline";
+import { formatAge } from "../../plugin/frame/times";
+import { getClusterPhaseTone } from "../../plugin/status/accessors";
+import { buildReplicationSourceRows } from "../../plugin/status/follows";
+import { listClusterProblems } from "../../plugin/status/waits";
+import { appendToMetricsHistory } from "../model/rates";
+import type { ClusterDetailsResponse, LiveClusterMetrics } from "../model/wire";
+import { LiveMetricCharts } from "./curves";
+import { MemberTopology } from "./members";
+import {
+  StatusDot,
+  MainContent,
+  NoticeBanner,
+  PageSection,
+  TimestampLabel,
+  ErrorBanner,
+  LoadingIndicator,
+} from "./parts";
+import { RecoveryWindowPicker } from "./restorable";
+import { buildClusterPageLink, type ConsoleRoute } from "./routes";
+import { buildQueryString, usePolling } from "./server";
+import { TopQueriesSection } from "./statements";
+import { ClusterTimeline } from "./timeline";
 
-export function Cluster({ route }: { readonly route: Route }): JSX.Element {
+export function ClusterPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
   const { namespace, name } = route;
-  const words = query({ namespace, name });
-  const { data: facts, error } = useLook<ClusterFacts>(`cluster?${words}`, LOOK_MS);
-  const { data: live } = useLook<Live>(`live?${words}`, 2_000);
-  const [looks, setLooks] = useState<readonly Live[]>([]);
-  useEffect(() => setLooks([]), [words]);
+  const queryString = buildQueryString({ namespace, name });
+  const { data: facts, error } = usePolling<ClusterDetailsResponse>(
+    `cluster?${queryString}`,
+    POLL_INTERVAL_MS,
+  );
+  const { data: live } = usePolling<LiveClusterMetrics>(`live?${queryString}`, 2_000);
+  const [history, setHistory] = useState<readonly LiveClusterMetrics[]>([]);
+  useEffect(() => setHistory([]), [queryString]);
   useEffect(() => {
-    if (live) setLooks((before) => remember(before, live));
+    if (live) setHistory((before) => appendToMetricsHistory(before, live));
   }, [live]);
   return (
-    <Main>
+    <MainContent>
       <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
         <span>{namespace}</span>
@@ -36,18 +47,18 @@ export function Cluster({ route }: { readonly route: Route }): JSX.Element {
         <h1>{name}</h1>
         {facts && <Phase facts={facts} />}
       </header>
-      <Trouble error={error} />
-      {!facts && !error && <Waiting />}
-      {facts && <Whole facts={facts} looks={looks} />}
-    </Main>
+      <ErrorBanner error={error} />
+      {!facts && !error && <LoadingIndicator />}
+      {facts && <ClusterSections facts={facts} looks={history} />}
+    </MainContent>
   );
 }
 
-function Phase({ facts: { cluster } }: { readonly facts: ClusterFacts }): JSX.Element {
+function Phase({ facts: { cluster } }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
   const { phase, ready, quorum } = cluster.status ?? {};
   return (
     <p class="phase">
-      <Dot tone={toneOfPhase(phase)} />
+      <StatusDot tone={getClusterPhaseTone(phase)} />
       {phase ?? "Not reconciled yet"}
       {ready !== undefined && <span class="dim">{ready} instances ready</span>}
       {quorum && (
@@ -60,88 +71,92 @@ function Phase({ facts: { cluster } }: { readonly facts: ClusterFacts }): JSX.El
 }
 
 /** Each poll lists all of the cluster's backups, and there can be hundreds. */
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
-const TASKS = { change: "Edit", switchover: "Switch over", backup: "Back up", restore: "Restore" };
+const ACTION_LABELS = { change: "Edit", switchover: "Switch over", backup: "Back up", restore: "Restore" };
 
-function Whole({
+function ClusterSections({
   facts,
   looks,
 }: {
-  readonly facts: ClusterFacts;
-  readonly looks: readonly Live[];
+  readonly facts: ClusterDetailsResponse;
+  readonly looks: readonly LiveClusterMetrics[];
 }): JSX.Element {
   const { cluster, nowMs } = facts;
   return (
     <>
       <nav class="tasks" aria-label="Actions">
-        {Object.entries(TASKS).map(([task, title]) => (
-          <a key={task} class="button" href={clusterLink(cluster, task)}>
+        {Object.entries(ACTION_LABELS).map(([task, title]) => (
+          <a key={task} class="button" href={buildClusterPageLink(cluster, task)}>
             {title}
           </a>
         ))}
       </nav>
-      <Waits facts={facts} />
-      <Section title="Members">
-        <Members {...{ cluster, nowMs, live: looks.at(-1) }} />
-      </Section>
-      <Section title="Live metrics">
-        <Curves looks={looks} />
-      </Section>
-      <Statements cluster={cluster} />
-      <Section title="Recovery window" aside={archiveText(facts)}>
-        <Restorable facts={facts} />
-      </Section>
-      <Section title="Timeline">
-        <TimeLine facts={facts} />
-      </Section>
+      <Problems facts={facts} />
+      <PageSection title="Members">
+        <MemberTopology {...{ cluster, nowMs, live: looks.at(-1) }} />
+      </PageSection>
+      <PageSection title="Live metrics">
+        <LiveMetricCharts looks={looks} />
+      </PageSection>
+      <TopQueriesSection cluster={cluster} />
+      <PageSection title="Recovery window" aside={formatArchiveLag(facts)}>
+        <RecoveryWindowPicker facts={facts} />
+      </PageSection>
+      <PageSection title="Timeline">
+        <ClusterTimeline facts={facts} />
+      </PageSection>
       <Details facts={facts} />
-      <Hidden facts={facts} />
+      <HiddenResources facts={facts} />
     </>
   );
 }
 
-const archiveText = ({ cluster }: ClusterFacts): string | undefined => {
+const formatArchiveLag = ({ cluster }: ClusterDetailsResponse): string | undefined => {
   const lag = cluster.status?.backup?.archiveLag;
   return lag === undefined ? undefined : `archive lag ${lag}`;
 };
 
-function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }): JSX.Element | null {
-  const waits = waitsOf(cluster);
-  if (waits.length === 0) return null;
+function Problems({
+  facts: { cluster, nowMs },
+}: {
+  readonly facts: ClusterDetailsResponse;
+}): JSX.Element | null {
+  const problems = listClusterProblems(cluster);
+  if (problems.length === 0) return null;
   return (
-    <Section title="Problems">
+    <PageSection title="Problems">
       <ul class="waits-list">
-        {waits.map(({ conditionType, reason, message, since, action }) => (
+        {problems.map(({ conditionType, reason, message, since, action }) => (
           <li key={conditionType}>
             <p>
               <strong>{reason}</strong> {message}
             </p>
             <p class="dim">
-              {conditionType}, for {age(since, nowMs) ?? "an unknown time"}. Action: {action}.
+              {conditionType}, for {formatAge(since, nowMs) ?? "an unknown time"}. Action: {action}.
             </p>
           </li>
         ))}
       </ul>
-    </Section>
+    </PageSection>
   );
 }
 
-function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }): JSX.Element {
+function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
   const { endpoints, commits, version, image, tls, secrets } = cluster.status ?? {};
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
     ["Primary endpoint", endpoints?.primary],
     ...(commits === undefined ? [] : [["Commits", commits] as const]),
-    ...followsRows(cluster.status ?? {}),
+    ...buildReplicationSourceRows(cluster.status ?? {}),
     ["Replica endpoint", endpoints?.replicas],
     ["MySQL", version],
     ["Image", image],
-    ["Certificate expires", tls?.notAfter && <Time at={tls.notAfter} nowMs={nowMs} />],
+    ["Certificate expires", tls?.notAfter && <TimestampLabel at={tls.notAfter} nowMs={nowMs} />],
     ["Application password", secrets?.app && `Secret ${secrets.app}`],
-    ["Created", <Time at={cluster.metadata.creationTimestamp} nowMs={nowMs} />],
+    ["Created", <TimestampLabel at={cluster.metadata.creationTimestamp} nowMs={nowMs} />],
   ];
   return (
-    <Section title="Details">
+    <PageSection title="Details">
       <dl class="details">
         {rows.map(([name, value]) => (
           <div key={name}>
@@ -150,14 +165,14 @@ function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }
           </div>
         ))}
       </dl>
-    </Section>
+    </PageSection>
   );
 }
 
-function Hidden({ facts }: { readonly facts: ClusterFacts }): JSX.Element | null {
+function HiddenResources({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element | null {
   const { operations, restores, backups, schedules, events } = facts;
   const hidden = Object.entries({ operations, restores, backups, schedules, events }).flatMap(
     ([name, seen]) => ("hidden" in seen ? [`${name}: ${seen.hidden}`] : []),
   );
-  return hidden.length === 0 ? null : <Notice>Not shown. {hidden.join("; ")}.</Notice>;
+  return hidden.length === 0 ? null : <NoticeBanner>Not shown. {hidden.join("; ")}.</NoticeBanner>;
 }

@@ -2,68 +2,76 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { age } from "../../plugin/frame/times";
-import { listed, toneOfPhase } from "../../plugin/status/accessors";
-import { waitsOf } from "../../plugin/status/waits";
-import type { Overview } from "../model/wire";
-import { Dot, Main, Notice, Trouble, Waiting } from "./parts";
-import { clusterLink, linkTo } from "./routes";
-import { useLook } from "./server";
+import { formatAge } from "../../plugin/frame/times";
+import { getVisibleItems, getClusterPhaseTone } from "../../plugin/status/accessors";
+import { listClusterProblems } from "../../plugin/status/waits";
+import type { ClusterListResponse } from "../model/wire";
+import { StatusDot, MainContent, NoticeBanner, ErrorBanner, LoadingIndicator } from "./parts";
+import { buildClusterPageLink, buildRouteLink } from "./routes";
+import { usePolling } from "./server";
 
-const [OFTEN_MS, SELDOM_MS] = [3_000, 30_000];
+const [FAST_POLL_MS, SLOW_POLL_MS] = [3_000, 30_000];
 /** With more clusters than this, each poll reads megabytes from the API server. */
-const MANY = 200;
+const MAX_CLUSTERS_FOR_FAST_POLL = 200;
 
-export function Clusters(): JSX.Element {
-  const [everyMs, setEveryMs] = useState(OFTEN_MS);
-  const { data, error } = useLook<Overview>("overview", everyMs);
-  const clusters = data ? [...listed(data.clusters)].sort((a, b) => keyOf(a).localeCompare(keyOf(b))) : [];
-  if (clusters.length > MANY && everyMs === OFTEN_MS) setEveryMs(SELDOM_MS);
+export function ClusterListPage(): JSX.Element {
+  const [everyMs, setEveryMs] = useState(FAST_POLL_MS);
+  const { data, error } = usePolling<ClusterListResponse>("overview", everyMs);
+  const clusters = data
+    ? [...getVisibleItems(data.clusters)].sort((a, b) => getClusterKey(a).localeCompare(getClusterKey(b)))
+    : [];
+  if (clusters.length > MAX_CLUSTERS_FOR_FAST_POLL && everyMs === FAST_POLL_MS) setEveryMs(SLOW_POLL_MS);
   return (
-    <Main>
+    <MainContent>
       <header class="page-head">
         <h1>Clusters</h1>
-        <a class="button strong" href={linkTo("new")}>
+        <a class="button strong" href={buildRouteLink("new")}>
           New cluster
         </a>
       </header>
-      <Trouble error={error} />
-      {data?.narrowed !== undefined && <Notice>{data.narrowed}</Notice>}
-      {!data && !error && <Waiting />}
+      <ErrorBanner error={error} />
+      {data?.narrowed !== undefined && <NoticeBanner>{data.narrowed}</NoticeBanner>}
+      {!data && !error && <LoadingIndicator />}
       {data && clusters.length === 0 && (
         <div class="empty">
           <p>
             No MySQL clusters found{data.namespace === undefined ? "" : ` in namespace ${data.namespace}`}.
           </p>
-          <a class="button" href={linkTo("new")}>
+          <a class="button" href={buildRouteLink("new")}>
             Create a cluster
           </a>
         </div>
       )}
       <ul class="clusters">
         {clusters.map((cluster) => (
-          <Card key={keyOf(cluster)} cluster={cluster} nowMs={data?.nowMs ?? 0} />
+          <ClusterCard key={getClusterKey(cluster)} cluster={cluster} nowMs={data?.nowMs ?? 0} />
         ))}
       </ul>
-    </Main>
+    </MainContent>
   );
 }
 
-const keyOf = ({ metadata }: MySQLCluster): string => `${metadata.namespace}/${metadata.name}`;
+const getClusterKey = ({ metadata }: MySQLCluster): string => `${metadata.namespace}/${metadata.name}`;
 
-function Card({ cluster, nowMs }: { readonly cluster: MySQLCluster; readonly nowMs: number }): JSX.Element {
+function ClusterCard({
+  cluster,
+  nowMs,
+}: {
+  readonly cluster: MySQLCluster;
+  readonly nowMs: number;
+}): JSX.Element {
   const { metadata, status = {} } = cluster;
   const { phase, ready, primary, lag, version, backup } = status;
-  const waits = waitsOf(cluster);
-  const last = age(backup?.last, nowMs);
+  const problems = listClusterProblems(cluster);
+  const last = formatAge(backup?.last, nowMs);
   return (
     <li class="card">
-      <a class="cover" href={clusterLink(cluster)}>
+      <a class="cover" href={buildClusterPageLink(cluster)}>
         <span class="name">{metadata.name}</span>
         <span class="namespace">{metadata.namespace}</span>
       </a>
       <p class="phase">
-        <Dot tone={toneOfPhase(phase)} />
+        <StatusDot tone={getClusterPhaseTone(phase)} />
         {phase ?? "Not reconciled yet"}
       </p>
       <dl class="facts">
@@ -73,7 +81,7 @@ function Card({ cluster, nowMs }: { readonly cluster: MySQLCluster; readonly now
         <Fact name="Backup" value={last === undefined ? "none" : `${last} ago`} />
         <Fact name="MySQL" value={version ?? "unknown"} />
       </dl>
-      {waits.length > 0 && <p class="waits">{waits.map(({ message }) => message).join(" ")}</p>}
+      {problems.length > 0 && <p class="waits">{problems.map(({ message }) => message).join(" ")}</p>}
     </li>
   );
 }

@@ -2,10 +2,10 @@
  * Forms that cancel an operation, or accept or revert a restore. Like all forms, they start with a dry run.
  */
 import type { JSX } from "preact";
-import { linkTo, type Route } from "./routes";
-import { TaskPage } from "./task";
+import { buildRouteLink, type ConsoleRoute } from "./routes";
+import { ActionFormPage } from "./task";
 
-export const CONCLUSIONS = {
+export const FOLLOW_UP_FORMS = {
   cancel: {
     title: "Cancel",
     verb: "Cancel the operation",
@@ -23,22 +23,28 @@ export const CONCLUSIONS = {
   },
 } as const;
 
-export type Conclusion = keyof typeof CONCLUSIONS;
+export type FollowUpAction = keyof typeof FOLLOW_UP_FORMS;
 
-export const isConclusion = (word: string | undefined): word is Conclusion =>
-  word !== undefined && word in CONCLUSIONS;
+export const isFollowUpAction = (word: string | undefined): word is FollowUpAction =>
+  word !== undefined && word in FOLLOW_UP_FORMS;
 
-export function Conclude({ route, how }: { readonly route: Route; readonly how: Conclusion }): JSX.Element {
+export function FollowUpActionForm({
+  route,
+  how,
+}: {
+  readonly route: ConsoleRoute;
+  readonly how: FollowUpAction;
+}): JSX.Element {
   const { namespace, name: cluster, more } = route;
   const [kind = "", name = ""] = more;
   return (
-    <TaskPage
-      {...CONCLUSIONS[how]}
-      back={linkTo("cluster", namespace, cluster, "act", kind, name)}
+    <ActionFormPage
+      {...FOLLOW_UP_FORMS[how]}
+      back={buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
       wish={() => ({ task: how, namespace, name, fields: {} })}
-      next={() => linkTo("cluster", namespace, cluster, "act", kind, name)}
+      next={() => buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
     >
       {() => null}
-    </TaskPage>
+    </ActionFormPage>
   );
 }

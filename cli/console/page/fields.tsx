@@ -2,23 +2,23 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
 
-export type Fields = Readonly<Record<string, string>>;
+export type FormValues = Readonly<Record<string, string>>;
 
-export interface Filled {
-  readonly fields: Fields;
+export interface FormState {
+  readonly fields: FormValues;
   readonly set: (name: string, value: string) => void;
 }
 
-interface Asked extends Filled {
+interface FieldProps extends FormState {
   readonly name: string;
   readonly label: string;
   readonly hint?: ComponentChildren;
 }
 
-export function Text(
-  asked: Asked & { readonly isDateTime?: true; readonly placeholder?: string; readonly lines?: number },
+export function TextField(
+  props: FieldProps & { readonly isDateTime?: true; readonly placeholder?: string; readonly lines?: number },
 ): JSX.Element {
-  const { fields, set, name, label, hint, isDateTime, placeholder, lines } = asked;
+  const { fields, set, name, label, hint, isDateTime, placeholder, lines } = props;
   const id = useId();
   const common = {
     id,
@@ -46,20 +46,20 @@ export function Text(
   );
 }
 
-export interface Choice {
+export interface RadioOption {
   readonly value: string;
   readonly label: string;
   readonly hint?: string;
 }
 
 /** The first choice is selected by default. */
-export function Choose({
+export function RadioGroup({
   fields,
   set,
   name,
   label,
   choices,
-}: Asked & { readonly choices: readonly Choice[] }) {
+}: FieldProps & { readonly choices: readonly RadioOption[] }) {
   const chosen = fields[name] ?? choices[0]?.value;
   return (
     <fieldset class="field">

@@ -1,59 +1,62 @@
 /** Forms that act on an existing cluster. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { withDefaults } from "../../../api/kinds/mysqlcluster";
-import { optionLines } from "../model/change";
-import type { ClusterFacts } from "../model/wire";
-import { Choose, Text, type Fields } from "./fields";
-import { Main, Trouble, Waiting } from "./parts";
-import { clusterLink, type Route } from "./routes";
-import { query, useLook } from "./server";
-import { Restore } from "./restore";
-import { TaskPage, wishFor } from "./task";
+import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";
+import { formatOptionLines } from "../model/change";
+import type { ClusterDetailsResponse } from "../model/wire";
+import { RadioGroup, TextField, type FormValues } from "./fields";
+import { MainContent, ErrorBanner, LoadingIndicator } from "./parts";
+import { buildClusterPageLink, type ConsoleRoute } from "./routes";
+import { buildQueryString, usePolling } from "./server";
+import { RestoreForm } from "./restore";
+import { ActionFormPage, createActionRequestBuilder } from "./task";
 
-export interface About {
-  readonly facts: ClusterFacts;
-  readonly route: Route;
+export interface ClusterFormProps {
+  readonly facts: ClusterDetailsResponse;
+  readonly route: ConsoleRoute;
 }
 
-const FORMS: Readonly<Record<string, (about: About) => JSX.Element>> = {
-  change: Change,
-  switchover: Switchover,
-  backup: Backup,
-  restore: Restore,
+const FORMS: Readonly<Record<string, (about: ClusterFormProps) => JSX.Element>> = {
+  change: EditClusterForm,
+  switchover: SwitchoverForm,
+  backup: BackupForm,
+  restore: RestoreForm,
 };
 
-export const isForm = (task: string): boolean => task in FORMS;
+export const hasClusterForm = (task: string): boolean => task in FORMS;
 
 /**
  * Keeps the cluster as it was when the form was opened, so that values do not change while the user types.
  */
-export function Form({ route }: { readonly route: Route }): JSX.Element {
+export function ClusterFormPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
   const { namespace, name, task } = route;
-  const { data, error } = useLook<ClusterFacts>(`cluster?${query({ namespace, name })}`, 60_000);
-  const [facts, setFacts] = useState<ClusterFacts>();
+  const { data, error } = usePolling<ClusterDetailsResponse>(
+    `cluster?${buildQueryString({ namespace, name })}`,
+    60_000,
+  );
+  const [facts, setFacts] = useState<ClusterDetailsResponse>();
   if (data && !facts) setFacts(data);
-  const Shown = FORMS[task];
-  if (facts && Shown) return <Shown facts={facts} route={route} />;
+  const SelectedForm = FORMS[task];
+  if (facts && SelectedForm) return <SelectedForm facts={facts} route={route} />;
   return (
-    <Main>
-      <Trouble error={error} />
-      {!error && <Waiting />}
-    </Main>
+    <MainContent>
+      <ErrorBanner error={error} />
+      {!error && <LoadingIndicator />}
+    </MainContent>
   );
 }
 
-function Switchover({ facts: { cluster } }: About): JSX.Element {
+function SwitchoverForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
   const { members = [], primary } = cluster.status ?? {};
   const replicas = members.filter(({ role }) => role === "replica");
   return (
-    <TaskPage
-      {...{ title: "Switch over", verb: "Switch over", back: clusterLink(cluster) }}
+    <ActionFormPage
+      {...{ title: "Switch over", verb: "Switch over", back: buildClusterPageLink(cluster) }}
       about={`Promotes a replica to replace ${primary ?? "the primary"}. Writes pause briefly, and no commits are lost.`}
-      wish={wishFor(cluster, "switchover")}
+      wish={createActionRequestBuilder(cluster, "switchover")}
     >
       {(filled) => (
-        <Choose
+        <RadioGroup
           {...{ ...filled, name: "to", label: "New primary" }}
           choices={[
             { value: "", label: "The most up-to-date replica" },
@@ -65,21 +68,21 @@ function Switchover({ facts: { cluster } }: About): JSX.Element {
           ]}
         />
       )}
-    </TaskPage>
+    </ActionFormPage>
   );
 }
 
-function Backup({ facts: { cluster } }: About): JSX.Element {
+function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
   const stores = cluster.spec.backup?.stores ?? [];
   return (
-    <TaskPage
-      {...{ title: "Back up", verb: "Back up now", back: clusterLink(cluster) }}
+    <ActionFormPage
+      {...{ title: "Back up", verb: "Back up now", back: buildClusterPageLink(cluster) }}
       about="The backup is taken from a replica while applications keep running."
-      wish={wishFor(cluster, "backup")}
+      wish={createActionRequestBuilder(cluster, "backup")}
     >
       {(filled) => (
         <>
-          <Choose
+          <RadioGroup
             {...{ ...filled, name: "method", label: "Method" }}
             choices={[
               {
@@ -100,7 +103,7 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
             ]}
           />
           {filled.fields["method"] === "dump" && (
-            <Text
+            <TextField
               {...{
                 ...filled,
                 name: "databases",
@@ -110,59 +113,59 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
             />
           )}
           {stores.length > 1 && (
-            <Choose
+            <RadioGroup
               {...{ ...filled, name: "store", label: "Store" }}
               choices={stores.map(({ name }, at) => ({ value: at === 0 ? "" : name, label: name }))}
             />
           )}
-          <Text
+          <TextField
             {...{ ...filled, name: "expires", label: "Expires after", placeholder: "30d" }}
             hint="Leave empty to keep the backup until you delete it."
           />
         </>
       )}
-    </TaskPage>
+    </ActionFormPage>
   );
 }
 
-function Change({ facts: { cluster } }: About): JSX.Element {
-  const { instances, storage, resources, config } = withDefaults(cluster.spec);
-  const first: Fields = {
+function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
+  const { instances, storage, resources, config } = applyClusterDefaults(cluster.spec);
+  const first: FormValues = {
     instances: String(instances),
     storage: String(storage.size),
     memory: String(resources.requests.memory),
     cpu: String(resources.requests.cpu),
-    config: optionLines(config),
+    config: formatOptionLines(config),
   };
-  const changed = (fields: Fields): Fields => {
+  const changed = (fields: FormValues): FormValues => {
     const own = Object.entries(fields).filter(([name, value]) => value.trim() !== first[name]?.trim());
     return { ...Object.fromEntries(own), configBefore: first["config"] ?? "" };
   };
   return (
-    <TaskPage
-      {...{ title: "Edit cluster", verb: "Apply the change", back: clusterLink(cluster), first }}
+    <ActionFormPage
+      {...{ title: "Edit cluster", verb: "Apply the change", back: buildClusterPageLink(cluster), first }}
       about="Only the fields that you change are submitted. If the cluster's manifest is in Git, update it there too."
-      wish={(fields) => wishFor(cluster, "change")(changed(fields))}
-      next={() => clusterLink(cluster)}
+      wish={(fields) => createActionRequestBuilder(cluster, "change")(changed(fields))}
+      next={() => buildClusterPageLink(cluster)}
     >
       {(filled) => (
         <>
-          <Text
+          <TextField
             {...{ ...filled, name: "instances", label: "Instances" }}
             hint="Each instance holds all the data. Three instances tolerate the loss of one."
           />
-          <Text
+          <TextField
             {...{ ...filled, name: "storage", label: "Volume size per instance" }}
             hint="Volumes can grow but cannot shrink."
           />
-          <Text {...{ ...filled, name: "memory", label: "Memory per instance" }} />
-          <Text {...{ ...filled, name: "cpu", label: "CPU per instance" }} />
-          <Text
+          <TextField {...{ ...filled, name: "memory", label: "Memory per instance" }} />
+          <TextField {...{ ...filled, name: "cpu", label: "CPU per instance" }} />
+          <TextField
             {...{ ...filled, name: "config", label: "MySQL options", lines: 5 }}
             hint="One option per line, for example max_connections = 800."
           />
         </>
       )}
-    </TaskPage>
+    </ActionFormPage>
   );
 }

@@ -1,14 +1,14 @@
 /** Entry point of the console's web page. */
 import { render, type JSX } from "preact";
-import type { Surroundings } from "../model/wire";
-import { Act } from "./act";
-import { Cluster } from "./cluster";
-import { Clusters } from "./clusters";
-import { Conclude, isConclusion } from "./conclude";
-import { Create } from "./create";
-import { Form, isForm } from "./forms";
-import { useRoute, type Route } from "./routes";
-import { useLook } from "./server";
+import type { KubeContextResponse } from "../model/wire";
+import { ActionProgressPage } from "./act";
+import { ClusterPage } from "./cluster";
+import { ClusterListPage } from "./clusters";
+import { FollowUpActionForm, isFollowUpAction } from "./conclude";
+import { CreateClusterForm } from "./create";
+import { ClusterFormPage, hasClusterForm } from "./forms";
+import { useRoute, type ConsoleRoute } from "./routes";
+import { usePolling } from "./server";
 
 function App(): JSX.Element {
   const route = useRoute();
@@ -33,21 +33,25 @@ function App(): JSX.Element {
 
 /** Shows the kubeconfig context, because nothing else distinguishes production from a test environment. */
 function Context(): JSX.Element {
-  const { data } = useLook<Surroundings>("surroundings", 600_000);
+  const { data } = usePolling<KubeContextResponse>("surroundings", 600_000);
   return <p class="dim">{data?.context}</p>;
 }
 
-function Page({ route }: { readonly route: Route }): JSX.Element {
-  if (route.page === "new") return <Create />;
-  if (route.page !== "cluster") return <Clusters />;
+function Page({ route }: { readonly route: ConsoleRoute }): JSX.Element {
+  if (route.page === "new") return <CreateClusterForm />;
+  if (route.page !== "cluster") return <ClusterListPage />;
   const how = route.more[2];
   if (route.task === "act")
-    return isConclusion(how) ? <Conclude {...{ route, how }} /> : <Act route={route} />;
-  return isForm(route.task) ? <Form route={route} /> : <Cluster route={route} />;
+    return isFollowUpAction(how) ? (
+      <FollowUpActionForm {...{ route, how }} />
+    ) : (
+      <ActionProgressPage route={route} />
+    );
+  return hasClusterForm(route.task) ? <ClusterFormPage route={route} /> : <ClusterPage route={route} />;
 }
 
-const place = document.getElementById("app");
-if (place) {
-  place.textContent = "";
-  render(<App />, place);
+const root = document.getElementById("app");
+if (root) {
+  root.textContent = "";
+  render(<App />, root);
 }

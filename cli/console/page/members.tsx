@@ -2,31 +2,31 @@
 import { formatVolumeSize } from "../../plugin/status/accessors";
 import type { JSX } from "preact";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
-import { age } from "../../plugin/frame/times";
-import { fullness } from "../model/rates";
-import type { Live, LiveMember } from "../model/wire";
-import { Dot } from "./parts";
+import { formatAge } from "../../plugin/frame/times";
+import { computeVolumeUsage } from "../model/rates";
+import type { LiveClusterMetrics, LiveMemberMetrics } from "../model/wire";
+import { StatusDot } from "./parts";
 
 type Member = MySQLClusterStatusMembersItem;
 
-interface Seen {
+interface TopologyProps {
   readonly cluster: MySQLCluster;
-  readonly live: Live | undefined;
+  readonly live: LiveClusterMetrics | undefined;
   readonly nowMs: number;
 }
 
-export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
+export function MemberTopology({ cluster, live, nowMs }: TopologyProps): JSX.Element {
   const { members = [] } = cluster.status ?? {};
-  const now = (name: string) => live?.members.find((one) => one.name === name);
+  const findMetrics = (name: string) => live?.members.find((one) => one.name === name);
   // The agents report a role change a few seconds before the cluster status does.
-  const roleOf = ({ name, role }: Member): string => now(name)?.role ?? role;
+  const getRole = ({ name, role }: Member): string => findMetrics(name)?.role ?? role;
   if (members.length === 0) return <p class="quiet">No members have reported their status yet.</p>;
-  const primary = members.find((one) => roleOf(one) === "primary");
+  const primary = members.find((one) => getRole(one) === "primary");
   const others = members.filter((one) => one !== primary);
   return (
     <div class="members">
       {primary ? (
-        <MemberCard member={primary} role="primary" live={now(primary.name)} nowMs={nowMs} />
+        <MemberCard member={primary} role="primary" live={findMetrics(primary.name)} nowMs={nowMs} />
       ) : (
         <p class="member nobody">No primary</p>
       )}
@@ -34,8 +34,8 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
         <ul class="followers">
           {others.map((one) => (
             <li key={one.name} class={one.ready ? "" : "lost"}>
-              <span class="stream">{lagText(one, now(one.name))}</span>
-              <MemberCard member={one} role={roleOf(one)} live={now(one.name)} nowMs={nowMs} />
+              <span class="stream">{formatReplicationLabel(one, findMetrics(one.name))}</span>
+              <MemberCard member={one} role={getRole(one)} live={findMetrics(one.name)} nowMs={nowMs} />
             </li>
           ))}
         </ul>
@@ -44,7 +44,10 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
   );
 }
 
-function lagText({ lag, role, silentSince, ready }: Member, live: LiveMember | undefined): string {
+function formatReplicationLabel(
+  { lag, role, silentSince, ready }: Member,
+  live: LiveMemberMetrics | undefined,
+): string {
   if (silentSince !== undefined) return "no reply";
   if (role === "witness") return "voting";
   const ms = live?.lagMs;
@@ -52,24 +55,24 @@ function lagText({ lag, role, silentSince, ready }: Member, live: LiveMember | u
   return lag ?? (ready ? "ready" : "?");
 }
 
-interface Shown {
+interface MemberCardProps {
   readonly member: Member;
   readonly role: string;
-  readonly live: LiveMember | undefined;
+  readonly live: LiveMemberMetrics | undefined;
   readonly nowMs: number;
 }
 
-function MemberCard({ member, role, live, nowMs }: Shown): JSX.Element {
+function MemberCard({ member, role, live, nowMs }: MemberCardProps): JSX.Element {
   const { name, ready, phase, silentSince, node, zone, errant } = member;
-  const doing = silentSince === undefined ? phase : `unresponsive for ${age(silentSince, nowMs)}`;
+  const state = silentSince === undefined ? phase : `unresponsive for ${formatAge(silentSince, nowMs)}`;
   return (
     <article class={`member ${role === "primary" ? "primary" : ""}`} aria-label={`${name}, ${role}`}>
       <h3>
-        <Dot tone={ready ? "good" : "bad"} />
+        <StatusDot tone={ready ? "good" : "bad"} />
         {name}
         <span class="role">{role}</span>
       </h3>
-      <p>{doing ?? (ready ? "ready" : "not ready")}</p>
+      <p>{state ?? (ready ? "ready" : "not ready")}</p>
       {errant !== undefined && errant !== "" && <p class="bad-text">has errant transactions</p>}
       <p class="place">{[node, zone].filter(Boolean).join(" · ") || "node unknown"}</p>
       {role !== "witness" && <Volume member={member} live={live} />}
@@ -77,8 +80,8 @@ function MemberCard({ member, role, live, nowMs }: Shown): JSX.Element {
   );
 }
 
-function Volume({ member, live }: Pick<Shown, "member" | "live">): JSX.Element {
-  const full = live && fullness(live);
+function Volume({ member, live }: Pick<MemberCardProps, "member" | "live">): JSX.Element {
+  const full = live && computeVolumeUsage(live);
   const total = member.disk?.total;
   const percent = full === undefined ? undefined : Math.round(full * 100);
   return (

@@ -1,33 +1,33 @@
 /** Small components shared by several pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { moment } from "../../plugin/frame/times";
-import type { Refusal } from "./server";
+import { formatTimestampWithAge } from "../../plugin/frame/times";
+import type { ConsoleRequestError } from "./server";
 
-export type Tone = "good" | "bad" | "busy" | "plain";
+export type StatusTone = "good" | "bad" | "busy" | "plain";
 
 /** Takes the focus on navigation, so that keyboard and screen reader users start at the top of the page. */
-export function Main({
+export function MainContent({
   children,
-  class: sort,
+  class: className,
 }: {
   readonly children: ComponentChildren;
   readonly class?: string;
 }) {
-  const place = useRef<HTMLElement>(null);
-  useEffect(() => place.current?.focus({ preventScroll: true }), []);
+  const element = useRef<HTMLElement>(null);
+  useEffect(() => element.current?.focus({ preventScroll: true }), []);
   return (
-    <main ref={place} tabIndex={-1} class={sort}>
+    <main ref={element} tabIndex={-1} class={className}>
       {children}
     </main>
   );
 }
 
-export const Dot = ({ tone }: { readonly tone: Tone }): JSX.Element => (
+export const StatusDot = ({ tone }: { readonly tone: StatusTone }): JSX.Element => (
   <span class={`dot ${tone}`} aria-hidden="true" />
 );
 
-export function Section({
+export function PageSection({
   title,
   aside,
   children,
@@ -48,31 +48,38 @@ export function Section({
   );
 }
 
-export const Notice = ({
+export const NoticeBanner = ({
   children,
   tone = "plain",
 }: {
   readonly children: ComponentChildren;
-  readonly tone?: Tone;
+  readonly tone?: StatusTone;
 }) => (
   <p class={`notice ${tone}`} role={tone === "bad" ? "alert" : undefined}>
     {children}
   </p>
 );
 
-export const Trouble = ({ error }: { readonly error: Refusal | undefined }): JSX.Element | null =>
-  error ? <Notice tone="bad">{error.message}</Notice> : null;
+export const ErrorBanner = ({
+  error,
+}: {
+  readonly error: ConsoleRequestError | undefined;
+}): JSX.Element | null => (error ? <NoticeBanner tone="bad">{error.message}</NoticeBanner> : null);
 
-export const Waiting = (): JSX.Element => (
+export const LoadingIndicator = (): JSX.Element => (
   <p class="waiting" role="status">
     Loading…
   </p>
 );
 
 /** Shows a readable time, with the exact timestamp in the `datetime` attribute. */
-export const Time = ({ at, nowMs }: { readonly at: string | undefined; readonly nowMs: number }) => (
-  <time dateTime={at}>{moment(at, nowMs) ?? "unknown"}</time>
-);
+export const TimestampLabel = ({
+  at,
+  nowMs,
+}: {
+  readonly at: string | undefined;
+  readonly nowMs: number;
+}) => <time dateTime={at}>{formatTimestampWithAge(at, nowMs) ?? "unknown"}</time>;
 
-export const localTime = (ms: number, options: Intl.DateTimeFormatOptions = {}): string =>
+export const formatLocalTime = (ms: number, options: Intl.DateTimeFormatOptions = {}): string =>
   new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", ...options }).format(ms);

@@ -1,46 +1,49 @@
 /** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
-import { listed } from "../../plugin/status/accessors";
-import { rangeOf, type Range } from "../model/restorable";
-import type { ClusterFacts } from "../model/wire";
-import type { Wish } from "../model/wish";
-import { Choose, Text, type Fields, type Filled } from "./fields";
-import { localTime } from "./parts";
-import { clusterLink, type Route } from "./routes";
-import { TaskPage, wishFor } from "./task";
+import { getVisibleItems } from "../../plugin/status/accessors";
+import { buildRecoveryWindow, type RecoveryWindow } from "../model/restorable";
+import type { ClusterDetailsResponse } from "../model/wire";
+import type { ConsoleActionRequest } from "../model/wish";
+import { RadioGroup, TextField, type FormValues, type FormState } from "./fields";
+import { formatLocalTime } from "./parts";
+import { buildClusterPageLink, type ConsoleRoute } from "./routes";
+import { ActionFormPage, createActionRequestBuilder } from "./task";
 
 /** Formats a time for a datetime-local input, which uses the browser's time zone. */
-function onClock(ms: number): string {
+function formatDateTimeInput(ms: number): string {
   const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
   return local.toISOString().slice(0, 19);
 }
 
-interface About {
-  readonly facts: ClusterFacts;
-  readonly route: Route;
+interface RestoreFormProps {
+  readonly facts: ClusterDetailsResponse;
+  readonly route: ConsoleRoute;
 }
 
-export function Restore({ facts, route }: About): JSX.Element {
+export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
   const { cluster, nowMs } = facts;
-  const range = rangeOf(facts);
+  const range = buildRecoveryWindow(facts);
   const reach = range?.reach;
   const [at, backup] = [route.query.get("at"), route.query.get("backup")];
-  const first: Fields = {
+  const first: FormValues = {
     where: "new",
     into: `${cluster.metadata.name}-restored`,
     from: backup === null && reach ? "moment" : "backup",
-    moment: onClock(at === null ? (reach?.toMs ?? nowMs) : Date.parse(at)),
+    moment: formatDateTimeInput(at === null ? (reach?.toMs ?? nowMs) : Date.parse(at)),
     backup: backup ?? range?.backups.at(-1)?.name ?? "",
   };
-  const wish = (fields: Fields): Wish => {
+  const wish = (fields: FormValues): ConsoleActionRequest => {
     const { from, moment = "", backup: chosen = "", ...others } = fields;
     const ms = Date.parse(moment);
     const time = Number.isNaN(ms) ? "" : new Date(ms).toISOString().replace(".000Z", "Z");
-    return wishFor(cluster, "restore")({ ...others, ...(from === "moment" ? { time } : { backup: chosen }) });
+    return createActionRequestBuilder(
+      cluster,
+      "restore",
+    )({ ...others, ...(from === "moment" ? { time } : { backup: chosen }) });
   };
   return (
-    <TaskPage
-      {...{ title: "Restore", verb: "Restore", back: clusterLink(cluster), first, wish }}
+    <ActionFormPage
+      {...{ title: "Restore", verb: "Restore", back: buildClusterPageLink(cluster), first, wish }}
       about="Restoring into a new cluster leaves the original unchanged, so you can compare them before you move the application."
     >
       {(filled) => (
@@ -49,7 +52,7 @@ export function Restore({ facts, route }: About): JSX.Element {
           <Target {...{ filled, name: cluster.metadata.name }} />
         </>
       )}
-    </TaskPage>
+    </ActionFormPage>
   );
 }
 
@@ -58,16 +61,16 @@ function Source({
   facts,
   reach,
 }: {
-  readonly filled: Filled;
-  readonly facts: ClusterFacts;
-  readonly reach: Range["reach"];
+  readonly filled: FormState;
+  readonly facts: ClusterDetailsResponse;
+  readonly reach: RecoveryWindow["reach"];
 }): JSX.Element {
-  const good = listed(facts.backups)
+  const good = getVisibleItems(facts.backups)
     .filter(({ status }) => status?.phase === "Succeeded")
     .sort((a, b) => (b.status?.endTime ?? "").localeCompare(a.status?.endTime ?? ""));
   return (
     <>
-      <Choose
+      <RadioGroup
         {...{ ...filled, name: "from", label: "Source" }}
         choices={[
           ...(reach ? [{ value: "moment", label: "A point in time" }] : []),
@@ -75,17 +78,17 @@ function Source({
         ]}
       />
       {filled.fields["from"] === "moment" && reach ? (
-        <Text
+        <TextField
           {...{ ...filled, name: "moment", label: "Target time", isDateTime: true }}
-          hint={`From ${localTime(reach.fromMs)} to ${localTime(reach.toMs)}, in your local time zone.`}
+          hint={`From ${formatLocalTime(reach.fromMs)} to ${formatLocalTime(reach.toMs)}, in your local time zone.`}
         />
       ) : (
-        <Choose
+        <RadioGroup
           {...{ ...filled, name: "backup", label: "Backup" }}
           choices={good.map(({ metadata, status }) => ({
             value: metadata.name,
             label: metadata.name,
-            hint: [status?.endTime && localTime(Date.parse(status.endTime)), status?.size]
+            hint: [status?.endTime && formatLocalTime(Date.parse(status.endTime)), status?.size]
               .filter(Boolean)
               .join(", "),
           }))}
@@ -95,10 +98,10 @@ function Source({
   );
 }
 
-function Target({ filled, name }: { readonly filled: Filled; readonly name: string }): JSX.Element {
+function Target({ filled, name }: { readonly filled: FormState; readonly name: string }): JSX.Element {
   return (
     <>
-      <Choose
+      <RadioGroup
         {...{ ...filled, name: "where", label: "Destination" }}
         choices={[
           { value: "new", label: "A new cluster" },
@@ -111,13 +114,13 @@ function Target({ filled, name }: { readonly filled: Filled; readonly name: stri
       />
       {filled.fields["where"] === "here" ? (
         <>
-          <Text
+          <TextField
             {...{ ...filled, name: "databases", label: "Databases", hint: "Leave empty for all databases." }}
           />
-          <Text {...{ ...filled, name: "confirm", label: `Type ${name} to confirm` }} />
+          <TextField {...{ ...filled, name: "confirm", label: `Type ${name} to confirm` }} />
         </>
       ) : (
-        <Text {...{ ...filled, name: "into", label: "Name of the new cluster" }} />
+        <TextField {...{ ...filled, name: "into", label: "Name of the new cluster" }} />
       )}
     </>
   );

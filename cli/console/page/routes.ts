@@ -1,7 +1,7 @@
 /** Routing based on the URL fragment. */
 import { useEffect, useState } from "preact/hooks";
 
-export interface Route {
+export interface ConsoleRoute {
   /** The first path segment: "new", "cluster", or "" for the cluster list. */
   readonly page: string;
   readonly namespace: string;
@@ -12,20 +12,21 @@ export interface Route {
   readonly query: URLSearchParams;
 }
 
-export function routeOf(hash: string): Route {
+export function parseRoute(hash: string): ConsoleRoute {
   const [path = "", query = ""] = hash.replace(/^#\/?/, "").split("?");
   const [page = "", namespace = "", name = "", task = "", ...more] = path.split("/").map(decodeURIComponent);
   return { page, namespace, name, task, more, query: new URLSearchParams(query) };
 }
 
-export const linkTo = (...words: readonly string[]): string => `#/${words.map(encodeURIComponent).join("/")}`;
+export const buildRouteLink = (...segments: readonly string[]): string =>
+  `#/${segments.map(encodeURIComponent).join("/")}`;
 
-export const clusterLink = (
+export const buildClusterPageLink = (
   { metadata }: { readonly metadata: { readonly namespace: string; readonly name: string } },
   ...more: readonly string[]
-): string => linkTo("cluster", metadata.namespace, metadata.name, ...more);
+): string => buildRouteLink("cluster", metadata.namespace, metadata.name, ...more);
 
-export function useRoute(): Route {
+export function useRoute(): ConsoleRoute {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
     const changed = (): void => {
@@ -35,5 +36,5 @@ export function useRoute(): Route {
     addEventListener("hashchange", changed);
     return () => removeEventListener("hashchange", changed);
   }, []);
-  return routeOf(hash);
+  return parseRoute(hash);
 }

@@ -1,8 +1,8 @@
 /** The page's HTTP client. It contacts only the console's own server. */
 import { useEffect, useState } from "preact/hooks";
-import type { Refused } from "../model/wire";
+import type { ConsoleErrorResponse } from "../model/wire";
 
-export class Refusal extends Error {
+export class ConsoleRequestError extends Error {
   constructor(
     message: string,
     readonly forbidden: boolean,
@@ -12,57 +12,57 @@ export class Refusal extends Error {
   }
 }
 
-export async function ask<T>(path: string, body?: object): Promise<T> {
+export async function callConsoleApi<T>(path: string, body?: object): Promise<T> {
   const sent = body && { method: "POST", body: JSON.stringify(body) };
   const response = await fetch(`api/${path}`, sent).catch(() => {
-    throw new Refusal("The console has stopped. Run kubectl porpoise console again.", false);
+    throw new ConsoleRequestError("The console has stopped. Run kubectl porpoise console again.", false);
   });
   const data = (await response
     .json()
     .catch(() => ({ refused: "The console returned an invalid response.", forbidden: false }))) as
     | T
-    | Refused;
+    | ConsoleErrorResponse;
   if (response.ok) return data as T;
-  const { refused, forbidden } = data as Refused;
-  throw new Refusal(refused, forbidden);
+  const { refused, forbidden } = data as ConsoleErrorResponse;
+  throw new ConsoleRequestError(refused, forbidden);
 }
 
-export interface Asked<T> {
+export interface PollResult<T> {
   readonly data?: T;
   /** The error of the latest poll. The last successful response is kept. */
-  readonly error?: Refusal;
+  readonly error?: ConsoleRequestError;
 }
 
 /** Polls an API path while the page is visible. */
-export function useLook<T>(path: string, everyMs: number): Asked<T> {
-  const [asked, setAsked] = useState<Asked<T> & { readonly path: string }>({ path });
+export function usePolling<T>(path: string, intervalMs: number): PollResult<T> {
+  const [result, setResult] = useState<PollResult<T> & { readonly path: string }>({ path });
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let isOver = false;
-    const look = async (): Promise<void> => {
+    let isCancelled = false;
+    const poll = async (): Promise<void> => {
       if (!document.hidden) {
         try {
-          const data = await ask<T>(path);
-          if (!isOver) setAsked({ path, data });
+          const data = await callConsoleApi<T>(path);
+          if (!isCancelled) setResult({ path, data });
         } catch (error) {
-          if (!isOver)
-            setAsked((before) => ({
+          if (!isCancelled)
+            setResult((before) => ({
               path,
-              error: error as Refusal,
+              error: error as ConsoleRequestError,
               ...(before.path === path && { data: before.data }),
             }));
         }
       }
-      if (!isOver) timer = setTimeout(() => void look(), everyMs);
+      if (!isCancelled) timer = setTimeout(() => void poll(), intervalMs);
     };
-    void look();
+    void poll();
     return () => {
-      isOver = true;
+      isCancelled = true;
       clearTimeout(timer);
     };
-  }, [path, everyMs]);
-  return asked.path === path ? asked : {};
+  }, [path, intervalMs]);
+  return result.path === path ? result : {};
 }
 
-export const query = (words: Readonly<Record<string, string>>): string =>
-  new URLSearchParams(words).toString();
+export const buildQueryString = (parameters: Readonly<Record<string, string>>): string =>
+  new URLSearchParams(parameters).toString();

@@ -4,43 +4,45 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { duration, span, whole } from "../../plugin/top/figures";
-import type { Dearest } from "../model/wire";
-import { Section, Trouble } from "./parts";
-import { ask, query, type Refusal } from "./server";
+import { formatQueryTime, formatStatisticsPeriod, formatInteger } from "../../plugin/top/figures";
+import type { TopQueriesResponse } from "../model/wire";
+import { PageSection, ErrorBanner } from "./parts";
+import { callConsoleApi, buildQueryString, type ConsoleRequestError } from "./server";
 
-export function Statements({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
+export function TopQueriesSection({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
   const { namespace = "", name } = cluster.metadata;
-  const [data, setTold] = useState<Dearest>();
-  const [error, setWhy] = useState<Refusal>();
-  const [isAsking, setAsking] = useState(false);
-  const look = async (): Promise<void> => {
-    setAsking(true);
+  const [data, setData] = useState<TopQueriesResponse>();
+  const [error, setError] = useState<ConsoleRequestError>();
+  const [isLoading, setLoading] = useState(false);
+  const load = async (): Promise<void> => {
+    setLoading(true);
     try {
-      setTold(await ask<Dearest>(`statements?${query({ namespace, name })}`));
-      setWhy(undefined);
+      setData(
+        await callConsoleApi<TopQueriesResponse>(`statements?${buildQueryString({ namespace, name })}`),
+      );
+      setError(undefined);
     } catch (error) {
-      setWhy(error as Refusal);
+      setError(error as ConsoleRequestError);
     }
-    setAsking(false);
+    setLoading(false);
   };
   return (
-    <Section
+    <PageSection
       title="Most expensive queries"
-      aside={data && `on the primary, in the last ${span(data.since, data.nowMs)}`}
+      aside={data && `on the primary, in the last ${formatStatisticsPeriod(data.since, data.nowMs)}`}
     >
-      <Trouble error={error} />
-      {data && <List data={data} />}
+      <ErrorBanner error={error} />
+      {data && <QueryList data={data} />}
       <p>
-        <button type="button" disabled={isAsking} onClick={() => void look()}>
-          {isAsking ? "Loading…" : data ? "Refresh" : "Load queries"}
+        <button type="button" disabled={isLoading} onClick={() => void load()}>
+          {isLoading ? "Loading…" : data ? "Refresh" : "Load queries"}
         </button>
       </p>
-    </Section>
+    </PageSection>
   );
 }
 
-function List({ data: { statements, seconds } }: { readonly data: Dearest }): JSX.Element {
+function QueryList({ data: { statements, seconds } }: { readonly data: TopQueriesResponse }): JSX.Element {
   if (statements.length === 0) return <p class="dim">No queries were recorded.</p>;
   return (
     <ol class="statements">
@@ -49,9 +51,10 @@ function List({ data: { statements, seconds } }: { readonly data: Dearest }): JS
           <code>{one.text}</code>
           <p class="dim">
             {Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))}% of total time:{" "}
-            {whole(one.count)} {one.count === 1 ? "call" : "calls"}, average{" "}
-            {duration(one.seconds / one.count)}, rows examined per call: {whole(one.rowsExamined / one.count)}
-            {one.errors > 0 && `, errors: ${whole(one.errors)}`}
+            {formatInteger(one.count)} {one.count === 1 ? "call" : "calls"}, average{" "}
+            {formatQueryTime(one.seconds / one.count)}, rows examined per call:{" "}
+            {formatInteger(one.rowsExamined / one.count)}
+            {one.errors > 0 && `, errors: ${formatInteger(one.errors)}`}
           </p>
         </li>
       ))}

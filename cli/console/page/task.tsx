@@ -2,59 +2,59 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { Done, Trial, Wish } from "../model/wish";
-import type { Fields, Filled } from "./fields";
-import { Main, Notice, Trouble } from "./parts";
-import { linkTo } from "./routes";
-import { ask, type Refusal } from "./server";
+import type { AppliedResourceRef, DryRunResponse, ConsoleActionRequest } from "../model/wish";
+import type { FormValues, FormState } from "./fields";
+import { MainContent, NoticeBanner, ErrorBanner } from "./parts";
+import { buildRouteLink } from "./routes";
+import { callConsoleApi, type ConsoleRequestError } from "./server";
 
 /** The delay between the last keystroke and the dry run. */
-const PAUSE_MS = 350;
+const DEBOUNCE_MS = 350;
 
-export const wishFor =
+export const createActionRequestBuilder =
   ({ metadata: { namespace, name } }: MySQLCluster, task: string) =>
-  (fields: Fields): Wish => ({ task, namespace, name, fields });
+  (fields: FormValues): ConsoleActionRequest => ({ task, namespace, name, fields });
 
-interface Tried {
-  readonly dryRun?: Trial;
-  readonly error?: Refusal;
+interface DryRunState {
+  readonly dryRun?: DryRunResponse;
+  readonly error?: ConsoleRequestError;
   /** The serialised request that this result belongs to. */
   readonly text: string;
 }
 
-function useTrial(wish: Wish): Tried & { readonly isFresh: boolean } {
+function useDryRun(wish: ConsoleActionRequest): DryRunState & { readonly isFresh: boolean } {
   const text = JSON.stringify(wish);
-  const [tried, setTried] = useState<Tried>({ text: "" });
+  const [tried, setTried] = useState<DryRunState>({ text: "" });
   useEffect(() => {
-    let isOver = false;
+    let isCancelled = false;
     const timer = setTimeout(() => {
-      ask<Trial>("try", JSON.parse(text) as Wish).then(
-        (dryRun) => !isOver && setTried({ dryRun, text }),
-        (error: Refusal) => !isOver && setTried({ error, text }),
+      callConsoleApi<DryRunResponse>("try", JSON.parse(text) as ConsoleActionRequest).then(
+        (dryRun) => !isCancelled && setTried({ dryRun, text }),
+        (error: ConsoleRequestError) => !isCancelled && setTried({ error, text }),
       );
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
-      isOver = true;
+      isCancelled = true;
       clearTimeout(timer);
     };
   }, [text]);
   return { ...tried, isFresh: tried.text === text };
 }
 
-export interface TaskOf {
+export interface ActionFormProps {
   readonly title: string;
   /** The label of the submit button. */
   readonly verb: string;
   readonly about: string;
   readonly back: string;
-  readonly first?: Fields;
-  readonly wish: (fields: Fields) => Wish;
+  readonly first?: FormValues;
+  readonly wish: (fields: FormValues) => ConsoleActionRequest;
   /** Returns the link to open after submission. Defaults to the action's progress page. */
-  readonly next?: (done: Done) => string;
-  readonly children: (filled: Filled) => ComponentChildren;
+  readonly next?: (done: AppliedResourceRef) => string;
+  readonly children: (filled: FormState) => ComponentChildren;
 }
 
-export function TaskPage({
+export function ActionFormPage({
   title,
   verb,
   about,
@@ -63,35 +63,35 @@ export function TaskPage({
   wish,
   next,
   children,
-}: TaskOf): JSX.Element {
-  const [fields, setFields] = useState<Fields>(first);
-  const [failure, setFailure] = useState<Refusal>();
+}: ActionFormProps): JSX.Element {
+  const [fields, setFields] = useState<FormValues>(first);
+  const [failure, setFailure] = useState<ConsoleRequestError>();
   const [isBusy, setBusy] = useState(false);
   const set = (name: string, value: string): void => {
     setFailure(undefined);
     setFields((before) => ({ ...before, [name]: value }));
   };
-  const wished = wish(fields);
-  const { dryRun, error, isFresh } = useTrial(wished);
-  const mayDo = isFresh && dryRun !== undefined && isFit(dryRun) && !isBusy;
+  const request = wish(fields);
+  const { dryRun, error, isFresh } = useDryRun(request);
+  const canSubmit = isFresh && dryRun !== undefined && isAccepted(dryRun) && !isBusy;
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (!mayDo) return;
+    if (!canSubmit) return;
     setBusy(true);
     try {
-      const done = await ask<Done>("do", wished);
+      const done = await callConsoleApi<AppliedResourceRef>("do", request);
       const { kind, namespace, name } = done;
-      location.hash = next?.(done) ?? linkTo("cluster", namespace, wished.name, "act", kind, name);
+      location.hash = next?.(done) ?? buildRouteLink("cluster", namespace, request.name, "act", kind, name);
     } catch (error) {
-      setFailure(error as Refusal);
+      setFailure(error as ConsoleRequestError);
       setBusy(false);
     }
   };
   return (
-    <Main class="task">
+    <MainContent class="task">
       <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
-        {back !== "#/" && <a href={back}>{wished.name}</a>}
+        {back !== "#/" && <a href={back}>{request.name}</a>}
       </nav>
       <h1>{title}</h1>
       <p class="about">{about}</p>
@@ -100,35 +100,36 @@ export function TaskPage({
         <Preview dryRun={dryRun} error={error} isFresh={isFresh} />
         <div class="end">
           <div class="tasks">
-            <button type="submit" class="strong" disabled={!mayDo}>
+            <button type="submit" class="strong" disabled={!canSubmit}>
               {isBusy ? "Submitting…" : verb}
             </button>
             <a class="button" href={back}>
               Back
             </a>
           </div>
-          <Trouble error={failure} />
+          <ErrorBanner error={failure} />
         </div>
       </form>
-    </Main>
+    </MainContent>
   );
 }
 
-const isFit = ({ lacks, refused }: Trial): boolean => lacks === undefined && refused === undefined;
+const isAccepted = ({ lacks, refused }: DryRunResponse): boolean =>
+  lacks === undefined && refused === undefined;
 
 function Preview({
   dryRun,
   error,
   isFresh,
-}: Omit<Tried, "text"> & { readonly isFresh: boolean }): JSX.Element {
+}: Omit<DryRunState, "text"> & { readonly isFresh: boolean }): JSX.Element {
   return (
     <aside class={`preview ${isFresh ? "" : "stale"}`} aria-busy={!isFresh}>
       <h2>Change plan</h2>
       <div aria-live="polite">
-        {error && <Notice>{error.message}</Notice>}
-        {dryRun?.refused !== undefined && <Notice tone="bad">{dryRun.refused}</Notice>}
-        {dryRun?.lacks !== undefined && <Notice>{dryRun.lacks}</Notice>}
-        {dryRun && isFit(dryRun) && <Says lines={dryRun.says} />}
+        {error && <NoticeBanner>{error.message}</NoticeBanner>}
+        {dryRun?.refused !== undefined && <NoticeBanner tone="bad">{dryRun.refused}</NoticeBanner>}
+        {dryRun?.lacks !== undefined && <NoticeBanner>{dryRun.lacks}</NoticeBanner>}
+        {dryRun && isAccepted(dryRun) && <AdmissionWarningList lines={dryRun.says} />}
         {!dryRun && !error && <p class="quiet">Validating…</p>}
       </div>
       {dryRun && dryRun.yaml !== "" && (
@@ -154,7 +155,7 @@ function Preview({
 }
 
 /** Lists the "plan: …" and "advice: …" warnings. A line that starts with "…" continues the previous one. */
-export function Says({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+export function AdmissionWarningList({ lines }: { readonly lines: readonly string[] }): JSX.Element {
   const all = lines.reduce<readonly string[]>(
     (before, line) =>
       line.startsWith("… ")

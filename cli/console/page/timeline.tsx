@@ -1,20 +1,20 @@
 /** Shows past, running and scheduled activity, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { span } from "../../plugin/frame/times";
-import { folded, happeningsOf, type Happening } from "../model/timeline";
-import type { ClusterFacts } from "../model/wire";
-import { Dot, localTime } from "./parts";
-import { clusterLink } from "./routes";
+import { formatShortDuration } from "../../plugin/frame/times";
+import { collapseSuccessfulBackups, buildTimeline, type TimelineEntry } from "../model/timeline";
+import type { ClusterDetailsResponse } from "../model/wire";
+import { StatusDot, formatLocalTime } from "./parts";
+import { buildClusterPageLink } from "./routes";
 
-const FIRST = 12;
+const MAX_COLLAPSED_ENTRIES = 12;
 
-export function TimeLine({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
-  const [isWhole, setWhole] = useState(false);
-  const all = happeningsOf(facts);
+export function ClusterTimeline({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
+  const [isExpanded, setExpanded] = useState(false);
+  const all = buildTimeline(facts);
   const { nowMs } = facts;
-  const short = folded(all);
-  const shown = isWhole ? all : short.slice(0, FIRST);
+  const short = collapseSuccessfulBackups(all);
+  const shown = isExpanded ? all : short.slice(0, MAX_COLLAPSED_ENTRIES);
   const ahead = shown.filter(({ atMs }) => atMs > nowMs);
   const past = shown.filter(({ atMs }) => atMs <= nowMs);
   const isHidden = [facts.operations, facts.backups, facts.events].some((seen) => "hidden" in seen);
@@ -35,28 +35,35 @@ export function TimeLine({ facts }: { readonly facts: ClusterFacts }): JSX.Eleme
           <Entry key={one.key} one={one} facts={facts} />
         ))}
       </ol>
-      {all.length > Math.min(short.length, FIRST) && (
-        <button type="button" onClick={() => setWhole(!isWhole)}>
-          {isWhole ? "Show less" : `Show all ${all.length}`}
+      {all.length > Math.min(short.length, MAX_COLLAPSED_ENTRIES) && (
+        <button type="button" onClick={() => setExpanded(!isExpanded)}>
+          {isExpanded ? "Show less" : `Show all ${all.length}`}
         </button>
       )}
     </>
   );
 }
 
-function Entry({ one, facts }: { readonly one: Happening; readonly facts: ClusterFacts }): JSX.Element {
+function Entry({
+  one,
+  facts,
+}: {
+  readonly one: TimelineEntry;
+  readonly facts: ClusterDetailsResponse;
+}): JSX.Element {
   const { sort, atMs, when, tone, title, detail, act } = one;
   const { nowMs, cluster } = facts;
-  const distance = atMs > nowMs ? `in ${span(atMs - nowMs)}` : `${span(nowMs - atMs)} ago`;
+  const distance =
+    atMs > nowMs ? `in ${formatShortDuration(atMs - nowMs)}` : `${formatShortDuration(nowMs - atMs)} ago`;
   return (
     <li class={sort}>
-      <time dateTime={new Date(atMs).toISOString()} title={localTime(atMs, { timeStyle: "long" })}>
+      <time dateTime={new Date(atMs).toISOString()} title={formatLocalTime(atMs, { timeStyle: "long" })}>
         {when ?? distance}
       </time>
-      <Dot tone={tone} />
+      <StatusDot tone={tone} />
       <div>
         <p class="title">
-          {act ? <a href={clusterLink(cluster, "act", act.kind, act.name)}>{title}</a> : title}
+          {act ? <a href={buildClusterPageLink(cluster, "act", act.kind, act.name)}>{title}</a> : title}
           <span class="sort">{sort}</span>
         </p>
         <p class="detail">{detail}</p>

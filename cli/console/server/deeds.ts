@@ -4,84 +4,111 @@ import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
 import { MYSQLRESTORE_KIND } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { KubeObject, Ref } from "../../../kube/objects";
-import { backupOf, checkStore } from "../../plugin/acts/backups";
-import { operationOf } from "../../plugin/acts/operations";
-import { clusterOf, QUESTIONS, type Answers, type Question } from "../../plugin/create/cluster";
-import { misused } from "../../plugin/frame/failure";
-import { newestFor, type Target } from "../../plugin/restore/backups";
-import { restoredCluster, restoreOf } from "../../plugin/restore/objects";
-import { specChange } from "../model/change";
-import { TASKS, type Wish } from "../model/wish";
-import { clusterIn, type Room } from "./answers";
+import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
+import { buildBackupResource, checkBackupStoreExists } from "../../plugin/acts/backups";
+import { buildOperationResource } from "../../plugin/acts/operations";
+import {
+  buildClusterFromAnswers,
+  CREATE_CLUSTER_PROMPTS,
+  type CreateClusterAnswers,
+  type CreateClusterField,
+} from "../../plugin/create/cluster";
+import { createUsageError } from "../../plugin/frame/failure";
+import { selectBaseBackup, type PointInTimeTarget } from "../../plugin/restore/backups";
+import { buildRestoredCluster, buildInPlaceRestore } from "../../plugin/restore/objects";
+import { buildSpecPatch } from "../model/change";
+import { CONSOLE_ACTIONS, type ConsoleActionRequest } from "../model/wish";
+import { getRequestedCluster, type ConsoleDependencies } from "./answers";
 
-export type Deed =
+export type ResourceCreateOrPatch =
   | { readonly object: KubeObject }
   /** A merge patch for an existing object. */
-  | { readonly ref: Ref; readonly change: object };
+  | { readonly ref: KubeObjectRef; readonly change: object };
 
 /** @throws CliError if the body is not a valid request */
-export function readWish(body: unknown): Wish {
-  const { task, namespace, name, fields } = (body ?? {}) as Partial<Wish>;
+export function parseActionRequest(body: unknown): ConsoleActionRequest {
+  const { task, namespace, name, fields } = (body ?? {}) as Partial<ConsoleActionRequest>;
   const isText = (value: unknown): value is string => typeof value === "string";
   const texts = Object.values(fields ?? {});
   if (!isText(task) || !isText(namespace) || !isText(name) || !texts.every(isText))
-    throw misused("invalid request: task, namespace, name and all fields must be strings");
-  if (!(TASKS as readonly string[]).includes(task)) throw misused(`unknown task ${task}`);
+    throw createUsageError("invalid request: task, namespace, name and all fields must be strings");
+  if (!(CONSOLE_ACTIONS as readonly string[]).includes(task)) throw createUsageError(`unknown task ${task}`);
   return { task, namespace, name, fields: fields ?? {} };
 }
 
 /** @throws CliError if a field is invalid or the cluster does not exist */
-export async function deedOf(room: Room, { task, namespace, name, fields }: Wish): Promise<Deed> {
-  const own = (kind: string): Ref => ({ apiVersion: API_VERSION, kind, namespace, name });
+export async function buildResourceChange(
+  dependencies: ConsoleDependencies,
+  { task, namespace, name, fields }: ConsoleActionRequest,
+): Promise<ResourceCreateOrPatch> {
+  const buildRef = (kind: string): KubeObjectRef => ({ apiVersion: API_VERSION, kind, namespace, name });
   if (task === "create")
-    return { object: clusterOf(answersIn(name, fields), namespace, given(fields, "storageClass")) };
-  if (task === "cancel") return { ref: own(MYSQLOPERATION_KIND), change: { spec: { cancel: true } } };
+    return {
+      object: buildClusterFromAnswers(
+        readClusterAnswers(name, fields),
+        namespace,
+        readField(fields, "storageClass"),
+      ),
+    };
+  if (task === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), change: { spec: { cancel: true } } };
   if (task === "accept" || task === "revert")
-    return { ref: own(MYSQLRESTORE_KIND), change: { spec: { conclude: task } } };
+    return { ref: buildRef(MYSQLRESTORE_KIND), change: { spec: { conclude: task } } };
   if (task === "change") {
-    const spec = specChange(fields);
-    if (!spec) throw misused("No changes yet.");
-    return { ref: own(MYSQLCLUSTER_KIND), change: { spec } };
+    const spec = buildSpecPatch(fields);
+    if (!spec) throw createUsageError("No changes yet.");
+    return { ref: buildRef(MYSQLCLUSTER_KIND), change: { spec } };
   }
-  const cluster = await clusterIn(room, new URLSearchParams({ namespace, name }));
-  const nowMs = room.nowMs();
+  const cluster = await getRequestedCluster(dependencies, new URLSearchParams({ namespace, name }));
+  const nowMs = dependencies.nowMs();
   if (task === "switchover") {
-    const to = given(fields, "to");
-    return { object: operationOf(cluster, { type: "switchover", ...(to && { switchover: { to } }) }, nowMs) };
+    const to = readField(fields, "to");
+    return {
+      object: buildOperationResource(
+        cluster,
+        { type: "switchover", ...(to && { switchover: { to } }) },
+        nowMs,
+      ),
+    };
   }
   if (task === "backup") {
-    const problem = checkStore(cluster, given(fields, "store"));
-    if (problem !== undefined) throw misused(problem);
-    return { object: backupOf(cluster, backupDetails(fields), nowMs) };
+    const problem = checkBackupStoreExists(cluster, readField(fields, "store"));
+    if (problem !== undefined) throw createUsageError(problem);
+    return { object: buildBackupResource(cluster, readBackupOptions(fields), nowMs) };
   }
-  const origin = await originOf(room, cluster, fields);
-  const into = given(fields, "into");
+  const origin = await resolveRestoreSource(dependencies, cluster, fields);
+  const into = readField(fields, "into");
   if (fields["where"] !== "here") {
-    if (into === undefined) throw misused("Enter a name for the new cluster.");
-    return { object: restoredCluster(cluster, into, origin) };
+    if (into === undefined) throw createUsageError("Enter a name for the new cluster.");
+    return { object: buildRestoredCluster(cluster, into, origin) };
   }
-  if (fields["confirm"] !== name) throw misused(`Type ${name} to confirm that its data will be replaced.`);
-  return { object: restoreOf(cluster, { ...origin, databases: namesIn(fields["databases"]) }, nowMs) };
+  if (fields["confirm"] !== name)
+    throw createUsageError(`Type ${name} to confirm that its data will be replaced.`);
+  return {
+    object: buildInPlaceRestore(cluster, { ...origin, databases: splitNames(fields["databases"]) }, nowMs),
+  };
 }
 
 /** Returns undefined if the field is empty. */
-const given = (fields: Wish["fields"], name: string): string | undefined => fields[name]?.trim() || undefined;
+const readField = (fields: ConsoleActionRequest["fields"], name: string): string | undefined =>
+  fields[name]?.trim() || undefined;
 
-const namesIn = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => name !== "");
+const splitNames = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => name !== "");
 
-function answersIn(name: string, fields: Wish["fields"]): Answers {
-  if (name === "") throw misused("Enter a name for the cluster.");
-  const questions = Object.keys(QUESTIONS) as Question[];
-  const answers = questions.map((one) => [one, given(fields, one) ?? QUESTIONS[one].defaultValue]);
-  return { ...(Object.fromEntries(answers) as Answers), name };
+function readClusterAnswers(name: string, fields: ConsoleActionRequest["fields"]): CreateClusterAnswers {
+  if (name === "") throw createUsageError("Enter a name for the cluster.");
+  const questions = Object.keys(CREATE_CLUSTER_PROMPTS) as CreateClusterField[];
+  const answers = questions.map((one) => [
+    one,
+    readField(fields, one) ?? CREATE_CLUSTER_PROMPTS[one].defaultValue,
+  ]);
+  return { ...(Object.fromEntries(answers) as CreateClusterAnswers), name };
 }
 
-function backupDetails(fields: Wish["fields"]) {
+function readBackupOptions(fields: ConsoleActionRequest["fields"]) {
   const isSnapshot = fields["method"] === "snapshot";
   // The form keeps the hidden list of databases after the method is changed.
-  const databases = isSnapshot ? [] : namesIn(fields["databases"]);
-  const [store, expires] = [given(fields, "store"), given(fields, "expires")];
+  const databases = isSnapshot ? [] : splitNames(fields["databases"]);
+  const [store, expires] = [readField(fields, "store"), readField(fields, "expires")];
   return {
     ...(store !== undefined && { store }),
     ...(isSnapshot && { method: "snapshot" as const }),
@@ -91,13 +118,17 @@ function backupDetails(fields: Wish["fields"]) {
   };
 }
 
-async function originOf(room: Room, cluster: Parameters<typeof newestFor>[1], fields: Wish["fields"]) {
-  const [backup, time] = [given(fields, "backup"), given(fields, "time")];
+async function resolveRestoreSource(
+  dependencies: ConsoleDependencies,
+  cluster: Parameters<typeof selectBaseBackup>[1],
+  fields: ConsoleActionRequest["fields"],
+) {
+  const [backup, time] = [readField(fields, "backup"), readField(fields, "time")];
   if (backup !== undefined) return { backup, to: undefined };
-  if (time === undefined) throw misused("Choose a point in time or a backup.");
-  const to: Target = { time };
+  if (time === undefined) throw createUsageError("Choose a point in time or a backup.");
+  const to: PointInTimeTarget = { time };
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
-  const backups = await room.connection.api.list<MySQLBackup>(kind);
-  return { backup: newestFor(to, cluster, backups).metadata.name, to };
+  const backups = await dependencies.connection.api.list<MySQLBackup>(kind);
+  return { backup: selectBaseBackup(to, cluster, backups).metadata.name, to };
 }

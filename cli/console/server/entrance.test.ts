@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { addressOf, admit, type Visit } from "./entrance";
+import { buildConsoleLoginUrl, authenticateConsoleRequest, type ConsoleHttpRequest } from "./entrance";
 
-const entrance = { port: 4711, room: "r00m", key: "k3y", token: "t0ken", once: "0nce" };
+const secrets = { port: 4711, room: "r00m", key: "k3y", token: "t0ken", once: "0nce" };
 const HOST = "127.0.0.1:4711";
-const visit = (url: string, headers: Visit["headers"] = {}, method = "GET"): string => {
-  const admission = admit({ method, url, headers: { host: HOST, ...headers } }, entrance);
+const visit = (url: string, headers: ConsoleHttpRequest["headers"] = {}, method = "GET"): string => {
+  const admission = authenticateConsoleRequest({ method, url, headers: { host: HOST, ...headers } }, secrets);
   return admission.is === "out" ? admission.why : admission.is;
 };
 const cookie = "a=b; porpoise=k3y";
 
 test("the printed URL logs in and sets a cookie scoped to the secret path", () => {
-  const url = addressOf(entrance, entrance.token).replace(`http://${HOST}`, "");
-  const admission = admit({ method: "GET", url, headers: { host: HOST } }, entrance);
+  const url = buildConsoleLoginUrl(secrets, secrets.token).replace(`http://${HOST}`, "");
+  const admission = authenticateConsoleRequest({ method: "GET", url, headers: { host: HOST } }, secrets);
   expect(admission).toEqual({
     is: "entering",
     cookie: "porpoise=k3y; Path=/r00m/; HttpOnly; SameSite=Strict",
@@ -64,8 +64,11 @@ test("denies requests without a valid token or cookie", () => {
 
 test("the token passed to the browser command works only once", () => {
   const headers = { host: HOST };
-  const first = admit({ method: "GET", url: "/?token=0nce", headers }, entrance);
+  const first = authenticateConsoleRequest({ method: "GET", url: "/?token=0nce", headers }, secrets);
   expect(first).toMatchObject({ is: "entering", isSpent: true });
-  const again = admit({ method: "GET", url: "/?token=0nce", headers }, { ...entrance, once: undefined });
+  const again = authenticateConsoleRequest(
+    { method: "GET", url: "/?token=0nce", headers },
+    { ...secrets, once: undefined },
+  );
   expect(again.is).toBe("out");
 });

@@ -5,7 +5,7 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 
-export interface Entrance {
+export interface ConsoleAuthSecrets {
   readonly port: number;
   /** The secret first segment of every path except the login URL. */
   readonly room: string;
@@ -20,14 +20,14 @@ export interface Entrance {
   readonly once?: string;
 }
 
-export interface Visit {
+export interface ConsoleHttpRequest {
   readonly method: string;
   /** The path and query from the request line. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
-export type Admission =
+export type ConsoleAuthResult =
   | { readonly is: "in"; readonly path: string; readonly query: URLSearchParams }
   /** A login with a token in the URL. `isSpent` is true if it used the single-use token. */
   | {
@@ -39,27 +39,31 @@ export type Admission =
   | { readonly is: "out"; readonly why: string };
 
 const COOKIE = "porpoise";
-const STRANGER = "not logged in: open the URL that kubectl porpoise console printed";
+const UNAUTHENTICATED_MESSAGE = "not logged in: open the URL that kubectl porpoise console printed";
 
-export const addressOf = ({ port }: Entrance, token: string): string =>
+export const buildConsoleLoginUrl = ({ port }: ConsoleAuthSecrets, token: string): string =>
   `http://127.0.0.1:${port}/?token=${token}`;
 
-export function admit(visit: Visit, entrance: Entrance): Admission {
-  const { port, room, key, token, once } = entrance;
-  const host = one(visit.headers["host"]);
+export function authenticateConsoleRequest(
+  request: ConsoleHttpRequest,
+  secrets: ConsoleAuthSecrets,
+): ConsoleAuthResult {
+  const { port, room, key, token, once } = secrets;
+  const host = getFirstValue(request.headers["host"]);
   // Any other host name could be a DNS rebinding attack.
-  if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return out("invalid Host header");
-  if (!isOwnPage(visit, host)) return out("cross-origin request denied");
-  const url = new URL(visit.url, `http://${host}`);
+  if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return deny("invalid Host header");
+  if (!isAllowedOrigin(request, host)) return deny("cross-origin request denied");
+  const url = new URL(request.url, `http://${host}`);
   const root = `/${room}/`;
-  const shown = url.searchParams.get("token");
-  if (visit.method === "GET" && url.pathname === "/" && shown !== null) {
-    const isSpent = once !== undefined && isSame(shown, once);
-    if (!isSpent && !isSame(shown, token)) return out(STRANGER);
+  const presented = url.searchParams.get("token");
+  if (request.method === "GET" && url.pathname === "/" && presented !== null) {
+    const isSpent = once !== undefined && isEqualInConstantTime(presented, once);
+    if (!isSpent && !isEqualInConstantTime(presented, token)) return deny(UNAUTHENTICATED_MESSAGE);
     const cookie = `${COOKIE}=${key}; Path=${root}; HttpOnly; SameSite=Strict`;
     return { is: "entering", cookie, location: root, isSpent };
   }
-  if (!url.pathname.startsWith(root) || !isSame(cookieOf(visit), key)) return out(STRANGER);
+  if (!url.pathname.startsWith(root) || !isEqualInConstantTime(readSessionCookie(request), key))
+    return deny(UNAUTHENTICATED_MESSAGE);
   return { is: "in", path: url.pathname.slice(root.length), query: url.searchParams };
 }
 
@@ -67,25 +71,25 @@ export function admit(visit: Visit, entrance: Entrance): Admission {
  * Only the console's own page may make changes. A page on another port may not even read, although browsers
  * consider it same-site.
  */
-function isOwnPage({ method, headers }: Visit, host: string): boolean {
-  const origin = one(headers["origin"]);
-  const site = one(headers["sec-fetch-site"]);
+function isAllowedOrigin({ method, headers }: ConsoleHttpRequest, host: string): boolean {
+  const origin = getFirstValue(headers["origin"]);
+  const site = getFirstValue(headers["sec-fetch-site"]);
   if (origin !== undefined ? origin !== `http://${host}` : method !== "GET") return false;
   // A URL that the user types or opens arrives as a navigation or as "none". All other requests must come
   // from the page.
-  const isVisit = method === "GET" && one(headers["sec-fetch-mode"]) === "navigate";
-  return site === undefined || site === "same-origin" || site === "none" || isVisit;
+  const isNavigation = method === "GET" && getFirstValue(headers["sec-fetch-mode"]) === "navigate";
+  return site === undefined || site === "same-origin" || site === "none" || isNavigation;
 }
 
-function cookieOf({ headers }: Visit): string {
-  const pairs = (one(headers["cookie"]) ?? "").split(/; */);
+function readSessionCookie({ headers }: ConsoleHttpRequest): string {
+  const pairs = (getFirstValue(headers["cookie"]) ?? "").split(/; */);
   return pairs.find((pair) => pair.startsWith(`${COOKIE}=`))?.slice(COOKIE.length + 1) ?? "";
 }
 
-const out = (why: string): Admission => ({ is: "out", why });
+const deny = (why: string): ConsoleAuthResult => ({ is: "out", why });
 
-const one = (value: string | readonly string[] | undefined): string | undefined =>
+const getFirstValue = (value: string | readonly string[] | undefined): string | undefined =>
   typeof value === "string" || value === undefined ? value : value[0];
 
 const digest = (text: string): Buffer => createHash("sha256").update(text).digest();
-const isSame = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b));
+const isEqualInConstantTime = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b));

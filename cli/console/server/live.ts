@@ -3,50 +3,62 @@
  */
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { countGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { HEALTH_PORT } from "../../../api/wire/agent";
+import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
+import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { isRefusal } from "../../../kube/errors";
-import { failureOf } from "../../plugin/frame/failure";
-import type { Api } from "../../plugin/frame/verb";
-import type { Live, LiveMember } from "../model/wire";
+import { isForbiddenError } from "../../../kube/errors";
+import { toCliError } from "../../plugin/frame/failure";
+import type { CliKubeClient } from "../../plugin/frame/verb";
+import type { LiveClusterMetrics, LiveMemberMetrics } from "../model/wire";
 
 /** Requests hang if a network policy blocks the API server. */
-const AGENT_MS = 2_000;
+const AGENT_TIMEOUT_MS = 2_000;
 
-const NO_RIGHT =
+const NO_PROXY_PERMISSION_MESSAGE =
   "You do not have permission to get pods/proxy, so commit metrics are unavailable. Lag and volume usage come from the cluster status, which is a few seconds old.";
 
-export async function liveOf(api: Api, cluster: MySQLCluster, nowMs: number): Promise<Live> {
+export async function fetchLiveMetrics(
+  api: CliKubeClient,
+  cluster: MySQLCluster,
+  nowMs: number,
+): Promise<LiveClusterMetrics> {
   const members = cluster.status?.members ?? [];
   const errors: unknown[] = [];
-  const each = members.map(async (member): Promise<LiveMember> => {
+  const each = members.map(async (member): Promise<LiveMemberMetrics> => {
     try {
-      return await askedOf(api, cluster.metadata.namespace, member.name);
+      return await fetchAgentMetrics(api, cluster.metadata.namespace, member.name);
     } catch (error) {
       errors.push(error);
-      return toldOf(member);
+      return readMetricsFromMemberStatus(member);
     }
   });
   const all = await Promise.all(each);
-  return { atMs: nowMs, members: all, ...narrowedBy(errors, members.length) };
+  return { atMs: nowMs, members: all, ...describeMissingMetrics(errors, members.length) };
 }
 
-function narrowedBy(errors: readonly unknown[], count: number): Pick<Live, "narrowed"> {
-  if (errors.some(isRefusal)) return { narrowed: NO_RIGHT };
+function describeMissingMetrics(
+  errors: readonly unknown[],
+  count: number,
+): Pick<LiveClusterMetrics, "narrowed"> {
+  if (errors.some(isForbiddenError)) return { narrowed: NO_PROXY_PERMISSION_MESSAGE };
   if (errors.length === 0 || errors.length < count) return {};
-  return { narrowed: `No agent is reachable through the API server: ${failureOf(errors[0]).message}` };
+  return { narrowed: `No agent is reachable through the API server: ${toCliError(errors[0]).message}` };
 }
 
-async function askedOf(api: Api, namespace: string, name: string): Promise<LiveMember> {
-  const agent = `/api/v1/namespaces/${namespace}/pods/${names.pod(name)}:${HEALTH_PORT}/proxy`;
+async function fetchAgentMetrics(
+  api: CliKubeClient,
+  namespace: string,
+  name: string,
+): Promise<LiveMemberMetrics> {
+  const agent = `/api/v1/namespaces/${namespace}/pods/${resourceNames.pod(name)}:${AGENT_HEALTH_PORT}/proxy`;
   const { role, executed, lagMs, disk } = (await api.read(
     `${agent}/status`,
-    AGENT_MS,
+    AGENT_TIMEOUT_MS,
   )) as Partial<MemberStatus>;
-  const metrics = role === "primary" ? await api.text(`${agent}/metrics`, AGENT_MS).catch(() => "") : "";
+  const metrics =
+    role === "primary" ? await api.text(`${agent}/metrics`, AGENT_TIMEOUT_MS).catch(() => "") : "";
   const metric = (name: string): number | undefined => {
     const [, value] = new RegExp(`^porpoise_${name} ([\\d.e+-]+)$`, "m").exec(metrics) ?? [];
     return value === undefined ? undefined : Number(value);
@@ -60,13 +72,13 @@ async function askedOf(api: Api, namespace: string, name: string): Promise<LiveM
     role,
     lagMs,
     ...(count !== undefined && seconds !== undefined && { waits: { count, seconds } }),
-    ...(executed !== undefined && { commits: countGtid(parseGtidSet(executed)) }),
+    ...(executed !== undefined && { commits: countGtids(parseGtidSet(executed)) }),
     ...(disk && { disk: { freeBytes: disk.freeBytes, totalBytes: disk.totalBytes } }),
   };
 }
 
 /** An older controller may write values that are not valid durations or quantities. */
-function known<T>(read: () => T): T | undefined {
+function tryParse<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {
@@ -74,15 +86,20 @@ function known<T>(read: () => T): T | undefined {
   }
 }
 
-export function toldOf({ name, role, lag, disk }: MySQLClusterStatusMembersItem): LiveMember {
+export function readMetricsFromMemberStatus({
+  name,
+  role,
+  lag,
+  disk,
+}: MySQLClusterStatusMembersItem): LiveMemberMetrics {
   const { free, total } = disk ?? {};
   return {
     name,
     role,
-    lagMs: lag === undefined ? undefined : known(() => parseDurationMs(lag)),
+    lagMs: lag === undefined ? undefined : tryParse(() => parseDurationMs(lag)),
     disk:
       free === undefined || total === undefined
         ? undefined
-        : known(() => ({ freeBytes: parseQuantity(free), totalBytes: parseQuantity(total) })),
+        : tryParse(() => ({ freeBytes: parseQuantity(free), totalBytes: parseQuantity(total) })),
   };
 }

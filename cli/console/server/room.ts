@@ -1,30 +1,39 @@
 /** Assembles the console from the HTTP server, the page and the API handlers. */
-import type { PageFiles } from "../model/wire";
-import { cluster, live, overview, statements, type Room } from "./answers";
-import { actTold, doWish, tryWish } from "./doing";
-import { serve, type Answering, type Serving } from "./server";
+import type { ConsolePageFiles } from "../model/wire";
+import {
+  handleClusterDetails,
+  handleLiveMetrics,
+  handleClusterList,
+  handleTopQueries,
+  type ConsoleDependencies,
+} from "./answers";
+import { handleActionProgress, handleActionSubmit, handleActionDryRun } from "./doing";
+import { startConsoleServer, type ConsoleApiRouter, type RunningConsoleServer } from "./server";
 
-interface Choices {
+interface ConsoleOptions {
   /** 0 selects a free port. */
   readonly port?: number;
   /** Defaults to the console's own page. */
-  readonly files?: PageFiles;
+  readonly files?: ConsolePageFiles;
 }
 
-export const openRoom = async (room: Room, { port, files }: Choices = {}): Promise<Serving> =>
-  serve(files ?? (await loadPageFiles()), answersOf(room), port);
+export const startConsole = async (
+  dependencies: ConsoleDependencies,
+  { port, files }: ConsoleOptions = {},
+): Promise<RunningConsoleServer> =>
+  startConsoleServer(files ?? (await loadPageFiles()), createRouter(dependencies), port);
 
-function answersOf(room: Room): Answering {
+function createRouter(dependencies: ConsoleDependencies): ConsoleApiRouter {
   return (path, query, body) => {
-    if (path === "api/overview") return overview(room);
-    if (path === "api/surroundings") return Promise.resolve({ context: room.connection.context });
-    if (path === "api/cluster") return cluster(room, query);
-    if (path === "api/live") return live(room, query);
-    if (path === "api/statements") return statements(room, query);
-    if (path === "api/act") return actTold(room, query);
+    if (path === "api/overview") return handleClusterList(dependencies);
+    if (path === "api/surroundings") return Promise.resolve({ context: dependencies.connection.context });
+    if (path === "api/cluster") return handleClusterDetails(dependencies, query);
+    if (path === "api/live") return handleLiveMetrics(dependencies, query);
+    if (path === "api/statements") return handleTopQueries(dependencies, query);
+    if (path === "api/act") return handleActionProgress(dependencies, query);
     if (body === undefined) return undefined;
-    if (path === "api/try") return tryWish(room, body);
-    if (path === "api/do") return doWish(room, body);
+    if (path === "api/try") return handleActionDryRun(dependencies, body);
+    if (path === "api/do") return handleActionSubmit(dependencies, body);
     return undefined;
   };
 }
@@ -33,7 +42,7 @@ function answersOf(room: Room): Answering {
 declare const PORPOISE_CONSOLE_PAGE: string;
 
 /** In a checkout nothing is embedded, so the page is bundled on demand. */
-async function loadPageFiles(): Promise<PageFiles> {
-  if (typeof PORPOISE_CONSOLE_PAGE === "string") return JSON.parse(PORPOISE_CONSOLE_PAGE) as PageFiles;
-  else return (await import("../bundle")).bundledPage();
+async function loadPageFiles(): Promise<ConsolePageFiles> {
+  if (typeof PORPOISE_CONSOLE_PAGE === "string") return JSON.parse(PORPOISE_CONSOLE_PAGE) as ConsolePageFiles;
+  else return (await import("../bundle")).bundleConsolePage();
 }

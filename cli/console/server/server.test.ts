@@ -1,28 +1,37 @@
 /** Tests the console's server over HTTP, with a fake API server. */
 import { request, type IncomingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { sample } from "../../../testkit/controller/fakes";
-import { ACT_SPEC } from "../../../testkit/plugin/acts";
-import { PlayedApi } from "../../../testkit/plugin/person";
-import type { Overview, Dearest } from "../model/wire";
-import type { ActTold, Done, Trial, Wish } from "../model/wish";
-import { openRoom } from "./room";
-import type { Serving } from "./server";
-import { Warnings } from "./warnings";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { PLUGIN_ACTION_CLUSTER_SPEC } from "../../../testkit/plugin/acts";
+import { FakeCliKubeApi } from "../../../testkit/plugin/person";
+import type { ClusterListResponse, TopQueriesResponse } from "../model/wire";
+import type {
+  ActionProgressResponse,
+  AppliedResourceRef,
+  DryRunResponse,
+  ConsoleActionRequest,
+} from "../model/wish";
+import { startConsole } from "./room";
+import type { RunningConsoleServer } from "./server";
+import { AdmissionWarningCollector } from "./warnings";
 
-let api: PlayedApi;
-let serving: Serving;
+let api: FakeCliKubeApi;
+let serving: RunningConsoleServer;
 let origin: string;
 let path: string;
 let cookie: string;
 
-interface Answered {
+interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
 }
 
-function sent(url: string, headers: Readonly<Record<string, string>> = {}, body?: string): Promise<Answered> {
+function sendRequest(
+  url: string,
+  headers: Readonly<Record<string, string>> = {},
+  body?: string,
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const asked = request(url, { method: body === undefined ? "GET" : "POST", headers }, (response) => {
       let text = "";
@@ -36,17 +45,21 @@ function sent(url: string, headers: Readonly<Record<string, string>> = {}, body?
 }
 
 const page = { type: "text/html", text: "<p>page</p>" };
-const get = (what: string) => sent(`${origin}${path}${what}`, { cookie });
+const get = (what: string) => sendRequest(`${origin}${path}${what}`, { cookie });
 const post = (what: string, body: unknown) =>
-  sent(`${origin}${path}${what}`, { cookie, origin }, JSON.stringify(body));
-const wish = (task: string, fields: Wish["fields"] = {}, name = "shop"): Wish => ({
+  sendRequest(`${origin}${path}${what}`, { cookie, origin }, JSON.stringify(body));
+const buildRequest = (
+  task: string,
+  fields: ConsoleActionRequest["fields"] = {},
+  name = "shop",
+): ConsoleActionRequest => ({
   task,
   namespace: "retail",
   name,
   fields,
 });
 
-const DEAR = Array.from({ length: 12 }, (_, seconds) => ({
+const STATEMENTS = Array.from({ length: 12 }, (_, seconds) => ({
   digest: String(seconds),
   text: "SELECT ?",
   count: 1,
@@ -58,7 +71,7 @@ const DEAR = Array.from({ length: 12 }, (_, seconds) => ({
 }));
 
 beforeAll(async () => {
-  const warnings = new Warnings();
+  const warnings = new AdmissionWarningCollector();
   const connection = {
     get api() {
       return api;
@@ -66,38 +79,40 @@ beforeAll(async () => {
     namespace: "retail",
     context: "test",
   };
-  const room = {
+  const dependencies = {
     connection,
     warnings,
     only: undefined,
     nowMs: () => Date.parse("2026-11-21T12:00:00Z"),
-    statements: async () => ({ since: "2026-11-21T11:00:00Z", seconds: 9, statements: DEAR }),
+    fetchStatements: async () => ({ since: "2026-11-21T11:00:00Z", seconds: 9, statements: STATEMENTS }),
   };
-  serving = await openRoom(room, { files: { "index.html": page } });
-  const { headers } = await sent(serving.address);
+  serving = await startConsole(dependencies, { files: { "index.html": page } });
+  const { headers } = await sendRequest(serving.address);
   origin = new URL(serving.address).origin;
   path = headers.location ?? "";
   cookie = headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
-  renewed = () => {
-    api = new PlayedApi();
-    api.warned = warnings.heard;
-    api.put(sample());
+  resetApi = () => {
+    api = new FakeCliKubeApi();
+    api.warned = warnings.onWarning;
+    api.put(buildSampleCluster());
   };
 });
-let renewed: () => void;
-beforeEach(() => renewed());
+let resetApi: () => void;
+beforeEach(() => resetApi());
 afterAll(() => serving.close());
 
 test("the browser's login URL works once, and the printed URL works repeatedly", async () => {
-  expect([(await sent(serving.opening)).status, (await sent(serving.opening)).status]).toEqual([303, 403]);
-  expect((await sent(serving.address)).status).toBe(303);
+  expect([(await sendRequest(serving.opening)).status, (await sendRequest(serving.opening)).status]).toEqual([
+    303, 403,
+  ]);
+  expect((await sendRequest(serving.address)).status).toBe(303);
 });
 
 test("the page requires a login and has a restrictive content security policy", async () => {
   const { status, headers, text } = await get("");
   expect([status, text]).toEqual([200, page.text]);
   expect(headers["content-security-policy"]).toContain("default-src 'none'");
-  expect((await sent(`${origin}${path}`)).status).toBe(403);
+  expect((await sendRequest(`${origin}${path}`)).status).toBe(403);
   expect((await get("api/secrets")).status).toBe(404);
 });
 
@@ -107,7 +122,9 @@ describe("a user who cannot list all namespaces", () => {
     expect((await get("api/overview")).status).toBe(403);
     let asked = 0;
     api.mayDo = () => asked++ > 0;
-    const { narrowed, namespace, clusters } = JSON.parse((await get("api/overview")).text) as Overview;
+    const { narrowed, namespace, clusters } = JSON.parse(
+      (await get("api/overview")).text,
+    ) as ClusterListResponse;
     expect([narrowed, namespace]).toEqual([
       expect.stringContaining("You do not have permission to list"),
       "retail",
@@ -119,25 +136,31 @@ describe("a user who cannot list all namespaces", () => {
 describe("a console action", () => {
   test("can be dry-run, applied and cancelled", async () => {
     api.warnings = ["plan: switchover"];
-    const trial = JSON.parse((await post("api/try", wish("switchover", { to: "shop-1" }))).text) as Trial;
+    const trial = JSON.parse(
+      (await post("api/try", buildRequest("switchover", { to: "shop-1" }))).text,
+    ) as DryRunResponse;
     expect(trial.says).toEqual(["plan: switchover"]);
     expect(trial.yaml).toContain("to: shop-1");
     expect(api.all("MySQLOperation")).toEqual([]);
-    const done = JSON.parse((await post("api/do", wish("switchover", { to: "shop-1" }))).text) as Done;
+    const done = JSON.parse(
+      (await post("api/do", buildRequest("switchover", { to: "shop-1" }))).text,
+    ) as AppliedResourceRef;
     expect(done).toEqual({
       kind: "MySQLOperation",
       namespace: "retail",
       name: "shop-switchover-20261121120000",
     });
-    const told = JSON.parse((await get(`api/act?${new URLSearchParams({ ...done })}`)).text) as ActTold;
-    expect(told).toMatchObject({ step: "Queued", cluster: "shop", can: ["cancel"] });
-    expect((await post("api/do", wish("cancel", {}, done.name))).status).toBe(200);
+    const response = JSON.parse(
+      (await get(`api/act?${new URLSearchParams({ ...done })}`)).text,
+    ) as ActionProgressResponse;
+    expect(response).toMatchObject({ step: "Queued", cluster: "shop", can: ["cancel"] });
+    expect((await post("api/do", buildRequest("cancel", {}, done.name))).status).toBe(200);
     expect(api.all("MySQLOperation")).toMatchObject([{ spec: { cancel: true } }]);
   });
 
   test("returns the admission error if it is rejected", async () => {
     api.refusal = 'admission webhook "porpoise" denied the request: spec.instances: got 2. Use 3.';
-    const { text } = await post("api/try", wish("change", { instances: "2" }));
+    const { text } = await post("api/try", buildRequest("change", { instances: "2" }));
     expect(JSON.parse(text)).toMatchObject({ refused: "spec.instances: got 2. Use 3.", says: [] });
   });
 
@@ -153,13 +176,13 @@ describe("a console action", () => {
     ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to confirm"],
     ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no successful backup"],
   ])("of type %s with %j reports the missing input", async (task, fields, lacks) => {
-    const { text } = await post("api/try", wish(task, fields));
+    const { text } = await post("api/try", buildRequest(task, fields));
     expect(JSON.parse(text)).toMatchObject({ lacks: expect.stringContaining(lacks) as string, yaml: "" });
   });
 
   test("for a snapshot backup ignores the databases that were entered for a dump", async () => {
-    api.put(sample(ACT_SPEC));
-    await post("api/do", wish("backup", { method: "snapshot", databases: "orders" }));
+    api.put(buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC));
+    await post("api/do", buildRequest("backup", { method: "snapshot", databases: "orders" }));
     expect(api.all("MySQLBackup")[0]).toHaveProperty("spec", { cluster: "shop", method: "snapshot" });
   });
 
@@ -168,17 +191,17 @@ describe("a console action", () => {
       null,
       [],
       { task: "drop" },
-      wish("drop"),
-      { ...wish("backup"), fields: { store: 5 } },
+      buildRequest("drop"),
+      { ...buildRequest("backup"), fields: { store: 5 } },
     ])
       expect((await post("api/do", body)).status).toBe(400);
-    expect((await sent(`${origin}${path}api/do`, { cookie, origin }, "{")).status).toBe(400);
-    expect((await post("api/do", { ...wish("backup"), more: "x".repeat(300_000) })).status).toBe(400);
+    expect((await sendRequest(`${origin}${path}api/do`, { cookie, origin }, "{")).status).toBe(400);
+    expect((await post("api/do", { ...buildRequest("backup"), more: "x".repeat(300_000) })).status).toBe(400);
   });
 
   test("returns 403 with advice if a permission is missing", async () => {
     api.mayDo = (verb) => verb !== "create";
-    const { status, text } = await post("api/do", wish("switchover"));
+    const { status, text } = await post("api/do", buildRequest("switchover"));
     expect([status, JSON.parse(text)]).toEqual([
       403,
       {
@@ -191,14 +214,14 @@ describe("a console action", () => {
 
 test("live metrics come from the agent if it responds, and otherwise from the cluster status", async () => {
   api.put({
-    ...sample(),
+    ...buildSampleCluster(),
     status: {
       members: [{ name: "shop-0", role: "primary", lag: "3s", disk: { free: "5Gi", total: "10Gi" } }],
     },
   } as never);
   const asked = "api/live?namespace=retail&name=shop";
-  const told = JSON.parse((await get(asked)).text) as object;
-  expect(told).toMatchObject({
+  const response = JSON.parse((await get(asked)).text) as object;
+  expect(response).toMatchObject({
     members: [{ name: "shop-0", lagMs: 3_000, disk: { totalBytes: 10 * 2 ** 30 } }],
     narrowed: expect.stringContaining("No agent is reachable") as string,
   });
@@ -215,7 +238,7 @@ test("live metrics come from the agent if it responds, and otherwise from the cl
 
 test("returns the ten most expensive queries in descending order", async () => {
   const { text } = await get("api/statements?namespace=retail&name=shop");
-  const { nowMs, statements } = JSON.parse(text) as Dearest;
+  const { nowMs, statements } = JSON.parse(text) as TopQueriesResponse;
   expect(nowMs).toBe(Date.parse("2026-11-21T12:00:00Z"));
   expect(statements.map(({ seconds }) => seconds)).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
 });

@@ -2,17 +2,17 @@
 import { randomBytes } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { EXIT, Failure, failureOf } from "../../plugin/frame/failure";
-import type { PageFiles, Refused } from "../model/wire";
-import { withRemedy } from "../model/refusal";
-import { addressOf, admit, type Entrance } from "./entrance";
+import { CLI_EXIT_CODES, CliError, toCliError } from "../../plugin/frame/failure";
+import type { ConsolePageFiles, ConsoleErrorResponse } from "../model/wire";
+import { appendPermissionHint } from "../model/refusal";
+import { buildConsoleLoginUrl, authenticateConsoleRequest, type ConsoleAuthSecrets } from "./entrance";
 
 /** Forbids content from other hosts, inline code and framing. */
-const POLICY =
+const CONTENT_SECURITY_POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 const HEADERS = {
-  "content-security-policy": POLICY,
+  "content-security-policy": CONTENT_SECURITY_POLICY,
   "cache-control": "no-store",
   "referrer-policy": "no-referrer",
   "x-content-type-options": "nosniff",
@@ -21,12 +21,16 @@ const HEADERS = {
 };
 
 /** A request body holds only the fields of a form. */
-const MOST_BYTES = 256 * 1024;
+const MAX_BODY_BYTES = 256 * 1024;
 
 /** Handles an API request. Returns undefined for an unknown path. */
-export type Answering = (path: string, query: URLSearchParams, body?: unknown) => Promise<object> | undefined;
+export type ConsoleApiRouter = (
+  path: string,
+  query: URLSearchParams,
+  body?: unknown,
+) => Promise<object> | undefined;
 
-export interface Serving {
+export interface RunningConsoleServer {
   /** The login URL to print for the user. */
   readonly address: string;
   /** The single-use login URL for the command that opens the browser. */
@@ -35,13 +39,17 @@ export interface Serving {
 }
 
 /** @param port 0 selects a free port */
-export async function serve(files: PageFiles, answering: Answering, port = 0): Promise<Serving> {
-  const [room, key, token, once] = [secret(), secret(), secret(), secret()];
+export async function startConsoleServer(
+  files: ConsolePageFiles,
+  answering: ConsoleApiRouter,
+  port = 0,
+): Promise<RunningConsoleServer> {
+  const [room, key, token, once] = [generateSecret(), generateSecret(), generateSecret(), generateSecret()];
   const entrance = { port, room, key, token, once };
-  const house: House = { entrance, files, answering };
+  const state: ServerState = { entrance, files, answering };
   const server = createServer((request, response) => {
-    answer({ request, response }, house).catch((error: unknown) =>
-      tell(response, statusOf(error), refusedBy(error)),
+    handleRequest({ request, response }, state).catch((error: unknown) =>
+      sendJson(response, getHttpStatus(error), buildErrorResponse(error)),
     );
   });
   await new Promise<void>((listening, failed) => {
@@ -49,8 +57,8 @@ export async function serve(files: PageFiles, answering: Answering, port = 0): P
   });
   entrance.port = (server.address() as AddressInfo).port;
   return {
-    address: addressOf(entrance, token),
-    opening: addressOf(entrance, once),
+    address: buildConsoleLoginUrl(entrance, token),
+    opening: buildConsoleLoginUrl(entrance, once),
     close: () =>
       new Promise((closed) => {
         server.close(() => closed());
@@ -59,67 +67,67 @@ export async function serve(files: PageFiles, answering: Answering, port = 0): P
   };
 }
 
-const secret = (): string => randomBytes(24).toString("base64url");
+const generateSecret = (): string => randomBytes(24).toString("base64url");
 
-interface Exchange {
+interface HttpExchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
 }
 
-interface House {
-  readonly entrance: { -readonly [part in keyof Entrance]: Entrance[part] };
-  readonly files: PageFiles;
-  readonly answering: Answering;
+interface ServerState {
+  readonly entrance: { -readonly [part in keyof ConsoleAuthSecrets]: ConsoleAuthSecrets[part] };
+  readonly files: ConsolePageFiles;
+  readonly answering: ConsoleApiRouter;
 }
 
-async function answer({ request, response }: Exchange, house: House): Promise<void> {
+async function handleRequest({ request, response }: HttpExchange, state: ServerState): Promise<void> {
   const { method = "GET", url = "/", headers } = request;
-  const admission = admit({ method, url, headers }, house.entrance);
-  if (admission.is === "out") return send(response, 403, "text/plain", `${admission.why}\n`);
-  if (admission.is === "entering") {
-    if (admission.isSpent) delete house.entrance.once;
-    response.setHeader("set-cookie", admission.cookie);
-    response.setHeader("location", admission.location);
+  const auth = authenticateConsoleRequest({ method, url, headers }, state.entrance);
+  if (auth.is === "out") return send(response, 403, "text/plain", `${auth.why}\n`);
+  if (auth.is === "entering") {
+    if (auth.isSpent) delete state.entrance.once;
+    response.setHeader("set-cookie", auth.cookie);
+    response.setHeader("location", auth.location);
     return send(response, 303, "text/plain", "");
   }
-  const { path, query } = admission;
-  const file = method === "GET" ? house.files[path === "" ? "index.html" : path] : undefined;
+  const { path, query } = auth;
+  const file = method === "GET" ? state.files[path === "" ? "index.html" : path] : undefined;
   if (file) return send(response, 200, file.type, file.text);
-  const body = method === "POST" ? await read(request) : undefined;
-  const told = await house.answering(path, query, body);
-  if (told === undefined) throw new Failure("page not found", EXIT.absent);
-  tell(response, 200, told);
+  const body = method === "POST" ? await readJsonBody(request) : undefined;
+  const payload = await state.answering(path, query, body);
+  if (payload === undefined) throw new CliError("page not found", CLI_EXIT_CODES.absent);
+  sendJson(response, 200, payload);
 }
 
-async function read(request: IncomingMessage): Promise<unknown> {
+async function readJsonBody(request: IncomingMessage): Promise<unknown> {
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
     length += part.length;
-    if (length > MOST_BYTES) throw new Failure("the request body is too large", EXIT.usage);
+    if (length > MAX_BODY_BYTES) throw new CliError("the request body is too large", CLI_EXIT_CODES.usage);
     parts.push(part);
   }
   try {
     return JSON.parse(Buffer.concat(parts).toString("utf8")) as unknown;
   } catch {
-    throw new Failure("the request body is not valid JSON", EXIT.usage);
+    throw new CliError("the request body is not valid JSON", CLI_EXIT_CODES.usage);
   }
 }
 
-function statusOf(error: unknown): number {
-  const { exit } = failureOf(error);
-  if (exit === EXIT.forbidden) return 403;
-  if (exit === EXIT.absent) return 404;
-  return exit === EXIT.away ? 503 : 400;
+function getHttpStatus(error: unknown): number {
+  const { exit } = toCliError(error);
+  if (exit === CLI_EXIT_CODES.forbidden) return 403;
+  if (exit === CLI_EXIT_CODES.absent) return 404;
+  return exit === CLI_EXIT_CODES.away ? 503 : 400;
 }
 
-const refusedBy = (error: unknown): Refused => {
-  const { message, exit } = failureOf(error);
-  return { refused: withRemedy(message), forbidden: exit === EXIT.forbidden };
+const buildErrorResponse = (error: unknown): ConsoleErrorResponse => {
+  const { message, exit } = toCliError(error);
+  return { refused: appendPermissionHint(message), forbidden: exit === CLI_EXIT_CODES.forbidden };
 };
 
-const tell = (response: ServerResponse, status: number, told: object): void =>
-  send(response, status, "application/json", JSON.stringify(told));
+const sendJson = (response: ServerResponse, status: number, payload: object): void =>
+  send(response, status, "application/json", JSON.stringify(payload));
 
 function send(response: ServerResponse, status: number, type: string, text: string): void {
   if (response.headersSent) return void response.destroy();

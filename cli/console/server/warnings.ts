@@ -1,21 +1,21 @@
 /**
  * Assigns admission warnings to the dry run that caused them. The connection has only one warning listener.
  */
-export class Warnings {
+export class AdmissionWarningCollector {
   private lines: string[] | undefined;
   private last: Promise<unknown> = Promise.resolve();
 
-  readonly heard = (line: string): void => void this.lines?.push(line);
+  readonly onWarning = (line: string): void => void this.lines?.push(line);
 
   /**
    * Runs an action and returns its warnings. Actions run one at a time, so that their warnings are not mixed.
    */
-  during(act: () => Promise<unknown>): Promise<readonly string[]> {
+  collectDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
     const mine = this.last.then(async () => {
       const lines: string[] = [];
       this.lines = lines;
       try {
-        await act();
+        await action();
       } finally {
         this.lines = undefined;
       }

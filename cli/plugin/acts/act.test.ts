@@ -1,15 +1,23 @@
 /** The flags and safeguards of the commands that change something. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { sample } from "../../../testkit/controller/fakes";
-import { ACT_SPEC, goodBackup, WEB_USER } from "../../../testkit/plugin/acts";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import {
+  PLUGIN_ACTION_CLUSTER_SPEC,
+  buildSucceededBackup,
+  SAMPLE_WEB_USER,
+} from "../../../testkit/plugin/acts";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
-let person: Person;
-const run = (line: string) => person.types(...line.split(" "));
+let person: CliTestHarness;
+const run = (line: string) => person.runCommand(...line.split(" "));
 
 beforeEach(() => {
-  person = new Person();
-  for (const object of [sample(ACT_SPEC), WEB_USER, goodBackup("monday", "2026-11-16T02:30:00Z")])
+  person = new CliTestHarness();
+  for (const object of [
+    buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC),
+    SAMPLE_WEB_USER,
+    buildSucceededBackup("monday", "2026-11-16T02:30:00Z"),
+  ])
     person.api.put(object);
 });
 
@@ -91,18 +99,23 @@ describe("confirmation", () => {
 
 test.each([
   ["backup shop", {}, "shop has no backup store. Add one to spec.backup.stores", 1],
-  ["backup shop --store=third", ACT_SPEC, "no backup store named third. Its stores are: main, second", 1],
-  ["backup shop --snapshot --database=a", ACT_SPEC, "excludes --dump and --database", 2],
-  ["users drop web --at=window", ACT_SPEC, "--at applies only to users rotate", 2],
+  [
+    "backup shop --store=third",
+    PLUGIN_ACTION_CLUSTER_SPEC,
+    "no backup store named third. Its stores are: main, second",
+    1,
+  ],
+  ["backup shop --snapshot --database=a", PLUGIN_ACTION_CLUSTER_SPEC, "excludes --dump and --database", 2],
+  ["users drop web --at=window", PLUGIN_ACTION_CLUSTER_SPEC, "--at applies only to users rotate", 2],
 ])("%s fails without changing anything", async (line, spec, message, code) => {
-  person.api.put(sample(spec));
+  person.api.put(buildSampleCluster(spec));
   person.meanwhile = () => person.stop();
   expect(await run(line)).toMatchObject({ code, err: expect.stringContaining(message) });
   expect(person.api.asked.filter((request) => !request.startsWith("get"))).toEqual([]);
 });
 
 test("backup --no-wait queues a backup without a store, with a warning", async () => {
-  person.api.put(sample());
+  person.api.put(buildSampleCluster());
   expect(await run("backup shop --no-wait")).toMatchObject({
     code: 0,
     err: expect.stringContaining("warning: shop has no backup store"),

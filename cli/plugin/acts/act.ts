@@ -1,14 +1,14 @@
 /** Shared behaviour of the commands that make changes: create one resource and wait until it finishes. */
-import { isAway, isRefusal } from "../../../kube/errors";
-import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
-import { EXIT, Failure, failureOf, type ExitCode } from "../frame/failure";
-import { yamlOf } from "../frame/output";
-import type { Switches } from "../frame/switches";
-import type { Call } from "../frame/verb";
-import { announceContext } from "./confirm";
-import { follow, type Followed } from "./follow";
+import { isApiServerUnavailable, isForbiddenError } from "../../../kube/errors";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
+import { CLI_EXIT_CODES, CliError, toCliError, type CliExitCode } from "../frame/failure";
+import { formatYamlDocuments } from "../frame/output";
+import type { FlagDefinitions } from "../frame/switches";
+import type { CommandInvocation } from "../frame/verb";
+import { printKubeContextOnce } from "./confirm";
+import { waitForCompletion, type CompletionWaitOptions } from "./follow";
 
-export const DRY_RUN = {
+export const DRY_RUN_FLAG = {
   "dry-run": {
     type: "string",
     value: "MODE",
@@ -17,14 +17,14 @@ export const DRY_RUN = {
     defaultText: "none",
     help: "Print the resource and its change plan without changing anything. With client, nothing is submitted; with server, the API server must accept it. A bare --dry-run validates on the server if possible.",
   },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export const ACT = {
-  ...DRY_RUN,
+export const ACTION_FLAGS = {
+  ...DRY_RUN_FLAG,
   "no-wait": { type: "boolean", help: "Return immediately instead of waiting for the action to finish." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export interface Act<T extends KubeObject> extends Followed<T> {
+export interface ResourceAction<T extends KubeObject> extends CompletionWaitOptions<T> {
   readonly object: T;
   readonly cancel: string;
   /** Returns the next steps to print after success. */
@@ -32,49 +32,55 @@ export interface Act<T extends KubeObject> extends Followed<T> {
 }
 
 /** @throws CliError if the resource is rejected or the action fails */
-export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act: Act<T>): Promise<ExitCode> {
+export async function createResourceAndWait<T extends KubeObject>(
+  call: CommandInvocation<typeof ACTION_FLAGS>,
+  action: ResourceAction<T>,
+): Promise<CliExitCode> {
   const { switches, output } = call;
-  if (switches["dry-run"]) return tryOut(call, act.object);
+  if (switches["dry-run"]) return printDryRun(call, action.object);
   const { api } = await call.connect();
-  await announceContext(call);
-  const made = await api.create(act.object);
-  const name = describeRef(refOf(act.object));
-  if (!made) throw new Failure(`${name} already exists; nothing was changed`);
+  await printKubeContextOnce(call);
+  const created = await api.create(action.object);
+  const name = describeObjectRef(toObjectRef(action.object));
+  if (!created) throw new CliError(`${name} already exists; nothing was changed`);
   if (switches["no-wait"]) {
-    output.show(made, () => [`${name} created. To cancel it, run: ${act.cancel}`]);
-    return EXIT.done;
+    output.show(created, () => [`${name} created. To cancel it, run: ${action.cancel}`]);
+    return CLI_EXIT_CODES.done;
   }
-  const ended = await follow(call, act.object, act).catch((error: unknown) => {
-    if (!isRefusal(error)) throw error;
-    throw new Failure(
-      `${name} was created and continues to run, but its progress cannot be shown: ${failureOf(error).message}`,
-      EXIT.forbidden,
+  const ended = await waitForCompletion(call, action.object, action).catch((error: unknown) => {
+    if (!isForbiddenError(error)) throw error;
+    throw new CliError(
+      `${name} was created and continues to run, but its progress cannot be shown: ${toCliError(error).message}`,
+      CLI_EXIT_CODES.forbidden,
     );
   });
-  if (!ended) return EXIT.interrupted;
-  const last = ended.last ?? act.object;
-  output.show(last, () => [ended.result, ...(act.next?.(last) ?? [])]);
-  return EXIT.done;
+  if (!ended) return CLI_EXIT_CODES.interrupted;
+  const last = ended.last ?? action.object;
+  output.show(last, () => [ended.result, ...(action.next?.(last) ?? [])]);
+  return CLI_EXIT_CODES.done;
 }
 
 /**
  * Prints the object on standard output, and admission's warnings on standard error. `--dry-run=server` needs
  * the API server's approval, `--dry-run=client` does not ask for it, and a bare `--dry-run` asks if it can.
  */
-export async function tryOut(call: Call<typeof DRY_RUN>, object: KubeObject): Promise<ExitCode> {
+export async function printDryRun(
+  call: CommandInvocation<typeof DRY_RUN_FLAG>,
+  object: KubeObject,
+): Promise<CliExitCode> {
   const mode = call.switches["dry-run"];
   const shown =
-    mode === "server" ? withoutManagedFields(await (await call.connect()).api.tryOut(object)) : object;
-  call.output.show(shown, () => yamlOf(shown).trimEnd().split("\n"));
-  if (mode === "server" || mode === "client") return EXIT.done;
+    mode === "server" ? withoutManagedFields(await (await call.connect()).api.dryRunCreate(object)) : object;
+  call.output.show(shown, () => formatYamlDocuments(shown).trimEnd().split("\n"));
+  if (mode === "server" || mode === "client") return CLI_EXIT_CODES.done;
   try {
-    await (await call.connect()).api.tryOut(object);
+    await (await call.connect()).api.dryRunCreate(object);
   } catch (error) {
     // Generating a manifest must work without a Kubernetes cluster and without write permissions.
-    if (!isAway(error) && !isRefusal(error) && !isUnconfigured(error)) throw error;
-    call.output.note(`warning: not validated by the API server: ${failureOf(error).message}`);
+    if (!isApiServerUnavailable(error) && !isForbiddenError(error) && !isUnconfigured(error)) throw error;
+    call.output.printNotice(`warning: not validated by the API server: ${toCliError(error).message}`);
   }
-  return EXIT.done;
+  return CLI_EXIT_CODES.done;
 }
 
 const withoutManagedFields = (object: KubeObject): object => ({
@@ -83,4 +89,5 @@ const withoutManagedFields = (object: KubeObject): object => ({
 });
 
 /** Returns true if there is no usable kubeconfig. */
-const isUnconfigured = (error: unknown): boolean => error instanceof Failure && error.exit === EXIT.failed;
+const isUnconfigured = (error: unknown): boolean =>
+  error instanceof CliError && error.exit === CLI_EXIT_CODES.failed;

@@ -2,10 +2,16 @@
 import { MYSQLBACKUP_KIND, type MySQLBackup, type MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import { stamp } from "./names";
-import { bad, goesOn, good, said, type Progress } from "./progress";
+import { formatNameTimestamp } from "./names";
+import {
+  buildFailedProgress,
+  buildRunningProgress,
+  buildSucceededProgress,
+  getConditionMessage,
+  type ActionProgress,
+} from "./progress";
 
-export function backupOf(
+export function buildBackupResource(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
   details: Omit<MySQLBackupSpec, "cluster">,
   nowMs: number,
@@ -13,13 +19,16 @@ export function backupOf(
   return {
     apiVersion: API_VERSION,
     kind: MYSQLBACKUP_KIND,
-    metadata: { name: `${name}-${stamp(nowMs)}`, namespace },
+    metadata: { name: `${name}-${formatNameTimestamp(nowMs)}`, namespace },
     spec: { cluster: name, ...details },
   };
 }
 
 /** The controller would wait for a missing store indefinitely. Returns the problem, if there is one. */
-export function checkStore({ metadata, spec }: MySQLCluster, store: string | undefined): string | undefined {
+export function checkBackupStoreExists(
+  { metadata, spec }: MySQLCluster,
+  store: string | undefined,
+): string | undefined {
   const stores = (spec.backup?.stores ?? []).map(({ name }) => name);
   if (stores.length === 0)
     return `${metadata.name} has no backup store. Add one to spec.backup.stores (docs/backup.md).`;
@@ -28,11 +37,16 @@ export function checkStore({ metadata, spec }: MySQLCluster, store: string | und
   return undefined;
 }
 
-export function backupProgress({ metadata: { name }, status = {} }: MySQLBackup): Progress {
+export function getBackupProgress({ metadata: { name }, status = {} }: MySQLBackup): ActionProgress {
   const { phase = "Pending", size = "size unknown", location = "the backup store", progress = {} } = status;
-  if (phase === "Succeeded") return good(`Backup ${name} completed: ${size}, stored in ${location}`);
-  if (phase === "Failed") return bad(said(status, "Failed") ?? "the backup failed");
+  if (phase === "Succeeded")
+    return buildSucceededProgress(`Backup ${name} completed: ${size}, stored in ${location}`);
+  if (phase === "Failed")
+    return buildFailedProgress(getConditionMessage(status, "Failed") ?? "the backup failed");
   const { step, percent, rate, left } = progress;
   const detail = [percent, rate, left && `${left} left`].filter(Boolean).join(", ");
-  return { ...goesOn(phase, step ?? said(status, "Complete")), ...(detail !== "" && { detail }) };
+  return {
+    ...buildRunningProgress(phase, step ?? getConditionMessage(status, "Complete")),
+    ...(detail !== "" && { detail }),
+  };
 }

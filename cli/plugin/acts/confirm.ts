@@ -1,36 +1,40 @@
 /** Confirmation prompts for destructive commands. */
-import { EXIT, Failure, misused } from "../frame/failure";
-import type { Switches } from "../frame/switches";
-import type { Call, World } from "../frame/verb";
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../frame/failure";
+import type { FlagDefinitions } from "../frame/switches";
+import type { CommandInvocation, CliHost } from "../frame/verb";
 
-export const YES = {
+export const YES_FLAG = {
   yes: { type: "boolean", short: "y", help: "Skip the confirmation prompt." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-const announced = new WeakSet<Call["output"]>();
+const announced = new WeakSet<CommandInvocation["output"]>();
 
 /** Names the Kubernetes context on standard error, once per command, before a change or a question. */
-export async function announceContext({
+export async function printKubeContextOnce({
   common,
   connect,
   output,
-}: Pick<Call, "common" | "connect" | "output">): Promise<void> {
+}: Pick<CommandInvocation, "common" | "connect" | "output">): Promise<void> {
   if (announced.has(output)) return;
   announced.add(output);
   const { context } = await connect();
-  output.note(`context ${context}${common.cluster ? `, cluster ${common.cluster}` : ""}`);
+  output.printNotice(`context ${context}${common.cluster ? `, cluster ${common.cluster}` : ""}`);
 }
 
 /** Commands that earlier releases ran without a question ask only here, so unattended scripts keep working. */
-export const isInteractive = ({ inputIsTerminal, out, err, environment }: World): boolean =>
+export const isInteractiveTerminal = ({ inputIsTerminal, out, err, environment }: CliHost): boolean =>
   inputIsTerminal && out.isTerminal && err.isTerminal && !environment["CI"];
 
 /** @throws CliError unless the user types `name` or passed --yes */
-export async function confirm(call: Call<typeof YES>, name: string): Promise<void> {
-  await announceContext(call);
+export async function confirmByTypingName(
+  call: CommandInvocation<typeof YES_FLAG>,
+  name: string,
+): Promise<void> {
+  await printKubeContextOnce(call);
   if (call.switches.yes) return;
-  const answer = await call.world.ask(`Type ${name} to confirm: `);
+  const answer = await call.world.prompt(`Type ${name} to confirm: `);
   if (answer === undefined && !call.world.signal.aborted)
-    throw misused("cannot ask for confirmation without a terminal; pass --yes to proceed");
-  if (answer?.trim() !== name) throw new Failure("not confirmed; nothing was changed", EXIT.failed);
+    throw createUsageError("cannot ask for confirmation without a terminal; pass --yes to proceed");
+  if (answer?.trim() !== name)
+    throw new CliError("not confirmed; nothing was changed", CLI_EXIT_CODES.failed);
 }

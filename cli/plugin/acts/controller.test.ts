@@ -4,13 +4,17 @@ import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { MySQLOperation } from "../../../api/kinds/mysqloperation";
 import type { KubeObject } from "../../../kube/objects";
-import { PlayedAccounts } from "../../../testkit/controller/playedAccounts";
-import { GOOD_RESULT, PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
-import { goodBackup } from "../../../testkit/plugin/acts";
-import { VOTERS } from "../../../testkit/controller/playedCluster";
-import { PlayedOperations } from "../../../testkit/controller/playedOperations";
-import { Person } from "../../../testkit/plugin/person";
+import { AccountsTestHarness } from "../../../testkit/controller/playedAccounts";
+import {
+  SUCCESSFUL_BACKUP_RESULT,
+  BackupTestHarness,
+  SAMPLE_BACKUP_STORES,
+} from "../../../testkit/controller/playedBackups";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
+import { buildSucceededBackup } from "../../../testkit/plugin/acts";
+import { SAMPLE_VOTER_NAMES } from "../../../testkit/controller/playedCluster";
+import { OperationTestHarness } from "../../../testkit/controller/playedOperations";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
 const FETCHING = {
   phase: "fetching",
@@ -20,40 +24,40 @@ const FETCHING = {
 } as const;
 
 /** Adds the metadata that the API server sets on creation. */
-function created<T extends KubeObject>(object: T, nowMs: number): T {
+function addServerMetadata<T extends KubeObject>(object: T, nowMs: number): T {
   const { uid = "00000001-0000", generation = 1, creationTimestamp } = object.metadata;
   const time = creationTimestamp ?? new Date(nowMs).toISOString();
   return { ...object, metadata: { ...object.metadata, uid, generation, creationTimestamp: time } };
 }
 
 describe("operations", () => {
-  let world: PlayedOperations;
-  let person: Person;
+  let world: OperationTestHarness;
+  let person: CliTestHarness;
   /** Changes in the cluster, applied one per poll. */
-  let happens: (() => void)[];
+  let steps: (() => void)[];
 
   beforeEach(async () => {
-    world = new PlayedOperations();
-    await world.ready();
-    person = new Person(undefined, undefined, world.kube);
-    happens = [];
+    world = new OperationTestHarness();
+    await world.createReadyCluster();
+    person = new CliTestHarness(undefined, undefined, world.kube);
+    steps = [];
     person.meanwhile = async () => {
-      happens.shift()?.();
+      steps.shift()?.();
       for (const one of world.kube.all("MySQLOperation") as MySQLOperation[]) {
-        const act = created(one, world.nowMs);
-        world.kube.put(act);
-        world.open.note(act);
+        const operation = addServerMetadata(one, world.nowMs);
+        world.kube.put(operation);
+        world.open.update(operation);
       }
       await world.run();
-      world.kubernetes();
+      world.syncStatefulSets();
     };
   });
 
   const nothing = (): void => undefined;
 
   test("switchover prints each step and the result", async () => {
-    happens = [nothing, nothing, () => world.lead("shop-2", 2)];
-    const { out, err, code } = await person.types("switchover", "shop", "--to=shop-2");
+    steps = [nothing, nothing, () => world.electPrimary("shop-2", 2)];
+    const { out, err, code } = await person.runCommand("switchover", "shop", "--to=shop-2");
     expect(err.trim().split("\n")).toEqual([
       "context test",
       "Queued",
@@ -64,97 +68,100 @@ describe("operations", () => {
   });
 
   test("restart names the instance that is being restarted", async () => {
-    happens = [nothing, nothing, nothing, () => world.lead("shop-1", 2)];
-    const { out, err, code } = await person.types("restart", "shop");
+    steps = [nothing, nothing, nothing, () => world.electPrimary("shop-1", 2)];
+    const { out, err, code } = await person.runCommand("restart", "shop");
     expect(err).toMatch(/^Running 0\/4: restart shop-2/m);
     expect(err).toMatch(/^Running 1\/4: restart shop-1/m);
     expect([out, code]).toEqual(["Restarted shop-2, shop-1, shop-0.\n", 0]);
   });
 
   test("stop fails with the controller's message if it is cancelled", async () => {
-    happens = [
-      nothing,
-      nothing,
-      () => world.cancel(world.kube.all("MySQLOperation")[0]?.metadata.name ?? ""),
-    ];
-    const { err, code } = await person.types("stop", "shop");
+    steps = [nothing, nothing, () => world.cancel(world.kube.all("MySQLOperation")[0]?.metadata.name ?? "")];
+    const { err, code } = await person.runCommand("stop", "shop");
     expect(err).toMatch(/^Running 1\/2: pods go: Waits for shop-0/m);
     expect(err).toMatch(/^error: .*ancelled/m);
     expect(code).toBe(1);
     expect(world.cluster().spec.stopped).toBe(false);
-    expect(world.agents.members.size).toBe(VOTERS.length);
+    expect(world.agents.members.size).toBe(SAMPLE_VOTER_NAMES.length);
   });
 });
 
 test("users create reports a ready account, or the error from MySQL", async () => {
-  const world = new PlayedAccounts();
-  const person = new Person(undefined, undefined, world.kube);
+  const world = new AccountsTestHarness();
+  const person = new CliTestHarness(undefined, undefined, world.kube);
   person.meanwhile = async () => {
-    for (const one of world.kube.all("MySQLUser")) world.kube.put(created(one, world.now.getTime()));
-    await world.look();
+    for (const one of world.kube.all("MySQLUser"))
+      world.kube.put(addServerMetadata(one, world.now.getTime()));
+    await world.reconcile();
   };
-  const made = await person.types("users", "create", "api", "--database=orders");
+  const made = await person.runCommand("users", "create", "api", "--database=orders");
   expect(made.out).toMatch(
     /^MySQLUser api is ready\nSecret api-mysql contains the username, password and endpoints/,
   );
-  expect(world.secret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
-  expect((await person.types("users")).out).toMatch(
+  expect(world.readSecret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
+  expect((await person.runCommand("users")).out).toMatch(
     /^api +api +shop +Ready +api-mysql +readWrite on orders/m,
   );
   world.agents.refusedByMysql.set("retail/web", "MySQL has an account web already.");
-  const refused = await person.types("users", "create", "web", "--database=orders");
+  const refused = await person.runCommand("users", "create", "web", "--database=orders");
   expect(refused.err).toContain("error: MySQL has an account web already.");
   expect(refused.code).toBe(1);
 });
 
 test("backup prints its progress, size and location", async () => {
-  const world = new PlayedBackups();
-  await world.ready({ backup: STORES });
-  const person = new Person(undefined, undefined, world.kube);
-  let looks = 0;
+  const world = new BackupTestHarness();
+  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const person = new CliTestHarness(undefined, undefined, world.kube);
+  let polls = 0;
   person.meanwhile = async () => {
-    looks += 1;
+    polls += 1;
     for (const one of world.kube.all("MySQLBackup") as MySQLBackup[]) {
-      const backup = created(one, world.nowMs);
+      const backup = addServerMetadata(one, world.nowMs);
       world.kube.put(backup);
-      world.open.note(backup);
+      world.open.update(backup);
     }
     await world.run();
     world.startJobs();
     const [job] = world.jobs();
-    if (job && looks > 3) world.end(job.metadata.name, GOOD_RESULT);
+    if (job && polls > 3) world.finishJob(job.metadata.name, SUCCESSFUL_BACKUP_RESULT);
   };
-  const { out, err, code } = await person.types("backup", "shop");
+  const { out, err, code } = await person.runCommand("backup", "shop");
   expect([err.split("\n")[1], code]).toEqual(["Pending", 0]);
   expect(out).toMatch(/^Backup shop-20261121120000 completed: 1Gi, stored in s3:\/\/shop-mysql\/prod\//);
 });
 
 test("an in-place restore prints each step once and reports the Job's error", async () => {
-  const world = new PlayedRestores();
-  await world.ready({ backup: STORES });
-  const person = new Person(undefined, undefined, world.kube);
-  const backup = goodBackup("nightly", "2026-11-21T02:30:00Z");
-  const store = STORES.stores?.[0];
+  const world = new RestoreTestHarness();
+  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const person = new CliTestHarness(undefined, undefined, world.kube);
+  const backup = buildSucceededBackup("nightly", "2026-11-21T02:30:00Z");
+  const store = SAMPLE_BACKUP_STORES.stores?.[0];
   world.kube.put({ ...backup, status: { ...backup.status, path: "5e0c/base/x", store } } as MySQLBackup);
   const nameOf = (): string => world.kube.all("MySQLRestore")[0]?.metadata.name ?? "";
-  const happens = [
+  const steps = [
     () => undefined,
     () => undefined,
     () => world.startJobs(),
-    () => world.progress(world.jobOf(nameOf()), FETCHING),
-    () => world.progress(world.jobOf(nameOf()), { ...FETCHING, bytes: 2 ** 30 + 2 ** 29 }),
-    () => world.end(world.jobOf(nameOf()), { error: "x needs 3 GiB, and the volume has 1 GiB free" }, 1),
+    () => world.reportJobProgress(world.getRestoreJobName(nameOf()), FETCHING),
+    () =>
+      world.reportJobProgress(world.getRestoreJobName(nameOf()), { ...FETCHING, bytes: 2 ** 30 + 2 ** 29 }),
+    () =>
+      world.finishJob(
+        world.getRestoreJobName(nameOf()),
+        { error: "x needs 3 GiB, and the volume has 1 GiB free" },
+        1,
+      ),
   ];
   person.meanwhile = async () => {
     for (const one of world.kube.all("MySQLRestore") as MySQLRestore[]) {
-      const restore = created(one, world.nowMs);
+      const restore = addServerMetadata(one, world.nowMs);
       world.kube.put(restore);
-      world.restores.note(restore);
+      world.restores.update(restore);
     }
-    happens.shift()?.();
+    steps.shift()?.();
     await world.run();
   };
-  const { err, code } = await person.types("restore", "shop", "--yes");
+  const { err, code } = await person.runCommand("restore", "shop", "--yes");
   expect(err.match(/fetching/g)).toHaveLength(1);
   expect(err).toContain("error: The data were not prepared: x needs 3 GiB, and the volume has 1 GiB free.");
   expect(code).toBe(1);

@@ -2,13 +2,13 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLOperation, MySQLOperationStatus } from "../../../api/kinds/mysqloperation";
 import { KubeError } from "../../../kube/port";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
-  person.api.put(sample());
+  person = new CliTestHarness();
+  person.api.put(buildSampleCluster());
 });
 
 const step = (name: string, message?: string) => ({
@@ -18,25 +18,25 @@ const step = (name: string, message?: string) => ({
 });
 
 /** Sets the operation's status to the next of these values at each poll. */
-function controllerSays(...all: readonly MySQLOperationStatus[]): void {
+function scheduleStatuses(...all: readonly MySQLOperationStatus[]): void {
   const left = [...all];
   person.meanwhile = () => {
-    const [act] = person.api.all("MySQLOperation") as MySQLOperation[];
+    const [operation] = person.api.all("MySQLOperation") as MySQLOperation[];
     const status = left.shift();
-    if (act && status) person.api.put({ ...act, status });
+    if (operation && status) person.api.put({ ...operation, status });
   };
 }
 
 const RESULT = "shop-1 -> shop-0 in term 5; open 0.21 s after the election began.";
 
 test("without a terminal, the result goes to stdout and each step once to stderr", async () => {
-  controllerSays(
+  scheduleStatuses(
     { phase: "Running", progress: "0/2", steps: [step("hand over", "a transaction of 12 s")] },
     { phase: "Running", progress: "0/2", steps: [step("hand over", "a transaction of 12 s")] },
     { phase: "Running", progress: "1/2", steps: [step("await writes")] },
     { phase: "Succeeded", result: RESULT },
   );
-  const { out, err, code } = await person.types("switchover", "shop");
+  const { out, err, code } = await person.runCommand("switchover", "shop");
   expect(out).toBe(`${RESULT}\n`);
   expect(err.split("\n")).toEqual([
     "context test",
@@ -50,11 +50,11 @@ test("without a terminal, the result goes to stdout and each step once to stderr
 
 test("in a terminal, progress is one line that is erased at the end", async () => {
   person.isAtTerminal = true;
-  controllerSays(
+  scheduleStatuses(
     { phase: "Running", steps: [step("x".repeat(300))] },
     { phase: "Succeeded", result: RESULT },
   );
-  const { err } = await person.types("switchover");
+  const { err } = await person.runCommand("switchover");
   const lines = err.split("\r\u001b[K");
   expect(lines.slice(0, 2)).toEqual(["context test\n", "0:00  Queued"]);
   expect(lines[2]).toHaveLength(119);
@@ -64,25 +64,25 @@ test("in a terminal, progress is one line that is erased at the end", async () =
 
 describe("waiting for an operation", () => {
   test("fails with the controller's message if the operation fails", async () => {
-    controllerSays({ phase: "Failed", result: "shop-2 lags by 12.3 s." });
-    const { out, err, code } = await person.types("switchover", "--to=shop-2");
+    scheduleStatuses({ phase: "Failed", result: "shop-2 lags by 12.3 s." });
+    const { out, err, code } = await person.runCommand("switchover", "--to=shop-2");
     expect([out, code]).toEqual(["", 1]);
     expect(err).toContain("error: shop-2 lags by 12.3 s.");
   });
 
   test("stops on Ctrl-C and prints the command that cancels the operation", async () => {
     person.meanwhile = () => person.stop();
-    const { err, code } = await person.types("restart");
+    const { err, code } = await person.runCommand("restart");
     expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 is still in progress.");
     expect(err).toContain("kubectl porpoise cancel shop-restart-20261121120000 -n retail");
     expect(code).toBe(130);
   });
 
   test("is skipped with --no-wait", async () => {
-    const { out, code } = await person.types("stop", "shop", "--no-wait");
+    const { out, code } = await person.runCommand("stop", "shop", "--no-wait");
     expect(out).toMatch(/^MySQLOperation retail\/shop-stop-20261121120000 created/);
     expect(code).toBe(0);
-    expect((await person.types("start", "--no-wait", "-o", "name")).out).toBe(
+    expect((await person.runCommand("start", "--no-wait", "-o", "name")).out).toBe(
       "mysqloperation.porpoise.dev/shop-start-20261121120000\n",
     );
   });
@@ -90,7 +90,7 @@ describe("waiting for an operation", () => {
   test("fails if the operation is deleted", async () => {
     person.meanwhile = () =>
       void person.api.objects.delete("MySQLOperation retail/shop-start-20261121120000");
-    const { err, code } = await person.types("start");
+    const { err, code } = await person.runCommand("start");
     expect(err).toContain("MySQLOperation retail/shop-start-20261121120000 was deleted");
     expect(code).toBe(1);
   });
@@ -100,38 +100,38 @@ test("waiting survives a short API server outage and fails after a long one", as
   const { get } = person.api;
   const away = new KubeError(0, "get MySQLOperation", "no answer");
   person.meanwhile = () => void (person.api.get = () => Promise.reject(away));
-  const { err, code } = await person.types("restart");
+  const { err, code } = await person.runCommand("restart");
   expect(err).toContain("the API server is not responding; retrying\n");
   expect(code).toBe(5);
-  let looks = 0;
+  let polls = 0;
   person.api.get = get;
   person.api.objects.clear();
-  person.api.put(sample());
+  person.api.put(buildSampleCluster());
   person.meanwhile = () => {
-    looks += 1;
-    person.api.get = looks === 1 ? () => Promise.reject(away) : get;
-    const [act] = person.api.all("MySQLOperation") as MySQLOperation[];
-    if (looks > 2 && act)
-      person.api.put({ ...act, status: { phase: "Succeeded", result: "done" } } as MySQLOperation);
+    polls += 1;
+    person.api.get = polls === 1 ? () => Promise.reject(away) : get;
+    const [operation] = person.api.all("MySQLOperation") as MySQLOperation[];
+    if (polls > 2 && operation)
+      person.api.put({ ...operation, status: { phase: "Succeeded", result: "done" } } as MySQLOperation);
   };
-  expect((await person.types("restart")).code).toBe(0);
+  expect((await person.runCommand("restart")).code).toBe(0);
 });
 
 test("admission warnings and errors are printed unchanged", async () => {
   person.api.warnings = ["plan: restart shop-0, shop-2, then shop-1 after a switchover"];
-  const { err } = await person.types("restart", "--no-wait");
+  const { err } = await person.runCommand("restart", "--no-wait");
   expect(err).toBe("context test\nplan: restart shop-0, shop-2, then shop-1 after a switchover\n");
-  const said =
+  const message =
     'admission webhook "porpoise" denied the request: spec.switchover.to: is a witness; got shop-witness.';
-  person.api.create = () => Promise.reject(new KubeError(400, "create MySQLOperation", said));
-  const refused = await person.types("switchover", "--to=shop-witness");
-  expect(refused.err).toContain(said);
+  person.api.create = () => Promise.reject(new KubeError(400, "create MySQLOperation", message));
+  const refused = await person.runCommand("switchover", "--to=shop-witness");
+  expect(refused.err).toContain(message);
   expect(refused.code).toBe(1);
 });
 
 test("a missing permission is reported on one line with the verb and resource", async () => {
   person.api.mayDo = (verb) => verb !== "create";
-  const { err, code } = await person.types("switchover", "shop");
+  const { err, code } = await person.runCommand("switchover", "shop");
   expect(err.trim().split("\n")).toEqual(["context test", expect.stringMatching(/^error: /)]);
   expect(err).toContain('cannot create resource "mysqloperations" in API group "porpoise.dev"');
   expect(code).toBe(3);
@@ -139,7 +139,7 @@ test("a missing permission is reported on one line with the verb and resource", 
 
 test("a user who can create but not read an operation learns that it was created", async () => {
   person.api.mayDo = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
-  const { err, code } = await person.types("switchover", "shop");
+  const { err, code } = await person.runCommand("switchover", "shop");
   expect(err).toMatch(
     /^context test\nerror: MySQLOperation .* was created and continues to run, but its progress cannot be shown: cannot get MySQLOperation.*forbidden/,
   );
@@ -148,7 +148,7 @@ test("a user who can create but not read an operation learns that it was created
 
 test("--dry-run prints the manifest without write permissions", async () => {
   person.api.mayDo = (verb) => verb !== "create";
-  const { out, err, code } = await person.types("restart", "--dry-run");
+  const { out, err, code } = await person.runCommand("restart", "--dry-run");
   expect(out).toContain("type: restart");
   expect(err).toMatch(/^warning: not validated by the API server: cannot create MySQLOperation/);
   expect(code).toBe(0);
@@ -168,8 +168,8 @@ test.each([
   [["users", "create", "api", "--preset=all"], "--preset must be one of", 2],
   [["users", "burn", "api"], "must be one of list, create, rotate, drop, secret", 2],
   [["users", "drop", "api"], "MySQLUser api not found in namespace retail", 4],
-])("rejects the command line %j", async (line, said, exit) => {
-  const { err, code } = await person.types(...line);
-  expect(err).toContain(said);
+])("rejects the command line %j", async (line, message, exit) => {
+  const { err, code } = await person.runCommand(...line);
+  expect(err).toContain(message);
   expect(code).toBe(exit);
 });

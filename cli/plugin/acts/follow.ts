@@ -1,27 +1,27 @@
 /** Polls a resource until its action has finished. */
-import { isAway } from "../../../kube/errors";
-import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
-import { EXIT, Failure } from "../frame/failure";
-import type { Call } from "../frame/verb";
-import { bad, goesOn, type Progress } from "./progress";
+import { isApiServerUnavailable } from "../../../kube/errors";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
+import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import type { CommandInvocation } from "../frame/verb";
+import { buildFailedProgress, buildRunningProgress, type ActionProgress } from "./progress";
 import { ProgressLine } from "./progressLine";
 
-export interface Followed<T extends KubeObject> {
-  readonly progressOf: (object: T) => Progress;
+export interface CompletionWaitOptions<T extends KubeObject> {
+  readonly getProgress: (object: T) => ActionProgress;
   /** The result to report if the resource disappears. By default, that is a failure. */
-  readonly gone?: Progress;
+  readonly gone?: ActionProgress;
   /** The maximum time to wait. Unlimited by default. */
   readonly limitMs?: number;
   /** The command line that cancels the action. Absent if it cannot be cancelled. */
   readonly cancel?: string;
 }
 
-const EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** Long enough for an API server to restart. */
-const SILENCE_MS = 5 * 60_000;
-const SILENT = goesOn("the API server is not responding; retrying");
+const MAX_API_OUTAGE_MS = 5 * 60_000;
+const API_UNAVAILABLE = buildRunningProgress("the API server is not responding; retrying");
 
-export interface Ended<T> {
+export interface CompletedAction<T> {
   /** The final state of the resource. */
   readonly last: T | undefined;
   readonly result: string;
@@ -31,43 +31,46 @@ export interface Ended<T> {
  * @returns undefined after Ctrl-C
  * @throws CliError if the action fails or the wait times out
  */
-export async function follow<T extends KubeObject>(
-  { world, connect }: Pick<Call, "world" | "connect">,
+export async function waitForCompletion<T extends KubeObject>(
+  { world, connect }: Pick<CommandInvocation, "world" | "connect">,
   object: T,
-  { progressOf, gone, limitMs = Infinity, cancel }: Followed<T>,
-): Promise<Ended<T> | undefined> {
+  { getProgress: progressOf, gone, limitMs = Infinity, cancel }: CompletionWaitOptions<T>,
+): Promise<CompletedAction<T> | undefined> {
   const { api } = await connect();
-  const ref = refOf(object);
+  const ref = toObjectRef(object);
   const line = new ProgressLine(world.err);
   const cancelHint = cancel === undefined ? "" : ` To cancel it, run: ${cancel}`;
   const since = world.nowMs();
-  let heardMs = since;
-  const look = async (): Promise<Progress & { readonly last?: T }> => {
+  let lastResponseMs = since;
+  const poll = async (): Promise<ActionProgress & { readonly last?: T }> => {
     try {
       const last = await api.get<T>(ref);
-      heardMs = world.nowMs();
-      return last ? { last, ...progressOf(last) } : (gone ?? bad(`${describeRef(ref)} was deleted`));
+      lastResponseMs = world.nowMs();
+      return last
+        ? { last, ...progressOf(last) }
+        : (gone ?? buildFailedProgress(`${describeObjectRef(ref)} was deleted`));
     } catch (error) {
-      if (isAway(error) && world.nowMs() - heardMs < SILENCE_MS) return SILENT;
+      if (isApiServerUnavailable(error) && world.nowMs() - lastResponseMs < MAX_API_OUTAGE_MS)
+        return API_UNAVAILABLE;
       throw error;
     }
   };
   try {
-    for (; !world.signal.aborted; await world.pause(EVERY_MS)) {
-      const { last, step, detail, end } = await look();
+    for (; !world.signal.aborted; await world.pause(POLL_INTERVAL_MS)) {
+      const { last, step, detail, end } = await poll();
       if (end?.isGood) return { last, result: end.result };
-      if (end) throw new Failure(end.result);
+      if (end) throw new CliError(end.result);
       const elapsedMs = world.nowMs() - since;
       if (elapsedMs > limitMs)
-        throw new Failure(
-          `timed out waiting for ${describeRef(ref)} (${step}). It is still in progress.${cancelHint}`,
-          EXIT.timedOut,
+        throw new CliError(
+          `timed out waiting for ${describeObjectRef(ref)} (${step}). It is still in progress.${cancelHint}`,
+          CLI_EXIT_CODES.timedOut,
         );
       line.show(step, elapsedMs, detail);
     }
   } finally {
     line.clear();
   }
-  line.say(`${describeRef(ref)} is still in progress.${cancelHint}`);
+  line.printLine(`${describeObjectRef(ref)} is still in progress.${cancelHint}`);
   return undefined;
 }

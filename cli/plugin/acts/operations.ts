@@ -7,12 +7,18 @@ import {
 } from "../../../api/kinds/mysqloperation";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Switches, ValuesOf } from "../frame/switches";
-import type { Act } from "./act";
-import { stamp } from "./names";
-import { bad, goesOn, good, said, type Progress } from "./progress";
+import type { FlagDefinitions, FlagValues } from "../frame/switches";
+import type { ResourceAction } from "./act";
+import { formatNameTimestamp } from "./names";
+import {
+  buildFailedProgress,
+  buildRunningProgress,
+  buildSucceededProgress,
+  getConditionMessage,
+  type ActionProgress,
+} from "./progress";
 
-export const TIMING = {
+export const OPERATION_TIMING_FLAGS = {
   at: {
     type: "string",
     value: "WHEN",
@@ -26,18 +32,18 @@ export const TIMING = {
     defaultText: "1h",
     help: "Maximum duration of the operation, for example 12h.",
   },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
 /** The fields of an operation that --at and --timeout set. */
-export const readTiming = ({
+export const readTimingFlags = ({
   at,
   timeout,
-}: ValuesOf<typeof TIMING>): Pick<MySQLOperationSpec, "at" | "timeout"> => ({
+}: FlagValues<typeof OPERATION_TIMING_FLAGS>): Pick<MySQLOperationSpec, "at" | "timeout"> => ({
   ...(at === "window" && { at }),
   timeout,
 });
 
-export function operationOf(
+export function buildOperationResource(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
   { timeout, force, ...details }: Omit<MySQLOperationSpec, "cluster">,
   nowMs: number,
@@ -45,7 +51,7 @@ export function operationOf(
   return {
     apiVersion: API_VERSION,
     kind: MYSQLOPERATION_KIND,
-    metadata: { name: `${name}-${details.type}-${stamp(nowMs)}`, namespace },
+    metadata: { name: `${name}-${details.type}-${formatNameTimestamp(nowMs)}`, namespace },
     spec: {
       cluster: name,
       ...details,
@@ -55,20 +61,21 @@ export function operationOf(
   };
 }
 
-export function operationAct(object: MySQLOperation): Act<MySQLOperation> {
+export function buildOperationAction(object: MySQLOperation): ResourceAction<MySQLOperation> {
   const { name, namespace } = object.metadata;
   const cancel = `kubectl porpoise cancel ${name} -n ${namespace}`;
-  return { object, cancel, progressOf: operationProgress };
+  return { object, cancel, getProgress: getOperationProgress };
 }
 
-export function operationProgress({ status = {} }: MySQLOperation): Progress {
+export function getOperationProgress({ status = {} }: MySQLOperation): ActionProgress {
   const { phase = "Queued", progress = "", result, steps = [] } = status;
-  if (phase === "Succeeded") return good(result ?? "done");
-  if (phase === "Failed" || phase === "Cancelled") return bad(result ?? said(status, "Failed") ?? phase);
+  if (phase === "Succeeded") return buildSucceededProgress(result ?? "done");
+  if (phase === "Failed" || phase === "Cancelled")
+    return buildFailedProgress(result ?? getConditionMessage(status, "Failed") ?? phase);
   const next = steps.find((step) => step.phase === "Running" || step.phase === "Pending");
-  return goesOn(
+  return buildRunningProgress(
     `${phase} ${progress}`.trim(),
     next && describeOperationStep(next.name),
-    next?.message ?? said(status, "Complete"),
+    next?.message ?? getConditionMessage(status, "Complete"),
   );
 }

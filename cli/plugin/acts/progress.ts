@@ -1,6 +1,6 @@
 /** A common representation of progress for all resource kinds. */
 
-export interface Progress {
+export interface ActionProgress {
   /** The current step. Without a terminal, one line is printed per step. */
   readonly step: string;
   /** Frequently changing figures, which are shown only in a terminal. */
@@ -9,21 +9,27 @@ export interface Progress {
   readonly end?: { readonly isGood: boolean; readonly result: string };
 }
 
-export const good = (result: string): Progress => ({ step: "done", end: { isGood: true, result } });
-export const bad = (result: string): Progress => ({ step: "failed", end: { isGood: false, result } });
+export const buildSucceededProgress = (result: string): ActionProgress => ({
+  step: "done",
+  end: { isGood: true, result },
+});
+export const buildFailedProgress = (result: string): ActionProgress => ({
+  step: "failed",
+  end: { isGood: false, result },
+});
 
 interface Status {
   readonly conditions?: readonly { readonly type: string; readonly message?: string }[];
 }
 
-export const said = (status: Status | undefined, type: string): string | undefined =>
+export const getConditionMessage = (status: Status | undefined, type: string): string | undefined =>
   status?.conditions?.find((one) => one.type === type)?.message;
 
 /**
  * Joins the distinct, non-empty parts, as in "Running 1/2: restart shop-1". Trailing figures such as ", 1Gi
  * of 2Gi, 50%" change at every poll, so they become the detail.
  */
-export function goesOn(...parts: readonly (string | undefined)[]): Progress {
+export function buildRunningProgress(...parts: readonly (string | undefined)[]): ActionProgress {
   const text = [...new Set(parts.filter((part) => part !== undefined && part !== ""))].join(": ");
   const [step = "", ...figures] = text.split(/, (?=\d)/);
   return { step, ...(figures.length > 0 && { detail: figures.join(", ") }) };

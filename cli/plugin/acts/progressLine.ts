@@ -1,39 +1,39 @@
 /** Prints progress as one updating line in a terminal, and otherwise as one line per step. */
-import { harmless, type Sink } from "../frame/output";
+import { sanitiseForTerminal, type CliOutputStream } from "../frame/output";
 
-const COLUMNS = 80;
+const DEFAULT_COLUMNS = 80;
 const ERASE = "\r\u001b[K";
 
 export class ProgressLine {
-  private before = "";
+  private previousText = "";
 
-  constructor(private readonly sink: Sink) {}
+  constructor(private readonly sink: CliOutputStream) {}
 
   show(step: string, elapsedMs: number, detail?: string): void {
-    const text = harmless(step).replace(/\s+/g, " ");
+    const text = sanitiseForTerminal(step).replace(/\s+/g, " ");
     if (!this.sink.isTerminal) {
-      if (text !== this.before) this.sink.write(`${text}\n`);
-      this.before = text;
+      if (text !== this.previousText) this.sink.write(`${text}\n`);
+      this.previousText = text;
       return;
     }
-    const more = detail === undefined ? "" : `, ${harmless(detail)}`;
-    const whole = `${clockOf(elapsedMs)}  ${text}${more}`;
+    const more = detail === undefined ? "" : `, ${sanitiseForTerminal(detail)}`;
+    const line = `${formatElapsed(elapsedMs)}  ${text}${more}`;
     // A line that wraps could not be erased.
-    const width = (this.sink.columns ?? COLUMNS) - 1;
-    this.sink.write(ERASE + (whole.length > width ? `${whole.slice(0, width - 1)}…` : whole));
+    const width = (this.sink.columns ?? DEFAULT_COLUMNS) - 1;
+    this.sink.write(ERASE + (line.length > width ? `${line.slice(0, width - 1)}…` : line));
   }
 
   clear(): void {
     if (this.sink.isTerminal) this.sink.write(ERASE);
   }
 
-  say(line: string): void {
-    this.sink.write(`${harmless(line)}\n`);
+  printLine(line: string): void {
+    this.sink.write(`${sanitiseForTerminal(line)}\n`);
   }
 }
 
 /** Formats a duration as minutes and seconds, for example "12:30". */
-function clockOf(ms: number): string {
+function formatElapsed(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }

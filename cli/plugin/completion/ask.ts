@@ -1,18 +1,18 @@
 /** Looks up completion candidates in the API server or the kubeconfig. */
 import { parseArgs } from "node:util";
-import { instanceNames, MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
+import { listInstanceNames, MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import { clustersOf } from "../frame/clusters";
-import { COMMON, type CommonSwitches } from "../frame/switches";
-import type { Call } from "../frame/verb";
-import type { Asked } from "./words";
+import { listClustersInScope } from "../frame/clusters";
+import { GLOBAL_FLAGS, type GlobalFlagValues } from "../frame/switches";
+import type { CommandInvocation } from "../frame/verb";
+import type { CompletionLookupKind } from "./words";
 
-const PATIENCE = "3s";
+const LOOKUP_TIMEOUT = "3s";
 
 /** Reads the global flags of a command line that is still being typed, ignoring errors. */
-export function switchesIn(line: readonly string[]): CommonSwitches {
+export function parsePartialGlobalFlags(line: readonly string[]): GlobalFlagValues {
   const options = Object.fromEntries(
-    Object.entries(COMMON).map(([name, one]) => [
+    Object.entries(GLOBAL_FLAGS).map(([name, one]) => [
       name,
       { type: one.type, multiple: "multiple" in one, ...("short" in one && { short: one.short }) },
     ]),
@@ -23,14 +23,14 @@ export function switchesIn(line: readonly string[]): CommonSwitches {
     "as-group": [],
     "all-namespaces": false,
     help: false,
-    ...(Object.fromEntries(texts) as Partial<CommonSwitches>),
-    "request-timeout": PATIENCE,
+    ...(Object.fromEntries(texts) as Partial<GlobalFlagValues>),
+    "request-timeout": LOOKUP_TIMEOUT,
     output: undefined,
     v: undefined,
-  } as CommonSwitches;
+  } as GlobalFlagValues;
 }
 
-const KINDS: Partial<Readonly<Record<Asked, string>>> = {
+const KINDS: Partial<Readonly<Record<CompletionLookupKind, string>>> = {
   CLUSTER: MYSQLCLUSTER_KIND,
   BACKUP: "MySQLBackup",
   OPERATION: "MySQLOperation",
@@ -38,16 +38,19 @@ const KINDS: Partial<Readonly<Record<Asked, string>>> = {
 };
 
 /** @throws if the API server does not respond */
-export async function namesOf(call: Call, asked: Asked): Promise<string[]> {
+export async function lookUpCompletionNames(
+  call: CommandInvocation,
+  lookup: CompletionLookupKind,
+): Promise<string[]> {
   const connection = await call.connect();
   const { api, namespace } = connection;
-  if (asked === "CONTEXT") return [...connection.contexts];
-  if (asked === "INSTANCE") return (await clustersOf(call)).flatMap(instanceNames);
-  if (asked === "NAMESPACE") {
+  if (lookup === "CONTEXT") return [...connection.contexts];
+  if (lookup === "INSTANCE") return (await listClustersInScope(call)).flatMap(listInstanceNames);
+  if (lookup === "NAMESPACE") {
     const all = await api.list({ apiVersion: "v1", kind: "Namespace" });
     return all.map(({ metadata }) => metadata.name);
   }
-  const kind = KINDS[asked];
+  const kind = KINDS[lookup];
   if (kind === undefined) return [];
   const where = call.common["all-namespaces"] ? {} : { namespace };
   return (await api.list({ apiVersion: API_VERSION, kind, ...where })).map(({ metadata }) => metadata.name);

@@ -2,15 +2,15 @@
  * Shell completion scripts for `kubectl-porpoise`. They get their candidates from a hidden plugin command.
  */
 
-export const SHELLS = ["bash", "zsh", "fish"] as const;
-export type Shell = (typeof SHELLS)[number];
+export const COMPLETION_SHELLS = ["bash", "zsh", "fish"] as const;
+export type CompletionShell = (typeof COMPLETION_SHELLS)[number];
 
 /** kubectl's own completion script runs an executable of this name to complete `kubectl porpoise …`. */
-export const FOR_KUBECTL = "kubectl_complete-porpoise";
+export const KUBECTL_COMPLETION_EXECUTABLE = "kubectl_complete-porpoise";
 
-export const ASK = "__complete";
+export const COMPLETE_COMMAND_NAME = "__complete";
 
-export const SCRIPTS: Readonly<Record<Shell, string>> = {
+export const COMPLETION_SCRIPTS: Readonly<Record<CompletionShell, string>> = {
   bash: `# source <(kubectl porpoise completion bash)
 _kubectl_porpoise() {
   local word words=()
@@ -19,7 +19,7 @@ _kubectl_porpoise() {
   COMPREPLY=()
   while IFS=$'\\t' read -r word _; do
     [[ $word == :* ]] || COMPREPLY+=("$word")
-  done < <(kubectl-porpoise ${ASK} -- "\${words[@]}" 2>/dev/null)
+  done < <(kubectl-porpoise ${COMPLETE_COMMAND_NAME} -- "\${words[@]}" 2>/dev/null)
 }
 complete -o default -F _kubectl_porpoise kubectl-porpoise
 `,
@@ -28,7 +28,7 @@ complete -o default -F _kubectl_porpoise kubectl-porpoise
 _kubectl_porpoise() {
   local line
   local -a found
-  for line in "\${(@f)$(kubectl-porpoise ${ASK} -- "\${(@)words[2,CURRENT]}" 2>/dev/null)}"; do
+  for line in "\${(@f)$(kubectl-porpoise ${COMPLETE_COMMAND_NAME} -- "\${(@)words[2,CURRENT]}" 2>/dev/null)}"; do
     [[ -z $line || $line == :* ]] || found+=("\${\${line%%$'\\t'*}//:/\\\\:}:\${line#*$'\\t'}")
   done
   _describe 'kubectl porpoise' found || _files
@@ -36,6 +36,6 @@ _kubectl_porpoise() {
 compdef _kubectl_porpoise kubectl-porpoise
 `,
   fish: `# kubectl porpoise completion fish | source
-complete -c kubectl-porpoise -f -a '(kubectl-porpoise ${ASK} -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null | string match -v ":*")'
+complete -c kubectl-porpoise -f -a '(kubectl-porpoise ${COMPLETE_COMMAND_NAME} -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null | string match -v ":*")'
 `,
 };

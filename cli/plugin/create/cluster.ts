@@ -3,13 +3,13 @@ import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcl
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { errorText } from "../../../api/kinds/errorText";
-import { misused } from "../frame/failure";
+import { getErrorMessage } from "../../../api/kinds/errorText";
+import { createUsageError } from "../frame/failure";
 
 const { instances, storage, resources } = MySQLClusterDefaults;
 
 /** The prompts, in order. Each can also be answered on the command line. */
-export const QUESTIONS = {
+export const CREATE_CLUSTER_PROMPTS = {
   name: { label: "Cluster name", defaultValue: "mysql" },
   instances: {
     label: "Number of instances (3 tolerate the loss of one)",
@@ -24,29 +24,34 @@ export const QUESTIONS = {
   database: { label: "Name of the initial database", defaultValue: "app" },
 } as const;
 
-export type Question = keyof typeof QUESTIONS;
-export type Answers = Readonly<Record<Question, string>>;
+export type CreateClusterField = keyof typeof CREATE_CLUSTER_PROMPTS;
+export type CreateClusterAnswers = Readonly<Record<CreateClusterField, string>>;
 
 /**
  * Omits default values to keep the manifest short.
  * @throws CliError if an answer is invalid
  */
-export function clusterOf(answers: Answers, namespace: string, storageClass?: string): MySQLCluster {
+export function buildClusterFromAnswers(
+  answers: CreateClusterAnswers,
+  namespace: string,
+  storageClass?: string,
+): MySQLCluster {
   const { name, instances: count, database } = answers;
-  if (!/^[1-9]\d*$/.test(count)) throw misused(`--instances must be a positive integer; got ${count}`);
+  if (!/^[1-9]\d*$/.test(count))
+    throw createUsageError(`--instances must be a positive integer; got ${count}`);
   for (const field of ["storage", "memory", "cpu"] as const) checkQuantity(field, answers[field]);
-  const own = (question: Question): string | undefined =>
-    answers[question] === QUESTIONS[question].defaultValue ? undefined : answers[question];
-  const memory = own("memory");
-  const spec = written({
-    instances: own("instances") && Number(count),
-    storage: written({ size: own("storage"), storageClass }),
-    resources: written({
-      requests: written({ cpu: own("cpu"), memory }),
+  const getNonDefault = (question: CreateClusterField): string | undefined =>
+    answers[question] === CREATE_CLUSTER_PROMPTS[question].defaultValue ? undefined : answers[question];
+  const memory = getNonDefault("memory");
+  const spec = omitUndefinedFields({
+    instances: getNonDefault("instances") && Number(count),
+    storage: omitUndefinedFields({ size: getNonDefault("storage"), storageClass }),
+    resources: omitUndefinedFields({
+      requests: omitUndefinedFields({ cpu: getNonDefault("cpu"), memory }),
       // The limit equals the request, so that all of MySQL's memory is guaranteed.
-      limits: written({ memory }),
+      limits: omitUndefinedFields({ memory }),
     }),
-    bootstrap: own("database") && { init: { database } },
+    bootstrap: getNonDefault("database") && { init: { database } },
   });
   return {
     apiVersion: API_VERSION,
@@ -57,15 +62,15 @@ export function clusterOf(answers: Answers, namespace: string, storageClass?: st
 }
 
 /** Returns the fields that have a value, or undefined if there are none. */
-function written(fields: Readonly<Record<string, unknown>>): object | undefined {
+function omitUndefinedFields(fields: Readonly<Record<string, unknown>>): object | undefined {
   const some = Object.entries(fields).filter(([, value]) => value !== undefined);
   return some.length === 0 ? undefined : Object.fromEntries(some);
 }
 
-function checkQuantity(field: Question, value: string): void {
+function checkQuantity(field: CreateClusterField, value: string): void {
   try {
     parseQuantity(value);
   } catch (error) {
-    throw misused(`--${field}: ${errorText(error)}`);
+    throw createUsageError(`--${field}: ${getErrorMessage(error)}`);
   }
 }

@@ -7,17 +7,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { instanceHost } from "../../../api/kinds/names";
-import { testAuthority, writeCertificates } from "../../../testkit/certificates";
-import { askingAgent } from "./agent";
+import { buildInstanceHostname } from "../../../api/kinds/names";
+import { createTestCa, writeCertificates } from "../../../testkit/certificates";
+import { buildAgentRequestScript } from "./agent";
 
-const HOST = instanceHost("shop", "shop-1", "retail");
+const HOST = buildInstanceHostname("shop", "shop-1", "retail");
 let tls: string;
 let server: Server;
 
 beforeAll(async () => {
   tls = await mkdtemp(join(tmpdir(), "agent-tls-"));
-  const authority = await testAuthority();
+  const authority = await createTestCa();
   const agent = await authority.issue([HOST]);
   await writeCertificates(tls, agent, authority.certificate);
   const options = { key: agent.key, cert: agent.certificate, ca: authority.certificate };
@@ -38,18 +38,18 @@ afterAll(async () => {
   await rm(tls, { recursive: true });
 });
 
-function ask(host: string): Promise<{ readonly out: string; readonly err: string }> {
-  const script = askingAgent(tls, (server.address() as AddressInfo).port);
-  return new Promise((told) => {
+function runScript(host: string): Promise<{ readonly out: string; readonly err: string }> {
+  const script = buildAgentRequestScript(tls, (server.address() as AddressInfo).port);
+  return new Promise((resolve) => {
     const child = execFile(process.execPath, ["-e", script, host, "/v1/recover"], (_, out, err) =>
-      told({ out, err }),
+      resolve({ out, err }),
     );
     child.stdin?.end('{"step":"plan"}');
   });
 }
 
 test("the in-pod script authenticates with the agent's certificate and prints the response", async () => {
-  expect(JSON.parse((await ask(HOST)).out)).toEqual({
+  expect(JSON.parse((await runScript(HOST)).out)).toEqual({
     caller: HOST,
     url: "/v1/recover",
     method: "POST",
@@ -59,7 +59,7 @@ test("the in-pod script authenticates with the agent's certificate and prints th
 });
 
 test("the in-pod script rejects a server certificate for another instance", async () => {
-  const { out, err } = await ask(instanceHost("shop", "shop-2", "retail"));
+  const { out, err } = await runScript(buildInstanceHostname("shop", "shop-2", "retail"));
   expect(out).toBe("");
   expect(err).toContain("does not match certificate's altnames");
 });

@@ -1,9 +1,9 @@
 /** Calls an agent from inside its own pod, where a client certificate that agents accept is mounted. */
-import { instanceHost, names } from "../../../api/kinds/names";
+import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { AGENT_PORT } from "../../../api/wire/agent";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { connectionFlags, readKubectl } from "./kubectl";
-import type { Call } from "./verb";
+import { buildKubectlConnectionFlags, captureKubectlOutput } from "./kubectl";
+import type { CommandInvocation } from "./verb";
 
 /**
  * Returns a script for the pod's Node.js. It reads the request body from standard input, because arguments
@@ -11,7 +11,7 @@ import type { Call } from "./verb";
  *
  * @param tls the directory that holds the agent's certificate
  */
-export const askingAgent = (tls: string, port: number): string => `
+export const buildAgentRequestScript = (tls: string, port: number): string => `
 const [host, path] = process.argv.slice(1);
 const file = (name) => require("node:fs").readFileSync("${tls}/" + name);
 const text = (stream, then) => {
@@ -29,7 +29,7 @@ text(process.stdin, (body) => {
   request.end(body);
 });`;
 
-export interface Member {
+export interface ClusterMemberRef {
   readonly cluster: string;
   readonly namespace: string;
   readonly instance: string;
@@ -39,17 +39,35 @@ export interface Member {
  * Returns the agent's response, even if it is an error. Sends a GET if there is no body.
  * @throws if the agent cannot be reached
  */
-export async function askAgent(
-  call: Pick<Call, "world" | "common" | "connect">,
-  member: Member,
+export async function callAgentViaExec(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
   { path, body }: { readonly path: string; readonly body?: object },
 ): Promise<unknown> {
   const { cluster, namespace, instance } = member;
-  const into = [`--namespace=${namespace}`, "--stdin", names.pod(instance), "--container=mysql", "--"];
-  const script = askingAgent(POD_PATHS.agentTls, AGENT_PORT);
-  const program = [`${POD_PATHS.bin}/node`, "-e", script, instanceHost(cluster, instance, namespace), path];
-  const words = ["exec", ...(await connectionFlags(call)), "--request-timeout=30s", ...into, ...program];
-  const { code, out, err } = await readKubectl(
+  const into = [
+    `--namespace=${namespace}`,
+    "--stdin",
+    resourceNames.pod(instance),
+    "--container=mysql",
+    "--",
+  ];
+  const script = buildAgentRequestScript(POD_PATHS.agentTls, AGENT_PORT);
+  const program = [
+    `${POD_PATHS.bin}/node`,
+    "-e",
+    script,
+    buildInstanceHostname(cluster, instance, namespace),
+    path,
+  ];
+  const words = [
+    "exec",
+    ...(await buildKubectlConnectionFlags(call)),
+    "--request-timeout=30s",
+    ...into,
+    ...program,
+  ];
+  const { code, out, err } = await captureKubectlOutput(
     call.world,
     words,
     body === undefined ? "" : JSON.stringify(body),

@@ -1,45 +1,51 @@
 /** Parses a command's arguments and flags. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { parseDurationMs } from "../../../api/kinds/duration";
-import { errorText } from "../../../api/kinds/errorText";
-import { misused } from "./failure";
-import { COMMON, type CommonSwitches, type Switch, type Switches, type ValuesOf } from "./switches";
-import type { Verb } from "./verb";
+import { getErrorMessage } from "../../../api/kinds/errorText";
+import { createUsageError } from "./failure";
+import {
+  GLOBAL_FLAGS,
+  type GlobalFlagValues,
+  type FlagDefinition,
+  type FlagDefinitions,
+  type FlagValues,
+} from "./switches";
+import type { CliCommand } from "./verb";
 
-export interface CommandLine {
+export interface ParsedCommandLine {
   readonly words: readonly string[];
   readonly rest: readonly string[];
-  readonly common: CommonSwitches;
-  readonly own: ValuesOf<Switches>;
+  readonly common: GlobalFlagValues;
+  readonly own: FlagValues<FlagDefinitions>;
 }
 
 /**
  * Parses everything after the command name.
  * @throws CliError that names the invalid argument or flag
  */
-export function readLine(verb: Verb, line: readonly string[]): CommandLine {
-  const { values, words, rest } = parsed({ ...COMMON, ...verb.switches }, line);
-  const read = <S extends Switches>(switches: S): ValuesOf<S> =>
+export function parseCommandLine(command: CliCommand, line: readonly string[]): ParsedCommandLine {
+  const { values, words, rest } = splitArguments({ ...GLOBAL_FLAGS, ...command.switches }, line);
+  const read = <S extends FlagDefinitions>(switches: S): FlagValues<S> =>
     Object.fromEntries(
-      Object.entries(switches).map(([name, one]) => [name, valueOf(name, one, values[name])]),
-    ) as ValuesOf<S>;
-  const common = read(COMMON);
+      Object.entries(switches).map(([name, flag]) => [name, readFlagValue(name, flag, values[name])]),
+    ) as FlagValues<S>;
+  const common = read(GLOBAL_FLAGS);
   if (!common.help) {
-    checkWords(verb, words);
-    if (rest.length > 0 && verb.rest === undefined)
-      throw misused(`${verb.name} does not accept arguments after --`);
+    validatePositionals(command, words);
+    if (rest.length > 0 && command.rest === undefined)
+      throw createUsageError(`${command.name} does not accept arguments after --`);
   }
-  return { words, rest, common, own: read(verb.switches) };
+  return { words, rest, common, own: read(command.switches) };
 }
 
 type Values = Readonly<Record<string, undefined | string | boolean | readonly (string | boolean)[]>>;
 
-function parsed(
-  switches: Switches,
+function splitArguments(
+  flags: FlagDefinitions,
   line: readonly string[],
 ): { readonly values: Values; readonly words: readonly string[]; readonly rest: readonly string[] } {
   const options: NonNullable<ParseArgsConfig["options"]> = Object.fromEntries(
-    Object.entries(switches).map(([name, { type, short, multiple }]) => [
+    Object.entries(flags).map(([name, { type, short, multiple }]) => [
       name,
       { type, multiple: multiple ?? false, ...(short !== undefined && { short }) },
     ]),
@@ -48,22 +54,22 @@ function parsed(
   const [before, rest] = end < 0 ? [line, []] : [line.slice(0, end), line.slice(end + 1)];
   try {
     const { values, positionals } = parseArgs({
-      args: joined(switches, before),
+      args: normaliseFlags(flags, before),
       options,
       allowPositionals: true,
     });
     return { values, words: positionals, rest };
   } catch (error) {
-    const [sentence = ""] = errorText(error).split(/\. |\n/);
-    throw misused(sentence.replace(/^Unknown option/, "unknown flag").replace(/^Option/, "flag"));
+    const [sentence = ""] = getErrorMessage(error).split(/\. |\n/);
+    throw createUsageError(sentence.replace(/^Unknown option/, "unknown flag").replace(/^Option/, "flag"));
   }
 }
 
 /** Rewrites forms that kubectl accepts and parseArgs does not: `--watch=false`, `-v=6`, a bare `--dry-run`. */
-function joined(switches: Switches, line: readonly string[]): string[] {
+function normaliseFlags(flags: FlagDefinitions, line: readonly string[]): string[] {
   return line.flatMap((word) => {
     const [, flag, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const found = Object.entries(switches).find(
+    const found = Object.entries(flags).find(
       ([name, { short }]) => flag === `--${name}` || (short !== undefined && flag === `-${short}`),
     );
     if (!found) return [word];
@@ -75,31 +81,33 @@ function joined(switches: Switches, line: readonly string[]): string[] {
   });
 }
 
-function valueOf(name: string, one: Switch, value: Values[string]): unknown {
-  if (one.type === "boolean") return value ?? false;
-  if (one.optionalValue && value === "true") return value;
+function readFlagValue(name: string, flag: FlagDefinition, value: Values[string]): unknown {
+  if (flag.type === "boolean") return value ?? false;
+  if (flag.optionalValue && value === "true") return value;
   const each = value === undefined ? [] : [value].flat();
-  const wrong = each.find((text) => one.choices && !one.choices.includes(String(text)));
+  const wrong = each.find((text) => flag.choices && !flag.choices.includes(String(text)));
   if (wrong !== undefined)
-    throw misused(`--${name} must be one of ${one.choices?.join(", ")}; got ${JSON.stringify(wrong)}`);
-  return one.multiple ? each : value;
+    throw createUsageError(
+      `--${name} must be one of ${flag.choices?.join(", ")}; got ${JSON.stringify(wrong)}`,
+    );
+  return flag.multiple ? each : value;
 }
 
-function checkWords({ name, words: known = [] }: Verb, words: readonly string[]): void {
+function validatePositionals({ name, words: known = [] }: CliCommand, words: readonly string[]): void {
   const missing = known.find((word, at) => !word.optional && words[at] === undefined);
-  if (missing) throw misused(`${name} requires the argument ${missing.name}`);
+  if (missing) throw createUsageError(`${name} requires the argument ${missing.name}`);
   const extra = known.at(-1)?.many ? undefined : words[known.length];
-  if (extra !== undefined) throw misused(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
+  if (extra !== undefined) throw createUsageError(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
 }
 
 /**
  * As in kubectl, a number without a unit means seconds.
  * @throws CliError if the duration is invalid
  */
-export function readTime(name: string, text: string): number {
+export function parseDurationFlagMs(name: string, text: string): number {
   try {
     return /^\d+$/.test(text) ? Number(text) * 1_000 : parseDurationMs(text);
   } catch (error) {
-    throw misused(`--${name}: ${errorText(error)}`);
+    throw createUsageError(`--${name}: ${getErrorMessage(error)}`);
   }
 }

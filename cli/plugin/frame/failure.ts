@@ -1,9 +1,9 @@
 /** Converts errors to a one-line message and an exit code. */
-import { errorText } from "../../../api/kinds/errorText";
+import { getErrorMessage } from "../../../api/kinds/errorText";
 import { KubeError } from "../../../kube/port";
 
 /** Scripts depend on these codes, which are listed in docs/kubectl.md. */
-export const EXIT = {
+export const CLI_EXIT_CODES = {
   done: 0,
   /** The action failed, or the object that was checked is unhealthy. */
   failed: 1,
@@ -20,34 +20,34 @@ export const EXIT = {
   interrupted: 130,
 } as const;
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
+export type CliExitCode = (typeof CLI_EXIT_CODES)[keyof typeof CLI_EXIT_CODES];
 
 /** An error whose message tells the user what is wrong and what to do. */
-export class Failure extends Error {
+export class CliError extends Error {
   constructor(
     message: string,
-    readonly exit: ExitCode = EXIT.failed,
+    readonly exit: CliExitCode = CLI_EXIT_CODES.failed,
   ) {
     super(message);
     this.name = "CliError";
   }
 }
 
-export const misused = (message: string): Failure => new Failure(message, EXIT.usage);
+export const createUsageError = (message: string): CliError => new CliError(message, CLI_EXIT_CODES.usage);
 
-export function failureOf(error: unknown): Failure {
-  if (error instanceof Failure) return error;
-  if (error instanceof KubeError) return new Failure(sentenceOf(error), exitOf(error));
-  return new Failure(errorText(error));
+export function toCliError(error: unknown): CliError {
+  if (error instanceof CliError) return error;
+  if (error instanceof KubeError) return new CliError(formatKubeError(error), getExitCode(error));
+  return new CliError(getErrorMessage(error));
 }
 
-function exitOf({ status }: KubeError): ExitCode {
-  if (status === 401 || status === 403) return EXIT.forbidden;
-  if (status === 404) return EXIT.absent;
-  return status === 0 || status === 429 || status >= 500 ? EXIT.away : EXIT.failed;
+function getExitCode({ status }: KubeError): CliExitCode {
+  if (status === 401 || status === 403) return CLI_EXIT_CODES.forbidden;
+  if (status === 404) return CLI_EXIT_CODES.absent;
+  return status === 0 || status === 429 || status >= 500 ? CLI_EXIT_CODES.away : CLI_EXIT_CODES.failed;
 }
 
-function sentenceOf({ status, what, reason }: KubeError): string {
+function formatKubeError({ status, what, reason }: KubeError): string {
   if (status === 401)
     return `cannot ${what}: the API server rejected your credentials (401 Unauthorized). Log in again as you would for kubectl.`;
   // The API server responds like this if the CRD is not installed.

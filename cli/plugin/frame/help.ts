@@ -1,16 +1,19 @@
 /** Formats help in kubectl's layout: description, examples, flags and usage. */
-import type { Switch, Switches } from "./switches";
-import { table } from "./output";
-import type { Program } from "./program";
-import type { Verb } from "./verb";
+import type { FlagDefinition, FlagDefinitions } from "./switches";
+import { formatTextTable } from "./output";
+import type { CliProgram } from "./program";
+import type { CliCommand } from "./verb";
 
 const MAX_LINE_LENGTH = 100;
 
-export function overview({ name: program, about, common }: Program, commands: readonly Verb[]): string[] {
+export function formatProgramHelp(
+  { name: program, about, common }: CliProgram,
+  commands: readonly CliCommand[],
+): string[] {
   const rows = commands.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help]);
   return [
     about,
-    ...formatSection("Commands", table(rows)),
+    ...formatSection("Commands", formatTextTable(rows)),
     ...formatSection("Global flags", formatFlags(common)),
     ...formatSection("Usage", [`${program} COMMAND [flags]`]),
     "",
@@ -18,7 +21,7 @@ export function overview({ name: program, about, common }: Program, commands: re
   ];
 }
 
-export function pageOf({ name: program, common }: Program, command: Verb): string[] {
+export function formatCommandHelp({ name: program, common }: CliProgram, command: CliCommand): string[] {
   const { help, description = [], examples, switches, words = [] } = command;
   const argumentChoices = words.flatMap(({ name, choices }) =>
     choices ? [`${name} is one of: ${choices.join(", ")}.`] : [],
@@ -37,7 +40,7 @@ const formatSection = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : ["", `${title}:`, ...lines.map((line) => `  ${line}`.trimEnd())];
 
 /** Returns, for example, "status [CLUSTER] [flags]". */
-function formatUsage({ name, words = [], rest }: Verb): string {
+function formatUsage({ name, words = [], rest }: CliCommand): string {
   const positionals = words.map(({ name: placeholder, many, optional }) => {
     const text = many ? `${placeholder}...` : placeholder;
     return optional ? `[${text}]` : text;
@@ -45,27 +48,27 @@ function formatUsage({ name, words = [], rest }: Verb): string {
   return [name, ...positionals, "[flags]", ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
 }
 
-function formatFlags(flags: Switches): string[] {
+function formatFlags(flags: FlagDefinitions): string[] {
   const rows = Object.entries(flags).map(([name, flag]) => ({
     syntax: formatFlagSyntax(name, flag),
     text: describeFlag(flag),
   }));
   // The section's indentation and the gap between the columns take five characters.
   const width = MAX_LINE_LENGTH - 5 - Math.max(0, ...rows.map(({ syntax }) => syntax.length));
-  return table(
+  return formatTextTable(
     rows.flatMap(({ syntax, text }) =>
       wrapText(text, width).map((line, index) => [index === 0 ? syntax : "", line]),
     ),
   );
 }
 
-function formatFlagSyntax(name: string, { short, value, optionalValue }: Switch): string {
+function formatFlagSyntax(name: string, { short, value, optionalValue }: FlagDefinition): string {
   const flag = `${short === undefined ? "    " : `-${short}, `}--${name}`;
   if (value === undefined) return flag;
   return optionalValue ? `${flag}[=${value}]` : `${flag}=${value}`;
 }
 
-const describeFlag = ({ help, choices, multiple, defaultText }: Switch): string =>
+const describeFlag = ({ help, choices, multiple, defaultText }: FlagDefinition): string =>
   [
     help,
     choices && `One of: ${choices.join(", ")}.`,

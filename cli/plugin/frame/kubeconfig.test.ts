@@ -4,23 +4,23 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { Failure } from "./failure";
-import { connectionOf } from "./kubeconfig";
-import { readLine } from "./commandLine";
-import { PLUGIN } from "./program";
-import { help } from "../verbs/help";
+import { CliError } from "./failure";
+import { connectWithKubeconfig } from "./kubeconfig";
+import { parseCommandLine } from "./commandLine";
+import { KUBECTL_PLUGIN_PROGRAM } from "./program";
+import { helpCommand } from "../verbs/help";
 
 let server: Server;
 let folder: string;
 let file: string;
-let asked: { readonly url: string; readonly headers: IncomingHttpHeaders }[];
-const said: string[] = [];
+let requests: { readonly url: string; readonly headers: IncomingHttpHeaders }[];
+const warnings: string[] = [];
 
 beforeEach(async () => {
-  asked = [];
-  said.length = 0;
+  requests = [];
+  warnings.length = 0;
   server = createServer((request, response) => {
-    asked.push({ url: request.url ?? "", headers: request.headers });
+    requests.push({ url: request.url ?? "", headers: request.headers });
     response.setHeader("warning", [
       '299 - "plan: restarts \\"shop-0\\""',
       Buffer.from('299 - "advice: think …"').toString("latin1"),
@@ -51,12 +51,12 @@ afterEach(() => {
 });
 
 const connect = (...line: readonly string[]) =>
-  connectionOf(
-    readLine(help, [`--kubeconfig=${file}`, ...line]).common,
+  connectWithKubeconfig(
+    parseCommandLine(helpCommand, [`--kubeconfig=${file}`, ...line]).common,
     {},
     {
-      ...PLUGIN,
-      warned: (text) => void said.push(text),
+      ...KUBECTL_PLUGIN_PROGRAM,
+      warned: (text) => void warnings.push(text),
     },
   );
 
@@ -66,17 +66,17 @@ test("the connection uses the current context unless flags override it", async (
   expect(connect("-n", "other")).toMatchObject({ namespace: "other" });
   await connect().api.read("/version");
   await connect("--cluster=west").api.read("/version");
-  expect(asked.map(({ url }) => url)).toEqual(["/east/version", "/west/version"]);
+  expect(requests.map(({ url }) => url)).toEqual(["/east/version", "/west/version"]);
 });
 
 test("the connection passes on admission warnings", async () => {
   await connect().api.read("/version");
-  expect(said).toEqual(['plan: restarts "shop-0"', "advice: think …"]);
+  expect(warnings).toEqual(['plan: restarts "shop-0"', "advice: think …"]);
 });
 
 test("the connection sends no credentials without TLS, like kubectl", async () => {
   await connect("--as=ben").api.read("/version");
-  expect(asked.flatMap(({ headers }) => Object.keys(headers))).not.toContain("authorization");
+  expect(requests.flatMap(({ headers }) => Object.keys(headers))).not.toContain("authorization");
 });
 
 test.each([
@@ -86,6 +86,6 @@ test.each([
   [["--as-group=staff"], "--as-group needs --as"],
   [["--request-timeout=soon"], "--request-timeout: invalid duration"],
 ])("rejects the connection flags %j", (line, message) => {
-  expect(() => connect(...line)).toThrow(Failure);
+  expect(() => connect(...line)).toThrow(CliError);
   expect(() => connect(...line)).toThrow(message);
 });

@@ -1,10 +1,10 @@
 /** Runs kubectl for features that are not worth reimplementing, such as terminals in pods. */
-import { EXIT, Failure } from "./failure";
-import type { CommonSwitches } from "./switches";
-import type { Answered, Call, World } from "./verb";
+import { CLI_EXIT_CODES, CliError } from "./failure";
+import type { GlobalFlagValues } from "./switches";
+import type { CapturedProcessOutput, CommandInvocation, CliHost } from "./verb";
 
 /** Returns the flags that connect kubectl to the same API server as the same user. */
-function switchesFor(common: CommonSwitches): string[] {
+function formatConnectionFlags(common: GlobalFlagValues): string[] {
   const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = common;
   const named = Object.entries({ kubeconfig, context, cluster, user, as, v }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}=${value}`],
@@ -16,33 +16,36 @@ function switchesFor(common: CommonSwitches): string[] {
  * The same flags with the resolved context, so that kubectl acts on the same cluster even if the current
  * context has changed since. A pod's service account has no context to pass on.
  */
-export async function connectionFlags({
+export async function buildKubectlConnectionFlags({
   common,
   connect,
-}: Pick<Call, "common" | "connect">): Promise<string[]> {
+}: Pick<CommandInvocation, "common" | "connect">): Promise<string[]> {
   const { context, contexts } = await connect();
-  return switchesFor(contexts.includes(context) ? { ...common, context } : common);
+  return formatConnectionFlags(contexts.includes(context) ? { ...common, context } : common);
 }
 
 /**
  * @returns kubectl's exit code
  * @throws CliError if kubectl is not installed
  */
-export const runKubectl = (world: World, words: readonly string[]): Promise<number> =>
-  there(world.run("kubectl", words));
+export const runKubectl = (host: CliHost, args: readonly string[]): Promise<number> =>
+  explainMissingKubectl(host.run("kubectl", args));
 
 /** @throws CliError if kubectl is not installed */
-export const readKubectl = (world: World, words: readonly string[], input: string): Promise<Answered> =>
-  there(world.read("kubectl", words, input));
+export const captureKubectlOutput = (
+  host: CliHost,
+  args: readonly string[],
+  input: string,
+): Promise<CapturedProcessOutput> => explainMissingKubectl(host.capture("kubectl", args, input));
 
-async function there<T>(answer: Promise<T>): Promise<T> {
+async function explainMissingKubectl<T>(result: Promise<T>): Promise<T> {
   try {
-    return await answer;
+    return await result;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    throw new Failure(
+    throw new CliError(
       "kubectl was not found on the PATH; install it, because this command uses kubectl exec",
-      EXIT.failed,
+      CLI_EXIT_CODES.failed,
     );
   }
 }

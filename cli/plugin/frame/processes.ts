@@ -1,15 +1,15 @@
 /** Runs child processes. */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
-import type { Answered } from "./verb";
+import type { CapturedProcessOutput } from "./verb";
 
 /** Runs a program on the user's terminal and returns its exit code. */
-export function runHere(program: string, words: readonly string[]): Promise<number> {
+export function runInteractiveProcess(program: string, args: readonly string[]): Promise<number> {
   return new Promise((resolve, reject) => {
     // The child handles Ctrl-C. For example, mysql uses it to cancel a statement.
     const ignored = (): void => undefined;
     process.on("SIGINT", ignored);
-    const child = spawn(program, words, { stdio: "inherit" });
+    const child = spawn(program, args, { stdio: "inherit" });
     child.on("error", reject);
     child.on("close", (code, signal) => {
       process.off("SIGINT", ignored);
@@ -19,9 +19,13 @@ export function runHere(program: string, words: readonly string[]): Promise<numb
 }
 
 /** @param input the text for the program's standard input */
-export function runBeside(program: string, words: readonly string[], input: string): Promise<Answered> {
+export function captureProcessOutput(
+  program: string,
+  args: readonly string[],
+  input: string,
+): Promise<CapturedProcessOutput> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, words, { stdio: "pipe" });
+    const child = spawn(program, args, { stdio: "pipe" });
     const texts = { out: "", err: "" };
     child.stdout.setEncoding("utf8").on("data", (text: string) => void (texts.out += text));
     child.stderr.setEncoding("utf8").on("data", (text: string) => void (texts.err += text));

@@ -1,7 +1,7 @@
-import { COMMON, type Switches } from "./switches";
+import { GLOBAL_FLAGS, type FlagDefinitions } from "./switches";
 
 /** Describes an executable with subcommands: the kubectl plugin, or `porpoise` (cli/porpoise). */
-export interface Program {
+export interface CliProgram {
   /** The name as the user types it. */
   readonly name: string;
   /** The first line of the help. */
@@ -9,12 +9,12 @@ export interface Program {
   /** The field manager and user agent for API requests. */
   readonly fieldManager: string;
   /** The kubectl flags that apply to this program. */
-  readonly common: Switches;
+  readonly common: FlagDefinitions;
 }
 
-export const PLUGIN: Program = {
+export const KUBECTL_PLUGIN_PROGRAM: CliProgram = {
   name: "kubectl porpoise",
   about: "Manage the MySQL clusters that the Porpoise operator runs.",
   fieldManager: "kubectl-porpoise",
-  common: COMMON,
+  common: GLOBAL_FLAGS,
 };

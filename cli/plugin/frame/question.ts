@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 
 /** Reads one line from the terminal. Returns undefined if there is no terminal or the user aborts. */
-export async function ask(question: string, signal: AbortSignal): Promise<string | undefined> {
+export async function promptOnTerminal(question: string, signal: AbortSignal): Promise<string | undefined> {
   if (!process.stdin.isTTY) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new AbortController();

@@ -1,6 +1,6 @@
 /** Flag definitions, including the kubectl flags that every command accepts. */
 
-export interface Switch {
+export interface FlagDefinition {
   readonly type: "boolean" | "string";
   /** One letter. */
   readonly short?: string;
@@ -18,21 +18,21 @@ export interface Switch {
   readonly multiple?: true;
 }
 
-export type Switches = Readonly<Record<string, Switch>>;
+export type FlagDefinitions = Readonly<Record<string, FlagDefinition>>;
 
-type ValueOf<S extends Switch> = S["type"] extends "boolean"
+type FlagValue<S extends FlagDefinition> = S["type"] extends "boolean"
   ? boolean
   : S extends { readonly multiple: true }
     ? readonly string[]
     : string | undefined;
 
-export type ValuesOf<S extends Switches> = { readonly [name in keyof S]: ValueOf<S[name]> };
+export type FlagValues<S extends FlagDefinitions> = { readonly [name in keyof S]: FlagValue<S[name]> };
 
-export const FORMATS = ["wide", "yaml", "json", "name"] as const;
-export type Format = (typeof FORMATS)[number];
+export const OUTPUT_FORMATS = ["wide", "yaml", "json", "name"] as const;
+export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
 /** The standard kubectl flags. */
-export const COMMON = {
+export const GLOBAL_FLAGS = {
   namespace: {
     type: "string",
     short: "n",
@@ -40,7 +40,7 @@ export const COMMON = {
     help: "Namespace to use. Defaults to the namespace of the context.",
   },
   "all-namespaces": { type: "boolean", short: "A", help: "Search all namespaces." },
-  output: { type: "string", short: "o", value: "FORMAT", choices: FORMATS, help: "Output format." },
+  output: { type: "string", short: "o", value: "FORMAT", choices: OUTPUT_FORMATS, help: "Output format." },
   context: { type: "string", value: "NAME", help: "Name of the kubeconfig context to use." },
   cluster: { type: "string", value: "NAME", help: "Name of the kubeconfig cluster to use." },
   user: { type: "string", value: "NAME", help: "Name of the kubeconfig user to use." },
@@ -59,6 +59,6 @@ export const COMMON = {
     help: "Log level: 1 logs the context, and 6 also logs each request.",
   },
   help: { type: "boolean", short: "h", help: "Show help for the command." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export type CommonSwitches = ValuesOf<typeof COMMON>;
+export type GlobalFlagValues = FlagValues<typeof GLOBAL_FLAGS>;

@@ -1,13 +1,13 @@
 /** Types for defining and invoking commands. */
-import type { Kube, Watchable } from "../../../kube/port";
-import type { KubeObject, Ref } from "../../../kube/objects";
-import type { TextListener } from "../../../kube/stream";
-import type { Output, Sink } from "./output";
-import type { Program } from "./program";
-import type { CommonSwitches, Switches, ValuesOf } from "./switches";
+import type { KubeClient, KubeWatchSource } from "../../../kube/port";
+import type { KubeObject, KubeObjectRef } from "../../../kube/objects";
+import type { TextLineListener } from "../../../kube/stream";
+import type { CommandOutput, CliOutputStream } from "./output";
+import type { CliProgram } from "./program";
+import type { GlobalFlagValues, FlagDefinitions, FlagValues } from "./switches";
 
 /** A positional argument. Its name is shown in the usage line and selects the completion candidates. */
-export interface Word {
+export interface PositionalArgument {
   readonly name:
     | "CLUSTER"
     | "INSTANCE"
@@ -25,12 +25,12 @@ export interface Word {
   readonly choices?: readonly string[];
 }
 
-export interface Verb<S extends Switches = Switches> {
+export interface CliCommand<S extends FlagDefinitions = FlagDefinitions> {
   readonly name: string;
   /** A one-line summary, without a final full stop. */
   readonly help: string;
   /** The positional arguments. */
-  readonly words?: readonly Word[];
+  readonly words?: readonly PositionalArgument[];
   /** The command's own flags. */
   readonly switches: S;
   /** The placeholder for the arguments after `--`. If absent, none are accepted. */
@@ -42,21 +42,22 @@ export interface Verb<S extends Switches = Switches> {
   /** Omits a command that is meant for other programs from the help and from completion. */
   readonly hidden?: true;
   /** Returns the exit code, or nothing for success. Any error that it throws is printed as one line. */
-  run(call: Call<S>): Promise<number | void>;
+  run(call: CommandInvocation<S>): Promise<number | void>;
 }
 
 /** Preserves the types of the flags, so that `call.switches.watch` is a boolean, for example. */
-export const verb = <const S extends Switches>(definition: Verb<S>): Verb<S> => definition;
+export const defineCommand = <const S extends FlagDefinitions>(definition: CliCommand<S>): CliCommand<S> =>
+  definition;
 
 /** A Kubernetes client that uses the user's credentials. */
-export interface Api extends Kube, Pick<Watchable, "page" | "watch"> {
+export interface CliKubeClient extends KubeClient, Pick<KubeWatchSource, "page" | "watch"> {
   /** A server-side dry run of `create`. Returns the object as it would be stored. */
-  tryOut<T extends KubeObject>(object: T): Promise<T>;
+  dryRunCreate<T extends KubeObject>(object: T): Promise<T>;
   /** A server-side dry run of `patch`. */
-  tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T>;
+  dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T>;
   /** A server-side dry run of `delete`. */
-  tryDelete(ref: Ref): Promise<void>;
-  log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void>;
+  dryRunDelete(ref: KubeObjectRef): Promise<void>;
+  log(pod: KubeObjectRef, query: Readonly<Record<string, string>>, listener: TextLineListener): Promise<void>;
   /** Reads JSON from a path that is not a resource, such as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown>;
   /** Reads plain text, such as a pod's metrics. */
@@ -64,8 +65,8 @@ export interface Api extends Kube, Pick<Watchable, "page" | "watch"> {
 }
 
 /** A Kubernetes client with the selected namespace and context. */
-export interface Connection {
-  readonly api: Api;
+export interface KubeconfigConnection {
+  readonly api: CliKubeClient;
   /** The value of -n, otherwise the context's namespace, otherwise "default". */
   readonly namespace: string;
   readonly context: string;
@@ -73,33 +74,33 @@ export interface Connection {
   readonly contexts: readonly string[];
 }
 
-export interface Call<S extends Switches = Switches> {
+export interface CommandInvocation<S extends FlagDefinitions = FlagDefinitions> {
   /** The positional arguments. */
   readonly words: readonly string[];
   /** The arguments after `--`. */
   readonly rest: readonly string[];
-  readonly switches: ValuesOf<S>;
-  readonly common: CommonSwitches;
-  readonly output: Output;
-  readonly world: World;
+  readonly switches: FlagValues<S>;
+  readonly common: GlobalFlagValues;
+  readonly output: CommandOutput;
+  readonly world: CliHost;
   /**
    * Connects on first use, so that commands that work offline need no kubeconfig.
    * @throws CliError
    */
-  connect(): Promise<Connection>;
+  connect(): Promise<KubeconfigConnection>;
 }
 
-export interface Answered {
+export interface CapturedProcessOutput {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
 /** The terminal, clock, processes and files that commands use. Tests substitute a fake. */
-export interface World {
+export interface CliHost {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly out: Sink;
-  readonly err: Sink;
+  readonly out: CliOutputStream;
+  readonly err: CliOutputStream;
   readonly inputIsTerminal: boolean;
   nowMs(): number;
   /** Aborted on Ctrl-C. */
@@ -107,16 +108,16 @@ export interface World {
   /** Sleeps, but returns early if `signal` is aborted. */
   pause(ms: number): Promise<void>;
   /** Reads one line from the user. Returns undefined if there is no terminal. */
-  ask(question: string): Promise<string | undefined>;
+  prompt(question: string): Promise<string | undefined>;
   /** Runs a program on the user's terminal and returns its exit code. */
   run(program: string, words: readonly string[]): Promise<number>;
   /** Runs a program with `input` as its standard input, and captures its output. */
-  read(program: string, words: readonly string[], input: string): Promise<Answered>;
+  capture(program: string, words: readonly string[], input: string): Promise<CapturedProcessOutput>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
   /** @param warned receives admission warnings */
-  connect(common: CommonSwitches, warned: (text: string) => void): Promise<Connection>;
-  readonly program: Program;
+  connect(common: GlobalFlagValues, warned: (text: string) => void): Promise<KubeconfigConnection>;
+  readonly program: CliProgram;
   /** The available commands, for help and completion. */
-  readonly verbs: readonly Verb[];
+  readonly verbs: readonly CliCommand[];
 }

@@ -4,11 +4,11 @@
  */
 import { writeFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
-import type { Sink } from "./output";
-import type { Program } from "./program";
-import type { Verb, World } from "./verb";
+import type { CliOutputStream } from "./output";
+import type { CliProgram } from "./program";
+import type { CliCommand, CliHost } from "./verb";
 
-const sinkOf = (stream: NodeJS.WriteStream): Sink => ({
+const wrapStream = (stream: NodeJS.WriteStream): CliOutputStream => ({
   write: (text) => void stream.write(text),
   get isTerminal() {
     return stream.isTTY === true;
@@ -18,7 +18,7 @@ const sinkOf = (stream: NodeJS.WriteStream): Sink => ({
   },
 });
 
-export function worldOf(program: Program, verbs: readonly Verb[]): World {
+export function createCliHost(program: CliProgram, verbs: readonly CliCommand[]): CliHost {
   const interrupt = new AbortController();
   // A second Ctrl-C gets the default handler, which terminates the process.
   process.once("SIGINT", () => interrupt.abort());
@@ -30,21 +30,22 @@ export function worldOf(program: Program, verbs: readonly Verb[]): World {
   const { signal } = interrupt;
   return {
     environment: process.env,
-    out: sinkOf(process.stdout),
-    err: sinkOf(process.stderr),
+    out: wrapStream(process.stdout),
+    err: wrapStream(process.stderr),
     get inputIsTerminal() {
       return process.stdin.isTTY === true;
     },
     nowMs: Date.now,
     signal,
     pause: (ms) => wait(ms, undefined, { signal }).catch(() => undefined),
-    ask: async (question) => (await import("./question")).ask(question, signal),
-    run: async (command, words) => (await import("./processes")).runHere(command, words),
-    read: async (command, words, input) => (await import("./processes")).runBeside(command, words, input),
+    prompt: async (question) => (await import("./question")).promptOnTerminal(question, signal),
+    run: async (command, words) => (await import("./processes")).runInteractiveProcess(command, words),
+    capture: async (command, words, input) =>
+      (await import("./processes")).captureProcessOutput(command, words, input),
     save,
     connect: async (common, warned) => {
-      const { connectionOf } = await import("./kubeconfig");
-      return connectionOf(common, process.env, { warned, ...program });
+      const { connectWithKubeconfig } = await import("./kubeconfig");
+      return connectWithKubeconfig(common, process.env, { warned, ...program });
     },
     program,
     verbs,

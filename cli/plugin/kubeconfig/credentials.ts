@@ -3,21 +3,22 @@ import { existsSync, readFileSync } from "node:fs";
 import type { OutgoingHttpHeaders } from "node:http";
 import type { RequestOptions } from "node:https";
 import { KubeConfig } from "@kubernetes/client-node";
-import { ExecPlugin } from "./execPlugin";
-import type { UserEntry } from "./file";
-import type { Environment, Target } from "./resolve";
+import { ExecCredentialPlugin } from "./execPlugin";
+import type { KubeconfigUserEntry } from "./file";
+import type { EnvironmentVariables, ResolvedKubeconfig } from "./resolve";
 
-export class Credentials extends KubeConfig {
-  readonly plugin: ExecPlugin | undefined;
-  private readonly user: UserEntry;
+export class KubeconfigCredentials extends KubeConfig {
+  readonly plugin: ExecCredentialPlugin | undefined;
+  private readonly user: KubeconfigUserEntry;
 
-  constructor({ clusterName, cluster, user }: Target, environment: Environment) {
+  constructor({ clusterName, cluster, user }: ResolvedKubeconfig, environment: EnvironmentVariables) {
     super();
     this.user = user;
     // As in kubectl, static credentials take precedence over a plugin.
     const hasCredentials =
       user.token ?? user.tokenFile ?? user.username ?? user["client-key"] ?? user["client-key-data"];
-    this.plugin = user.exec && !hasCredentials ? new ExecPlugin(user.exec, cluster, environment) : undefined;
+    this.plugin =
+      user.exec && !hasCredentials ? new ExecCredentialPlugin(user.exec, cluster, environment) : undefined;
     this.loadFromClusterAndUser(
       {
         name: clusterName,
@@ -47,7 +48,7 @@ export class Credentials extends KubeConfig {
     options.cert = credential?.clientCertificateData;
     options.key = credential?.clientKeyData;
     options.headers = {
-      ...impersonationHeaders(this.user),
+      ...buildImpersonationHeaders(this.user),
       ...(token && { Authorization: `Bearer ${token}` }),
     };
     await super.applyToHTTPSOptions(options);
@@ -55,12 +56,12 @@ export class Credentials extends KubeConfig {
 }
 
 /** A token file takes precedence over a token. It is read for each request, because projected tokens are rotated. */
-function readToken({ token, tokenFile }: UserEntry): string | undefined {
+function readToken({ token, tokenFile }: KubeconfigUserEntry): string | undefined {
   if (tokenFile === undefined || (token !== undefined && !existsSync(tokenFile))) return token;
   return readFileSync(tokenFile, "utf8").trim() || token;
 }
 
-function impersonationHeaders(user: UserEntry): OutgoingHttpHeaders {
+function buildImpersonationHeaders(user: KubeconfigUserEntry): OutgoingHttpHeaders {
   const { as, "as-uid": uid, "as-groups": groups = [], "as-user-extra": extra = {} } = user;
   return {
     ...(as && { "Impersonate-User": as }),

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isatty } from "node:tty";
-import { errorText } from "../../../api/kinds/errorText";
-import { Failure } from "../frame/failure";
-import type { ClusterEntry, ExecEntry } from "./file";
-import type { Environment } from "./resolve";
+import { getErrorMessage } from "../../../api/kinds/errorText";
+import { CliError } from "../frame/failure";
+import type { KubeconfigClusterEntry, KubeconfigExecEntry } from "./file";
+import type { EnvironmentVariables } from "./resolve";
 
 /** The status of an ExecCredential. */
 interface Credential {
@@ -16,14 +16,14 @@ interface Credential {
   readonly expirationTimestamp?: string;
 }
 
-export class ExecPlugin {
+export class ExecCredentialPlugin {
   private cached: Credential | undefined;
   private running: Promise<Credential> | undefined;
 
   constructor(
-    private readonly exec: ExecEntry,
-    private readonly cluster: ClusterEntry,
-    private readonly environment: Environment,
+    private readonly exec: KubeconfigExecEntry,
+    private readonly cluster: KubeconfigClusterEntry,
+    private readonly environment: EnvironmentVariables,
   ) {}
 
   /** Concurrent requests share one login. A credential is reused until it expires or is rejected. */
@@ -44,8 +44,9 @@ export class ExecPlugin {
     const { command, args = [], env = [], installHint = "", interactiveMode, provideClusterInfo } = this.exec;
     const { apiVersion = "client.authentication.k8s.io/v1beta1" } = this.exec;
     if (command === undefined)
-      throw new Failure("the kubeconfig's user has an exec section without a command");
-    const failure = (problem: string): Failure => new Failure(`the credential plugin ${command} ${problem}`);
+      throw new CliError("the kubeconfig's user has an exec section without a command");
+    const failure = (problem: string): CliError =>
+      new CliError(`the credential plugin ${command} ${problem}`);
     const interactive = interactiveMode !== "Never" && isatty(0);
     if (interactiveMode === "Always" && !interactive)
       throw failure("has interactiveMode Always, but standard input is not a terminal");
@@ -62,7 +63,7 @@ export class ExecPlugin {
     let output = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
     await once(child, "close").catch((error: unknown) => {
-      throw failure(`could not be started: ${errorText(error)}. ${installHint}`.trim());
+      throw failure(`could not be started: ${getErrorMessage(error)}. ${installHint}`.trim());
     });
     if (child.exitCode !== 0)
       throw failure(`failed with ${child.signalCode ?? `exit code ${child.exitCode}`}`);
@@ -73,7 +74,11 @@ export class ExecPlugin {
   }
 }
 
-function describeCluster({ "certificate-authority": caFile, extensions, ...cluster }: ClusterEntry): object {
+function describeCluster({
+  "certificate-authority": caFile,
+  extensions,
+  ...cluster
+}: KubeconfigClusterEntry): object {
   return {
     ...cluster,
     ...(caFile && { "certificate-authority-data": readFileSync(caFile, "base64") }),

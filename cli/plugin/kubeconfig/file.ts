@@ -1,10 +1,10 @@
 /** Parses one kubeconfig file. */
 import { dirname, resolve, sep } from "node:path";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
-import { isMap } from "../../../api/kinds/isMap";
-import { Failure } from "../frame/failure";
+import { isJsonObject } from "../../../api/kinds/isMap";
+import { CliError } from "../frame/failure";
 
-export interface ClusterEntry {
+export interface KubeconfigClusterEntry {
   readonly server?: string;
   readonly "certificate-authority"?: string;
   readonly "certificate-authority-data"?: string;
@@ -14,7 +14,7 @@ export interface ClusterEntry {
   readonly extensions?: readonly { readonly name: string; readonly extension: unknown }[];
 }
 
-export interface ExecEntry {
+export interface KubeconfigExecEntry {
   readonly apiVersion?: string;
   readonly command?: string;
   readonly args?: readonly string[];
@@ -24,7 +24,7 @@ export interface ExecEntry {
   readonly provideClusterInfo?: boolean;
 }
 
-export interface UserEntry {
+export interface KubeconfigUserEntry {
   readonly "client-certificate"?: string;
   readonly "client-certificate-data"?: string;
   readonly "client-key"?: string;
@@ -38,10 +38,10 @@ export interface UserEntry {
   readonly "as-groups"?: readonly string[];
   readonly "as-user-extra"?: Readonly<Record<string, readonly string[]>>;
   readonly "auth-provider"?: object;
-  readonly exec?: ExecEntry;
+  readonly exec?: KubeconfigExecEntry;
 }
 
-export interface ContextEntry {
+export interface KubeconfigContextEntry {
   readonly cluster?: string;
   readonly user?: string;
   readonly namespace?: string;
@@ -50,9 +50,9 @@ export interface ContextEntry {
 /** Empty values are omitted, and paths are absolute. */
 export interface Kubeconfig {
   readonly currentContext?: string;
-  readonly clusters: ReadonlyMap<string, ClusterEntry>;
-  readonly users: ReadonlyMap<string, UserEntry>;
-  readonly contexts: ReadonlyMap<string, ContextEntry>;
+  readonly clusters: ReadonlyMap<string, KubeconfigClusterEntry>;
+  readonly users: ReadonlyMap<string, KubeconfigUserEntry>;
+  readonly contexts: ReadonlyMap<string, KubeconfigContextEntry>;
 }
 
 const scalar = (tag: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
@@ -84,8 +84,8 @@ const FILE = {
   users: "list",
   contexts: "list",
 } as const;
-const CONTEXT: Fields<ContextEntry> = { cluster: "string", user: "string", namespace: "string" };
-const CLUSTER: Fields<ClusterEntry> = {
+const CONTEXT: Fields<KubeconfigContextEntry> = { cluster: "string", user: "string", namespace: "string" };
+const CLUSTER: Fields<KubeconfigClusterEntry> = {
   server: "string",
   "certificate-authority": "path",
   "certificate-authority-data": "string",
@@ -94,7 +94,7 @@ const CLUSTER: Fields<ClusterEntry> = {
   "proxy-url": "string",
   extensions: "list",
 };
-const USER: Fields<UserEntry> = {
+const USER: Fields<KubeconfigUserEntry> = {
   "client-certificate": "path",
   "client-certificate-data": "string",
   "client-key": "path",
@@ -110,7 +110,7 @@ const USER: Fields<UserEntry> = {
   "auth-provider": "map",
   exec: "map",
 };
-const EXEC: Fields<ExecEntry> = {
+const EXEC: Fields<KubeconfigExecEntry> = {
   apiVersion: "string",
   command: "string",
   args: "list",
@@ -140,29 +140,32 @@ export function parseKubeconfig(file: string, content: Buffer): Kubeconfig {
       const path = `.${key}s[${index}]`;
       const { name = "" } = readFields<{ name?: string }>(file, path, item, { name: "string" });
       if (entries.has(name)) throw invalid(file, `two ${key}s are named "${name}". Rename or remove one`);
-      entries.set(name, readFields(file, `${path}.${key}`, isMap(item) ? item[key] : undefined, fields));
+      entries.set(
+        name,
+        readFields(file, `${path}.${key}`, isJsonObject(item) ? item[key] : undefined, fields),
+      );
     }
     return entries;
   }
 
-  const users = readList<UserEntry>("user", USER);
+  const users = readList<KubeconfigUserEntry>("user", USER);
   for (const [name, user] of users) {
     if (user.exec === undefined) continue;
-    const exec = readFields<ExecEntry>(file, `.users[${name}].user.exec`, user.exec, EXEC);
+    const exec = readFields<KubeconfigExecEntry>(file, `.users[${name}].user.exec`, user.exec, EXEC);
     // A command without a directory is looked up on the PATH.
     const command = exec.command?.includes(sep) ? resolve(dirname(file), exec.command) : exec.command;
     users.set(name, { ...user, exec: { ...exec, command } });
   }
   return {
     currentContext: document["current-context"],
-    clusters: readList<ClusterEntry>("cluster", CLUSTER),
+    clusters: readList<KubeconfigClusterEntry>("cluster", CLUSTER),
     users,
-    contexts: readList<ContextEntry>("context", CONTEXT),
+    contexts: readList<KubeconfigContextEntry>("context", CONTEXT),
   };
 }
 
-const invalid = (file: string, problem: string): Failure =>
-  new Failure(`cannot read the kubeconfig ${file}: ${problem}`);
+const invalid = (file: string, problem: string): CliError =>
+  new CliError(`cannot read the kubeconfig ${file}: ${problem}`);
 
 /** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
 const ENCODINGS: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
@@ -181,12 +184,12 @@ function parseYaml(file: string, content: Buffer): unknown {
 
 function readFields<Entry>(file: string, path: string, value: unknown, fields: Fields<Entry>): Entry {
   const map = value ?? {};
-  if (!isMap(map)) throw invalid(file, `${path.slice(1) || "the document"} must be a map`);
+  if (!isJsonObject(map)) throw invalid(file, `${path.slice(1) || "the document"} must be a map`);
   const entries = Object.entries<FieldType>(fields).flatMap(([key, type]) => {
     const field = map[key] ?? "";
     if (field === "") return [];
     const expected = type === "path" ? "string" : type;
-    const actual = Array.isArray(field) ? "list" : isMap(field) ? "map" : typeof field;
+    const actual = Array.isArray(field) ? "list" : isJsonObject(field) ? "map" : typeof field;
     if (actual !== expected)
       throw invalid(
         file,

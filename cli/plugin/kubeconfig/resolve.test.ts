@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { readLine } from "../frame/commandLine";
-import { connectionFlags } from "../frame/kubectl";
-import { help } from "../verbs/help";
-import { resolveTarget } from "./resolve";
+import { parseCommandLine } from "../frame/commandLine";
+import { buildKubectlConnectionFlags } from "../frame/kubectl";
+import { helpCommand } from "../verbs/help";
+import { resolveKubeconfig } from "./resolve";
 
 const folder = mkdtempSync(join(tmpdir(), "service-account-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const { common } = readLine(help, []);
+const { common } = parseCommandLine(helpCommand, []);
 const CONTEXT = "current-context: dev\ncontexts: [{name: dev, context: {cluster: dev}}]\n";
 
 function resolveInPod(config: string) {
@@ -22,7 +22,7 @@ function resolveInPod(config: string) {
     KUBERNETES_SERVICE_HOST: "::1",
     KUBERNETES_SERVICE_PORT: "443",
   };
-  return resolveTarget(common, environment, folder);
+  return resolveKubeconfig(common, environment, folder);
 }
 
 test("without a context, a pod uses its service account and passes no --context to kubectl", async () => {
@@ -32,7 +32,7 @@ test("without a context, a pod uses its service account and passes no --context 
     cluster: { server: "https://[::1]:443" },
     user: { tokenFile: join(folder, "token") },
   });
-  expect(await connectionFlags({ common, connect: async () => target as never })).toEqual([]);
+  expect(await buildKubectlConnectionFlags({ common, connect: async () => target as never })).toEqual([]);
 });
 
 test("a kubeconfig takes precedence, and only the default namespace comes from the pod", () => {

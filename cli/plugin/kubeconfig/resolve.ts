@@ -5,20 +5,20 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { delimiter, join } from "node:path";
-import { errorText } from "../../../api/kinds/errorText";
-import { Failure, misused } from "../frame/failure";
-import type { CommonSwitches } from "../frame/switches";
+import { getErrorMessage } from "../../../api/kinds/errorText";
+import { CliError, createUsageError } from "../frame/failure";
+import type { GlobalFlagValues } from "../frame/switches";
 import {
   parseKubeconfig,
-  type ClusterEntry,
-  type ContextEntry,
+  type KubeconfigClusterEntry,
+  type KubeconfigContextEntry,
   type Kubeconfig,
-  type UserEntry,
+  type KubeconfigUserEntry,
 } from "./file";
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
-export interface Target {
+export interface ResolvedKubeconfig {
   /** Empty if --cluster is used without any context. */
   readonly context: string;
   readonly contexts: readonly string[];
@@ -26,18 +26,18 @@ export interface Target {
   readonly files: readonly string[];
   readonly namespace: string;
   readonly clusterName: string;
-  readonly cluster: ClusterEntry & { readonly server: string };
-  readonly user: UserEntry;
+  readonly cluster: KubeconfigClusterEntry & { readonly server: string };
+  readonly user: KubeconfigUserEntry;
 }
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** An empty flag counts as absent, as it does for kubectl. @throws CliError */
-export function resolveTarget(
-  flags: CommonSwitches,
-  environment: Environment,
+export function resolveKubeconfig(
+  flags: GlobalFlagValues,
+  environment: EnvironmentVariables,
   serviceAccount = SERVICE_ACCOUNT,
-): Target {
+): ResolvedKubeconfig {
   const loaded = listFiles(flags, environment).flatMap(loadFile);
   const files = loaded.map(({ file }) => file);
   const config = merge(loaded);
@@ -59,27 +59,30 @@ export function resolveTarget(
     };
   }
   if (context !== "")
-    throw new Failure(`context ${context} does not specify a cluster: choose one with --cluster`);
+    throw new CliError(`context ${context} does not specify a cluster: choose one with --cluster`);
   if (pod) return { ...pod, contexts, files, namespace, user: impersonate(pod.user, flags) };
   if (files.length === 0)
-    throw new Failure("no kubeconfig found: specify one with --kubeconfig or KUBECONFIG");
-  throw new Failure(
+    throw new CliError("no kubeconfig found: specify one with --kubeconfig or KUBECONFIG");
+  throw new CliError(
     "the kubeconfig has no current context: choose one with --context or kubectl config use-context",
   );
 }
 
 /** The current context, with the flags in place of its own values. */
-function selectContext(config: Kubeconfig, flags: CommonSwitches): ContextEntry & { readonly name: string } {
+function selectContext(
+  config: Kubeconfig,
+  flags: GlobalFlagValues,
+): KubeconfigContextEntry & { readonly name: string } {
   for (const flag of ["context", "cluster", "user"] as const) {
     const [value, names] = [flags[flag], [...config[`${flag}s`].keys()]];
     if (value && !names.includes(value))
-      throw misused(
+      throw createUsageError(
         `${flag} ${value} not found in the kubeconfig; available ${flag}s: ${names.join(", ") || "none"}`,
       );
   }
   const name = flags.context || config.currentContext || "";
   if (name !== "" && !config.contexts.has(name))
-    throw new Failure(`the current context ${name} is not in the kubeconfig: choose another with --context`);
+    throw new CliError(`the current context ${name} is not in the kubeconfig: choose another with --context`);
   const { cluster, user, namespace } = config.contexts.get(name) ?? {};
   return {
     name,
@@ -89,20 +92,21 @@ function selectContext(config: Kubeconfig, flags: CommonSwitches): ContextEntry 
   };
 }
 
-function findCluster(config: Kubeconfig, name: string): Target["cluster"] {
+function findCluster(config: Kubeconfig, name: string): ResolvedKubeconfig["cluster"] {
   const cluster = config.clusters.get(name);
   if (cluster?.server === undefined)
-    throw new Failure(
+    throw new CliError(
       `the kubeconfig has no server for cluster ${name}: set one with kubectl config set-cluster`,
     );
   const server = cluster.server.includes("://") ? cluster.server : `http://${cluster.server}`;
   if (!URL.canParse(server))
-    throw new Failure(`the server of cluster ${name} in the kubeconfig is not a URL`);
+    throw new CliError(`the server of cluster ${name} in the kubeconfig is not a URL`);
   return { ...cluster, server };
 }
 
-function listFiles({ kubeconfig }: CommonSwitches, environment: Environment): string[] {
-  if (kubeconfig && !existsSync(kubeconfig)) throw misused(`--kubeconfig: file ${kubeconfig} does not exist`);
+function listFiles({ kubeconfig }: GlobalFlagValues, environment: EnvironmentVariables): string[] {
+  if (kubeconfig && !existsSync(kubeconfig))
+    throw createUsageError(`--kubeconfig: file ${kubeconfig} does not exist`);
   if (kubeconfig) return [kubeconfig];
   const { KUBECONFIG, HOME = "", HOMEDRIVE, HOMEPATH, USERPROFILE } = environment;
   if (KUBECONFIG) return [...new Set(KUBECONFIG.split(delimiter))].filter((file) => file !== "");
@@ -120,7 +124,7 @@ function loadFile(file: string): (Kubeconfig & { readonly file: string })[] {
     content = readFileSync(file);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw new Failure(`cannot read the kubeconfig ${file}: ${errorText(error)}`);
+    throw new CliError(`cannot read the kubeconfig ${file}: ${getErrorMessage(error)}`);
   }
   return [{ ...parseKubeconfig(file, content), file }];
 }
@@ -136,17 +140,20 @@ function merge(configs: readonly Kubeconfig[]): Kubeconfig {
   };
 }
 
-function impersonate(user: UserEntry, { as, "as-group": groups }: CommonSwitches): UserEntry {
+function impersonate(
+  user: KubeconfigUserEntry,
+  { as, "as-group": groups }: GlobalFlagValues,
+): KubeconfigUserEntry {
   const result = { ...user, ...(as && { as }), ...(groups.length > 0 && { "as-groups": groups }) };
-  if (result.as === undefined && result["as-groups"]?.length) throw misused("--as-group needs --as");
+  if (result.as === undefined && result["as-groups"]?.length) throw createUsageError("--as-group needs --as");
   return result;
 }
 
 /** The pod's own API server and service account, if this program runs in a pod. */
 function readPodTarget(
-  environment: Environment,
+  environment: EnvironmentVariables,
   folder: string,
-): Omit<Target, "contexts" | "files"> | undefined {
+): Omit<ResolvedKubeconfig, "contexts" | "files"> | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, POD_NAMESPACE } = environment;
   const [tokenFile, namespaceFile] = [join(folder, "token"), join(folder, "namespace")];
   if (!host || !port || !existsSync(tokenFile)) return undefined;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { COMPONENTS, isWanted, lineOf } from "./lines";
+import { LOG_COMPONENTS, matchesLogComponent, parsePodLogLine } from "./lines";
 
 test.each([
   ["mysqld | ready for connections", "mysql"],
@@ -13,6 +13,9 @@ test.each([
   ['{"log":"general"}', "general"],
   ['audit | {"log":"audit"}', "audit"],
 ])("%s belongs to --component=%s", (text, component) => {
-  const line = lineOf("shop-0", `2026-11-21T09:41:07Z ${text}`);
-  expect(COMPONENTS.filter((candidate) => isWanted(line, candidate))).toEqual([component, "all"]);
+  const line = parsePodLogLine("shop-0", `2026-11-21T09:41:07Z ${text}`);
+  expect(LOG_COMPONENTS.filter((candidate) => matchesLogComponent(line, candidate))).toEqual([
+    component,
+    "all",
+  ]);
 });

@@ -1,22 +1,22 @@
 /** Describes a `[mysqld]` option and its value on a cluster. */
-import { memoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { enforcedValue } from "../../../api/mysql/enforcedOptions";
+import { getMysqlMemoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { findEnforcedOption } from "../../../api/mysql/enforcedOptions";
 import {
-  bareOption,
-  canonicalOption,
-  optionInfo,
-  OPTIONS_VERSION,
-  optionsVersion,
-  type OptionInfo,
+  toBareOptionName,
+  canonicaliseOptionName,
+  findMysqlOptionInfo,
+  NEWEST_OPTION_LIST_VERSION,
+  getOptionListVersion,
+  type MysqlOptionInfo,
 } from "../../../api/mysql/options";
-import { reservation } from "../../../api/mysql/reserved";
-import { suggestion } from "../../../api/mysql/suggestion";
-import { isDynamic, rendered } from "../../../api/plan/effectiveOptions";
-import { EXIT, Failure } from "../frame/failure";
-import { table, UNKNOWN } from "../frame/output";
-import { MEANINGS } from "./meanings";
+import { describeReservedOption } from "../../../api/mysql/reserved";
+import { suggestOptionRemedy } from "../../../api/mysql/suggestion";
+import { isDynamicOption, renderOptionValue } from "../../../api/plan/effectiveOptions";
+import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import { formatTextTable, UNKNOWN_PLACEHOLDER } from "../frame/output";
+import { MYSQL_OPTION_DESCRIPTIONS } from "./meanings";
 
-export interface Explained {
+export interface OptionExplanation {
   readonly option: string;
   readonly meaning?: string;
   readonly mysql: string;
@@ -24,10 +24,10 @@ export interface Explained {
   readonly change: "online" | "restart";
   /** The reason why the option is not allowed in spec.config. */
   readonly refused?: string;
-  readonly cluster?: OnCluster;
+  readonly cluster?: ClusterOptionValue;
 }
 
-export interface OnCluster {
+export interface ClusterOptionValue {
   readonly name: string;
   /** The effective value. Undefined means the MySQL default. */
   readonly value?: string;
@@ -38,28 +38,28 @@ export interface OnCluster {
 }
 
 /** @throws CliError with a suggestion if the option does not exist */
-export function explained(word: string, cluster: MySQLCluster | undefined): Explained {
-  const option = bareOption(word);
-  const version = cluster?.status?.version ?? cluster?.spec.version ?? OPTIONS_VERSION;
-  const info = optionInfo(option, version);
-  const refused = reservation(option);
+export function explainMysqlOption(word: string, cluster: MySQLCluster | undefined): OptionExplanation {
+  const option = toBareOptionName(word);
+  const version = cluster?.status?.version ?? cluster?.spec.version ?? NEWEST_OPTION_LIST_VERSION;
+  const info = findMysqlOptionInfo(option, version);
+  const refused = describeReservedOption(option);
   if (!info && refused === undefined)
-    throw new Failure(
-      `MySQL ${optionsVersion(version)} has no option ${option}. ${suggestion(option)}`,
-      EXIT.absent,
+    throw new CliError(
+      `MySQL ${getOptionListVersion(version)} has no option ${option}. ${suggestOptionRemedy(option)}`,
+      CLI_EXIT_CODES.absent,
     );
   return {
     option,
-    meaning: MEANINGS[option],
-    mysql: optionsVersion(version),
-    values: info ? valuesOf(info) : UNKNOWN,
-    change: isDynamic(option) ? "online" : "restart",
+    meaning: MYSQL_OPTION_DESCRIPTIONS[option],
+    mysql: getOptionListVersion(version),
+    values: info ? describeAllowedValues(info) : UNKNOWN_PLACEHOLDER,
+    change: isDynamicOption(option) ? "online" : "restart",
     refused,
-    ...(cluster && { cluster: onCluster(option, cluster) }),
+    ...(cluster && { cluster: readClusterValue(option, cluster) }),
   };
 }
 
-const NAMES: Readonly<Record<OptionInfo["type"], string>> = {
+const TYPE_DESCRIPTIONS: Readonly<Record<MysqlOptionInfo["type"], string>> = {
   bool: "ON or OFF",
   int: "integer",
   number: "number",
@@ -68,27 +68,32 @@ const NAMES: Readonly<Record<OptionInfo["type"], string>> = {
   text: "string",
 };
 
-function valuesOf({ type, range, words }: OptionInfo): string {
+function describeAllowedValues({ type, range, words }: MysqlOptionInfo): string {
   const among = words === undefined ? "" : ` ${words.join(", ")}`;
-  return `${NAMES[type]}${among}${range === undefined ? "" : `, ${range.least} to ${range.most}`}`;
+  return `${TYPE_DESCRIPTIONS[type]}${among}${range === undefined ? "" : `, ${range.least} to ${range.most}`}`;
 }
 
-function onCluster(option: string, cluster: MySQLCluster): OnCluster {
+function readClusterValue(option: string, cluster: MySQLCluster): ClusterOptionValue {
   const { metadata, spec, status } = cluster;
-  const [, own] = Object.entries(spec.config ?? {}).find(([name]) => bareOption(name) === option) ?? [];
-  const value = status?.effective?.[option] ?? status?.effective?.[canonicalOption(`loose_${option}`)];
-  const held =
-    own === undefined ? undefined : enforcedValue(option, rendered(option, own, memoryBytes(cluster)));
+  const [, own] = Object.entries(spec.config ?? {}).find(([name]) => toBareOptionName(name) === option) ?? [];
+  const value = status?.effective?.[option] ?? status?.effective?.[canonicaliseOptionName(`loose_${option}`)];
+  const enforced =
+    own === undefined
+      ? undefined
+      : findEnforcedOption(option, renderOptionValue(option, own, getMysqlMemoryBytes(cluster)));
   return {
     name: `${metadata.namespace}/${metadata.name}`,
-    value: held?.value ?? value,
+    value: enforced?.value ?? value,
     ...(own !== undefined && { written: String(own) }),
-    ...(held && { why: held.why }),
+    ...(enforced && { why: enforced.why }),
   };
 }
 
-export function linesOf(about: Explained, answer: readonly string[]): string[] {
-  const { option, meaning, mysql, values, change, refused, cluster } = about;
+export function formatOptionExplanation(
+  explanation: OptionExplanation,
+  admissionLines: readonly string[],
+): string[] {
+  const { option, meaning, mysql, values, change, refused, cluster } = explanation;
   const rows: readonly (readonly [string, string])[] = [
     ["Option", `${option} (MySQL ${mysql})`],
     ["Description", meaning ?? "see the MySQL reference manual"],
@@ -100,12 +105,12 @@ export function linesOf(about: Explained, answer: readonly string[]): string[] {
         : "requires a rolling restart, with the primary last",
     ],
     ["In spec.config", refused === undefined ? "allowed" : `not allowed: the option ${refused}`],
-    ...(cluster ? [[cluster.name, hasNow(cluster)] as const] : []),
+    ...(cluster ? [[cluster.name, describeCurrentValue(cluster)] as const] : []),
   ];
-  return [...table(rows), ...answer];
+  return [...formatTextTable(rows), ...admissionLines];
 }
 
-function hasNow({ value, written, why }: OnCluster): string {
+function describeCurrentValue({ value, written, why }: ClusterOptionValue): string {
   if (value === undefined) return written === undefined ? "MySQL default" : `${written} (not applied yet)`;
   if (why !== undefined) return `${value} instead of ${written ?? ""}: ${why}`;
   if (written === undefined) return `${value} (Porpoise default)`;

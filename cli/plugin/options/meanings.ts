@@ -1,5 +1,5 @@
 /** One-line descriptions of commonly used options. For others, `explain` refers to the MySQL manual. */
-export const MEANINGS: Readonly<Record<string, string>> = {
+export const MYSQL_OPTION_DESCRIPTIONS: Readonly<Record<string, string>> = {
   activate_all_roles_on_login: "activates all of an account's roles at login",
   auto_increment_increment: "step between successive AUTO_INCREMENT values",
   auto_increment_offset: "starting value of AUTO_INCREMENT columns",

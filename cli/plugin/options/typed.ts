@@ -1,7 +1,7 @@
-import type { OptionValue } from "../../../api/kinds/mysqlcluster";
+import type { MysqlOptionValue } from "../../../api/kinds/mysqlcluster";
 
 /** Converts user input to a boolean, number or string, as YAML would. */
-export function typed(value: string): OptionValue {
+export function parseOptionInput(value: string): MysqlOptionValue {
   if (value === "true" || value === "false") return value === "true";
   return /^-?\d+(\.\d+)?$/.test(value) ? Number(value) : value;
 }

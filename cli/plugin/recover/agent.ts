@@ -1,39 +1,48 @@
 /** Calls the agents' quorum recovery endpoint. */
-import type { Recovered, RecoverPlan, RecoverRequest } from "../../../api/wire/recovery";
-import { askAgent, type Member } from "../frame/agent";
-import type { Call } from "../frame/verb";
-import type { Answer } from "./plans";
+import type {
+  QuorumRecoveryResult,
+  QuorumRecoveryPlan,
+  QuorumRecoveryRequest,
+} from "../../../api/wire/recovery";
+import { callAgentViaExec, type ClusterMemberRef } from "../frame/agent";
+import type { CommandInvocation } from "../frame/verb";
+import type { RecoveryPlanResponse } from "./plans";
 
-type Told = Partial<RecoverPlan & Recovered & { readonly reason: string }>;
+type RecoverResponse = Partial<QuorumRecoveryPlan & QuorumRecoveryResult & { readonly reason: string }>;
 
 /** @throws if the agent cannot be reached */
-const tell = (
-  call: Pick<Call, "world" | "common" | "connect">,
-  member: Member,
-  body: RecoverRequest,
-): Promise<Told> => askAgent(call, member, { path: "/v1/recover", body }) as Promise<Told>;
+const postRecoverRequest = (
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
+  body: QuorumRecoveryRequest,
+): Promise<RecoverResponse> =>
+  callAgentViaExec(call, member, { path: "/v1/recover", body }) as Promise<RecoverResponse>;
 
-export async function planOf(
-  call: Pick<Call, "world" | "common" | "connect">,
-  member: Member,
-): Promise<Answer> {
+export async function fetchRecoveryPlan(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
+): Promise<RecoveryPlanResponse> {
   const { instance } = member;
   try {
-    const answer = await tell(call, member, { step: "plan" });
+    const answer = await postRecoverRequest(call, member, { step: "plan" });
     return answer.token === undefined
       ? { instance, refused: answer.reason ?? "no reason given" }
-      : { instance, plan: answer as RecoverPlan };
+      : { instance, plan: answer as QuorumRecoveryPlan };
   } catch (error) {
     return { instance, silent: (error as Error).message };
   }
 }
 
 /** @returns the new cluster ID, or the reason why the agent rejected the request */
-export async function execute(
-  call: Pick<Call, "world" | "common" | "connect">,
-  member: Member,
+export async function executeRecoveryPlan(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
   token: string,
 ): Promise<{ readonly clusterId: string } | { readonly refused: string }> {
-  const { clusterId, reason } = await tell(call, member, { step: "execute", token, acceptDataLoss: true });
+  const { clusterId, reason } = await postRecoverRequest(call, member, {
+    step: "execute",
+    token,
+    acceptDataLoss: true,
+  });
   return clusterId === undefined ? { refused: reason ?? "no reason given" } : { clusterId };
 }

@@ -1,36 +1,38 @@
 /** Evaluates the members' recovery plans and selects the member to recover from. */
-import { countGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import type { RecoverPlan } from "../../../api/wire/recovery";
-import { instanceOfMember } from "../../../api/kinds/names";
-import { table } from "../frame/output";
+import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
+import type { QuorumRecoveryPlan } from "../../../api/wire/recovery";
+import { getInstanceName } from "../../../api/kinds/names";
+import { formatTextTable } from "../frame/output";
 
 /**
  * Holds a plan, the agent's reason for rejecting the request (`refused`), or a connection error (`silent`).
  */
-export interface Answer {
+export interface RecoveryPlanResponse {
   readonly instance: string;
-  readonly plan?: RecoverPlan;
+  readonly plan?: QuorumRecoveryPlan;
   readonly refused?: string;
   readonly silent?: string;
 }
 
 /** Selects the member with the highest term and, among those, the most transactions. */
-export function bestOf(answers: readonly Answer[]): (Answer & { readonly plan: RecoverPlan }) | undefined {
-  const planned = answers.flatMap((one) => (one.plan ? [{ ...one, plan: one.plan }] : []));
-  const count = ({ received }: RecoverPlan): number => countGtid(parseGtidSet(received));
+export function selectRecoveryCandidate(
+  responses: readonly RecoveryPlanResponse[],
+): (RecoveryPlanResponse & { readonly plan: QuorumRecoveryPlan }) | undefined {
+  const planned = responses.flatMap((one) => (one.plan ? [{ ...one, plan: one.plan }] : []));
+  const count = ({ received }: QuorumRecoveryPlan): number => countGtids(parseGtidSet(received));
   const [best] = planned.sort((a, b) => b.plan.lastTerm - a.plan.lastTerm || count(b.plan) - count(a.plan));
   return best;
 }
 
 // Agents report these states only as text. The patterns must match the wording of every release.
-const STARTS =
+const MYSQLD_STARTING =
   /plan again when it runs|plan there first|(does not run \(|is not running on \S+ \(it is )(starting|rewinding)\)/;
 const HAS_QUORUM = /nothing (is|need be) lost|has not lost its quorum/;
 
-export const countMembersWithQuorum = (responses: readonly Answer[]): number =>
+export const countMembersWithQuorum = (responses: readonly RecoveryPlanResponse[]): number =>
   responses.filter(({ refused = "" }) => HAS_QUORUM.test(refused)).length;
 
-export interface Wait {
+export interface RecoveryPlanRetry {
   readonly reason: string;
   readonly limitMs: number;
 }
@@ -41,29 +43,34 @@ export interface Wait {
  * A survivor reports that quorum is intact until it notices that the others are gone. The wait is limited
  * because the same response is final for a primary that has quorum through a witness.
  */
-export function waitedFor(answers: readonly Answer[]): Wait | undefined {
-  if (answers.some(({ refused = "" }) => STARTS.test(refused)))
+export function decideRecoveryPlanRetry(
+  responses: readonly RecoveryPlanResponse[],
+): RecoveryPlanRetry | undefined {
+  if (responses.some(({ refused = "" }) => MYSQLD_STARTING.test(refused)))
     return {
       reason: "Waiting for the previous primary to start mysqld and report its transactions",
       limitMs: 3 * 60_000,
     };
-  const content = countMembersWithQuorum(answers);
-  return content > 0 && content <= answers.length / 2
+  const withQuorum = countMembersWithQuorum(responses);
+  return withQuorum > 0 && withQuorum <= responses.length / 2
     ? { reason: "Waiting for the remaining members to detect the loss of quorum", limitMs: 30_000 }
     : undefined;
 }
 
-export function page(answers: readonly Answer[]): string[] {
-  const rows = answers.map(({ instance, plan, refused, silent }) => {
+export function formatRecoveryResponses(responses: readonly RecoveryPlanResponse[]): string[] {
+  const rows = responses.map(({ instance, plan, refused, silent }) => {
     if (plan)
       return [instance, `candidate: last term ${plan.lastTerm}, GTID set ${plan.received || "empty"}`];
     return [instance, refused === undefined ? `unreachable: ${silent}` : `not a candidate: ${refused}`];
   });
-  return table(rows, "  ");
+  return formatTextTable(rows, "  ");
 }
 
-export function proposal({ instance, plan }: Answer & { readonly plan: RecoverPlan }): string[] {
-  const missing = plan.missing.map(instanceOfMember).join(", ");
+export function formatRecoveryProposal({
+  instance,
+  plan,
+}: RecoveryPlanResponse & { readonly plan: QuorumRecoveryPlan }): string[] {
+  const missing = plan.missing.map(getInstanceName).join(", ");
   return [
     `${instance} would become the primary, and all other members would be cloned from it. Missing members: ${missing || "none"}.`,
     `Possible data loss: ${plan.mayBeLost}`,

@@ -1,35 +1,40 @@
 /** Collects the files of a diagnostic report, and lists whatever the user cannot read. */
-import { CONTROLLER, names, API_VERSION } from "../../../api/kinds/names";
+import { CONTROLLER_PODS, resourceNames, API_VERSION } from "../../../api/kinds/names";
 import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { isRefusal } from "../../../kube/errors";
-import type { ToldEvent } from "../../../kube/events";
-import { Secrecy } from "../../../kube/log";
+import { isForbiddenError } from "../../../kube/errors";
+import type { StoredKubeEvent } from "../../../kube/events";
+import { SecretRedactor } from "../../../kube/log";
 import type { Pod, Secret } from "../../../kube/objects";
-import type { Query } from "../../../kube/port";
-import { failureOf } from "../frame/failure";
-import { plain, yamlOf } from "../frame/output";
-import type { Api } from "../frame/verb";
-import { instancesOf } from "../logs/read";
-import { factsOf } from "../status/facts";
-import { pageOf } from "../status/page";
-import { clusterVersions, controllerVersion, kubernetesVersion, versionLines } from "../versions/versions";
-import { discreetObject } from "./object";
-import { discreetLog, discreet } from "./text";
+import type { KubeListQuery } from "../../../kube/port";
+import { toCliError } from "../frame/failure";
+import { noOpColouriser, formatYamlDocuments } from "../frame/output";
+import type { CliKubeClient } from "../frame/verb";
+import { listKnownMemberNames } from "../logs/read";
+import { fetchRelatedResources } from "../status/facts";
+import { formatClusterStatus } from "../status/page";
+import {
+  fetchClusterVersions,
+  fetchControllerVersion,
+  fetchKubernetesVersion,
+  formatVersionTable,
+} from "../versions/versions";
+import { redactKubeObject } from "./object";
+import { redactPodLogLine, redactSensitiveText } from "./text";
 
-export interface ReportFile {
+export interface DiagnosticFile {
   readonly name: string;
   readonly text: string;
 }
 
-export interface Report {
-  readonly files: readonly ReportFile[];
+export interface DiagnosticReport {
+  readonly files: readonly DiagnosticFile[];
   /** What could not be read, and why. */
   readonly missing: readonly string[];
 }
 
-export interface ReportWish {
-  readonly api: Api;
+export interface DiagnosticReportRequest {
+  readonly api: CliKubeClient;
   readonly cluster: MySQLCluster;
   readonly nowMs: number;
   /** Kubernetes log parameters that limit the size of each log. */
@@ -37,7 +42,7 @@ export interface ReportWish {
 }
 
 /** The kinds that are selected by the cluster's label. */
-const PARTS: readonly Pick<Query, "apiVersion" | "kind" | "metadataOnly">[] = [
+const CLUSTER_KINDS: readonly Pick<KubeListQuery, "apiVersion" | "kind" | "metadataOnly">[] = [
   // The report lists the Secrets without their contents.
   { apiVersion: "v1", kind: "Secret", metadataOnly: true },
   ...["Pod", "PersistentVolumeClaim", "Service", "ConfigMap"].map((kind) => ({ apiVersion: "v1", kind })),
@@ -49,7 +54,7 @@ const PARTS: readonly Pick<Query, "apiVersion" | "kind" | "metadataOnly">[] = [
 ];
 
 /** The kinds that are collected for the whole namespace, because unrelated objects can block the cluster. */
-const AROUND: readonly Pick<Query, "apiVersion" | "kind">[] = [
+const NAMESPACE_KINDS: readonly Pick<KubeListQuery, "apiVersion" | "kind">[] = [
   ...[
     ...["MySQLOperation", "MySQLBackup", "MySQLRestore", "MySQLBackupSchedule", "MySQLBackupStore"],
     ...["MySQLUser", "MySQLDatabase"],
@@ -57,8 +62,8 @@ const AROUND: readonly Pick<Query, "apiVersion" | "kind">[] = [
   ...["ResourceQuota", "LimitRange"].map((kind) => ({ apiVersion: "v1", kind })),
 ];
 
-export async function gather(wish: ReportWish): Promise<Report> {
-  const { api, cluster } = wish;
+export async function collectDiagnostics(request: DiagnosticReportRequest): Promise<DiagnosticReport> {
+  const { api, cluster } = request;
   const { namespace, name } = cluster.metadata;
   const missing: string[] = [];
   /** On failure, records the error in `missing` and returns undefined. */
@@ -66,86 +71,95 @@ export async function gather(wish: ReportWish): Promise<Report> {
     try {
       return await act();
     } catch (error) {
-      missing.push(`${what}: ${isRefusal(error) ? "permission denied" : failureOf(error).message}`);
+      missing.push(`${what}: ${isForbiddenError(error) ? "permission denied" : toCliError(error).message}`);
       return undefined;
     }
   };
-  const secrecy = await secretsOf(api, namespace, attempt);
-  const objects = async (query: Query): Promise<ReportFile[]> => {
-    const list = (await attempt(severalOf(query.kind), () => api.list(query))) ?? [];
+  const secrecy = await buildSecretRedactor(api, namespace, attempt);
+  const objects = async (query: KubeListQuery): Promise<DiagnosticFile[]> => {
+    const list = (await attempt(pluraliseKind(query.kind), () => api.list(query))) ?? [];
     if (list.length === 0) return [];
-    return [{ name: `objects/${query.kind}.yaml`, text: yamlOf(list.map(discreetObject)) }];
+    return [{ name: `objects/${query.kind}.yaml`, text: formatYamlDocuments(list.map(redactKubeObject)) }];
   };
   const each = await Promise.all([
-    summary(wish),
-    ...PARTS.map((kind) => objects({ ...kind, namespace, labels: { [LABEL.cluster]: name } })),
-    ...AROUND.map((kind) => objects({ ...kind, namespace })),
-    eventsOf(wish, attempt),
-    ...instancesOf(cluster).map((instance) => logsOf(wish, instance, attempt)),
-    controllerLogs(wish, attempt),
+    collectSummary(request),
+    ...CLUSTER_KINDS.map((kind) => objects({ ...kind, namespace, labels: { [LABEL.cluster]: name } })),
+    ...NAMESPACE_KINDS.map((kind) => objects({ ...kind, namespace })),
+    collectEvents(request, attempt),
+    ...listKnownMemberNames(cluster).map((instance) => collectMemberLogs(request, instance, attempt)),
+    collectControllerLogs(request, attempt),
   ]);
-  const own = { name: "objects/MySQLCluster.yaml", text: yamlOf(discreetObject(cluster)) };
+  const own = { name: "objects/MySQLCluster.yaml", text: formatYamlDocuments(redactKubeObject(cluster)) };
   const files = [own, ...each.flat()].map(({ name: file, text }) => ({
     name: file,
-    text: secrecy.hide(text),
+    text: secrecy.redact(text),
   }));
-  return { files, missing: missing.sort().map((line) => secrecy.hide(discreet(line))) };
+  return { files, missing: missing.sort().map((line) => secrecy.redact(redactSensitiveText(line))) };
 }
 
-const severalOf = (kind: string): string => `${kind.replace(/y$/, "ie")}s`;
+const pluraliseKind = (kind: string): string => `${kind.replace(/y$/, "ie")}s`;
 
 type Attempt = <T>(what: string, act: () => Promise<T>) => Promise<T | undefined>;
 
 /** Reads the Secrets only to redact their values from the other files. */
-async function secretsOf(api: Api, namespace: string, attempt: Attempt): Promise<Secrecy> {
-  const secrecy = new Secrecy();
+async function buildSecretRedactor(
+  api: CliKubeClient,
+  namespace: string,
+  attempt: Attempt,
+): Promise<SecretRedactor> {
+  const secrecy = new SecretRedactor();
   const query = { apiVersion: "v1", kind: "Secret", namespace };
   const secrets = await attempt("Secrets (read only to redact their values)", () => api.list<Secret>(query));
-  for (const secret of secrets ?? []) secrecy.learn(secret);
+  for (const secret of secrets ?? []) secrecy.addSecret(secret);
   return secrecy;
 }
 
-async function summary({ api, cluster, nowMs }: ReportWish): Promise<ReportFile[]> {
+async function collectSummary({ api, cluster, nowMs }: DiagnosticReportRequest): Promise<DiagnosticFile[]> {
   const [facts, versions, ...general] = await Promise.all([
-    factsOf(api, cluster, nowMs),
-    clusterVersions(api, cluster),
-    kubernetesVersion(api),
-    controllerVersion(api),
+    fetchRelatedResources(api, cluster, nowMs),
+    fetchClusterVersions(api, cluster),
+    fetchKubernetesVersion(api),
+    fetchControllerVersion(api),
   ]);
-  const text = (lines: readonly string[]): string => `${lines.map(discreet).join("\n")}\n`;
+  const text = (lines: readonly string[]): string => `${lines.map(redactSensitiveText).join("\n")}\n`;
   return [
-    { name: "status.txt", text: text(pageOf(facts, plain)) },
-    { name: "versions.txt", text: text(versionLines(general, [versions], plain)) },
+    { name: "status.txt", text: text(formatClusterStatus(facts, noOpColouriser)) },
+    { name: "versions.txt", text: text(formatVersionTable(general, [versions], noOpColouriser)) },
   ];
 }
 
 /** Collects the events of the cluster and of the objects that are named after it. */
-async function eventsOf({ api, cluster }: ReportWish, attempt: Attempt): Promise<ReportFile[]> {
+async function collectEvents(
+  { api, cluster }: DiagnosticReportRequest,
+  attempt: Attempt,
+): Promise<DiagnosticFile[]> {
   const { namespace, name } = cluster.metadata;
   const query = { apiVersion: "v1", kind: "Event", namespace };
-  const all = (await attempt("Events", () => api.list<ToldEvent>(query))) ?? [];
-  const ours = all.filter(({ involvedObject }) => {
+  const all = (await attempt("Events", () => api.list<StoredKubeEvent>(query))) ?? [];
+  const related = all.filter(({ involvedObject }) => {
     const about = involvedObject?.name ?? "";
     return about === name || about.startsWith(`${name}-`) || about.startsWith(`data-${name}-`);
   });
-  return ours.length === 0 ? [] : [{ name: "events.yaml", text: yamlOf(ours.map(discreetObject)) }];
+  return related.length === 0
+    ? []
+    : [{ name: "events.yaml", text: formatYamlDocuments(related.map(redactKubeObject)) }];
 }
 
-async function logsOf(
-  { api, cluster, logs }: ReportWish,
+async function collectMemberLogs(
+  { api, cluster, logs }: DiagnosticReportRequest,
   instance: string,
   attempt: Attempt,
-): Promise<ReportFile[]> {
+): Promise<DiagnosticFile[]> {
   const pod = {
     apiVersion: "v1",
     kind: "Pod",
     namespace: cluster.metadata.namespace,
-    name: names.pod(instance),
+    name: resourceNames.pod(instance),
   };
   const read = async (query: Readonly<Record<string, string>>): Promise<string> => {
     const lines: string[] = [];
     await api.log(pod, { container: "mysql", ...logs, ...query }, { line: (line) => void lines.push(line) });
-    return `${lines.map(discreetLog).join("\n")}\n`;
+    return `${lines.map(redactPodLogLine).join("\n")}\n`;
   };
   const now = await attempt(`logs of ${instance}`, () => read({}));
   // A container that has never restarted has no previous log, so this is not reported as missing.
@@ -157,17 +171,20 @@ async function logsOf(
 }
 
 /** Omits entries about other clusters, which may belong to other tenants. */
-async function controllerLogs({ api, cluster, logs }: ReportWish, attempt: Attempt): Promise<ReportFile[]> {
-  const { namespace, app } = CONTROLLER;
+async function collectControllerLogs(
+  { api, cluster, logs }: DiagnosticReportRequest,
+  attempt: Attempt,
+): Promise<DiagnosticFile[]> {
+  const { namespace, app } = CONTROLLER_PODS;
   const own = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
   const query = { apiVersion: "v1", kind: "Pod", namespace, labels: { app } };
   const pods = (await attempt("logs of the controller", () => api.list<Pod>(query))) ?? [];
-  const each = pods.map(async (pod): Promise<ReportFile[]> => {
+  const each = pods.map(async (pod): Promise<DiagnosticFile[]> => {
     const { name } = pod.metadata;
     const container = pod.spec?.containers[0]?.name ?? "";
     const lines: string[] = [];
     const line = (text: string): void => {
-      if (isAbout(text, own)) lines.push(discreetLog(text));
+      if (isRelevantLogEntry(text, own)) lines.push(redactPodLogLine(text));
     };
     const ref = { apiVersion: "v1", kind: "Pod", namespace, name };
     const read = await attempt(`logs of ${name}`, () =>
@@ -178,7 +195,7 @@ async function controllerLogs({ api, cluster, logs }: ReportWish, attempt: Attem
   return (await Promise.all(each)).flat();
 }
 
-function isAbout(line: string, cluster: string): boolean {
+function isRelevantLogEntry(line: string, cluster: string): boolean {
   try {
     const { cluster: named } = JSON.parse(line) as { readonly cluster?: unknown };
     return named === undefined || named === cluster;

@@ -2,7 +2,7 @@
  * Redacts passwords, keys, hashes, SQL statements and personal data from text. It errs on the side of
  * redacting: a missing detail can be requested later, but a leaked password cannot be recalled.
  */
-import { isMap } from "../../../api/kinds/isMap";
+import { isJsonObject } from "../../../api/kinds/isMap";
 
 const HIDDEN = "[hidden]";
 
@@ -51,17 +51,17 @@ const SECRETS: readonly RegExp[] = [
   /\b[\w.+-]+@[\w-]+\.[a-z]{2,}\b/gi,
 ];
 
-export function discreet(text: string): string {
+export function redactSensitiveText(text: string): string {
   const lines = text.split("\n");
   // A statement may continue on any of the following lines.
   const first = lines.findIndex((line) => hideStatements(line) !== line);
-  return (first < 0 ? lines : lines.slice(0, first + 1)).map(lineOf).join("\n");
+  return (first < 0 ? lines : lines.slice(0, first + 1)).map(redactLine).join("\n");
 }
 
 const hideStatements = (line: string): string =>
   line.replace(KEYWORD, "[statement]").replace(STATEMENT, "[statement]");
 
-function lineOf(line: string): string {
+function redactLine(line: string): string {
   let shown = hideStatements(line);
   for (const secret of SECRETS) shown = shown.replace(secret, HIDDEN);
   return shown
@@ -75,29 +75,29 @@ function lineOf(line: string): string {
  * Matches the time, thread, priority, code and subsystem that start a MySQL error log entry. Lines without
  * them are parts of statements or rows.
  */
-const MYSQLD = /^(\S+Z \d+ \[\w+\] \[MY-\d+\] \[\w+\]) (.*)$/;
+const ERROR_LOG_ENTRY = /^(\S+Z \d+ \[\w+\] \[MY-\d+\] \[\w+\]) (.*)$/;
 
 /** Redacts a line of a member's log, keeping the supervisor's prefix. */
-export function discreetLog(line: string): string {
+export function redactPodLogLine(line: string): string {
   const [, program = "", text = line] = /^(\w+) \| (.*)$/s.exec(line) ?? [];
-  const said = program === "mysqld" ? mysqldLine(text) : jsonOr(text);
-  return program === "" ? said : `${program} | ${said}`;
+  const redacted = program === "mysqld" ? redactMysqldLine(text) : redactJsonOrText(text);
+  return program === "" ? redacted : `${program} | ${redacted}`;
 }
 
-function mysqldLine(text: string): string {
-  const [, head, rest = ""] = MYSQLD.exec(text) ?? [];
-  return head === undefined ? HIDDEN : `${head} ${discreet(rest)}`;
+function redactMysqldLine(text: string): string {
+  const [, head, rest = ""] = ERROR_LOG_ENTRY.exec(text) ?? [];
+  return head === undefined ? HIDDEN : `${head} ${redactSensitiveText(rest)}`;
 }
 
-function jsonOr(text: string): string {
+function redactJsonOrText(text: string): string {
   try {
     const read: unknown = JSON.parse(text);
-    return isMap(read)
-      ? JSON.stringify(hideClientText(read), (_, value: unknown) => shown(value))
-      : discreet(text);
+    return isJsonObject(read)
+      ? JSON.stringify(hideClientText(read), (_, value: unknown) => redactIfString(value))
+      : redactSensitiveText(text);
   } catch {
     // The fields of a truncated JSON line cannot be told apart.
-    return text.startsWith("{") ? HIDDEN : discreet(text);
+    return text.startsWith("{") ? HIDDEN : redactSensitiveText(text);
   }
 }
 
@@ -115,4 +115,5 @@ function hideClientText(line: Readonly<Record<string, unknown>>): object {
   };
 }
 
-const shown = (value: unknown): unknown => (typeof value === "string" ? discreet(value) : value);
+const redactIfString = (value: unknown): unknown =>
+  typeof value === "string" ? redactSensitiveText(value) : value;

@@ -1,5 +1,5 @@
 /** Parses dates in everyday notation. */
-import type { Day } from "./zones";
+import type { CalendarDate } from "./zones";
 
 const WEEKDAYS = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
 const MONTHS = [
@@ -12,52 +12,57 @@ const DAY_MS = 86_400_000;
  * Returns the dates that the input could mean, newest first: today and yesterday for empty input, or this
  * year's and last year's for "21 Nov". Returns none if the input is not a date.
  */
-export function daysFor(said: string, today: Day): readonly Day[] {
-  const text = said
+export function parseCandidateDates(input: string, today: CalendarDate): readonly CalendarDate[] {
+  const text = input
     .toLowerCase()
     .replace(/,/g, " ")
     .replace(/\b(at|on|last)\b/g, " ")
     .trim()
     .replace(/\s+/g, " ");
-  if (text === "") return [today, before(today, 1)];
+  if (text === "") return [today, subtractDays(today, 1)];
   if (text === "today") return [today];
-  if (text === "yesterday") return [before(today, 1)];
-  const weekday = numberOf(text, WEEKDAYS);
+  if (text === "yesterday") return [subtractDays(today, 1)];
+  const weekday = findNameIndex(text, WEEKDAYS);
   if (weekday !== undefined) {
-    const back = (new Date(utcOf(today)).getUTCDay() - weekday + 7) % 7;
-    return [before(today, back), before(today, back + 7)];
+    const back = (new Date(toUtcMs(today)).getUTCDay() - weekday + 7) % 7;
+    return [subtractDays(today, back), subtractDays(today, back + 7)];
   }
-  return dated(text, today).filter(isDay);
+  return parseExplicitDate(text, today).filter(isValidDate);
 }
 
 /** Parses "2026-11-21", "21.11.2026", "21 Nov 2026" and "Nov 21", but not the ambiguous 11/12/2026. */
-function dated(text: string, { year: thisYear }: Day): Day[] {
+function parseExplicitDate(text: string, { year: thisYear }: CalendarDate): CalendarDate[] {
   const [, isoYear, isoMonth, isoDay] = /^(\d{4})-(\d{1,2})-(\d{1,2})$/.exec(text) ?? [];
   if (isoYear !== undefined) return [{ year: Number(isoYear), month: Number(isoMonth), day: Number(isoDay) }];
   const [, dotDay, dotMonth, dotYear] = /^(\d{1,2})\. ?(\d{1,2})\. ?(\d{4})?$/.exec(text) ?? [];
   const words =
     /^(?:(\d{1,2})(?:st|nd|rd|th|\.)? ([a-z]+)|([a-z]+) (\d{1,2})(?:st|nd|rd|th)?)(?: (\d{4}))?$/.exec(text);
   const [, firstDay, month, firstMonth, day, year] = words ?? [];
-  const named = numberOf(month ?? firstMonth ?? "", MONTHS);
+  const named = findNameIndex(month ?? firstMonth ?? "", MONTHS);
   const number = dotMonth === undefined ? named && named + 1 : Number(dotMonth);
   if (number === undefined) return [];
-  const of = (one: number): Day => ({ year: one, month: number, day: Number(dotDay ?? firstDay ?? day) });
+  const of = (one: number): CalendarDate => ({
+    year: one,
+    month: number,
+    day: Number(dotDay ?? firstDay ?? day),
+  });
   const written = dotYear ?? year;
   return written === undefined ? [of(thisYear), of(thisYear - 1)] : [of(Number(written))];
 }
 
 /** Finds a name by a prefix of at least three letters, such as "mon". */
-function numberOf(text: string, names: readonly string[]): number | undefined {
+function findNameIndex(text: string, names: readonly string[]): number | undefined {
   const at = text.length < 3 ? -1 : names.findIndex((name) => name.startsWith(text));
   return at < 0 ? undefined : at;
 }
 
-const utcOf = ({ year, month, day }: Day): number => Date.UTC(year, month - 1, day);
+const toUtcMs = ({ year, month, day }: CalendarDate): number => Date.UTC(year, month - 1, day);
 
-function before(day: Day, days: number): Day {
-  const date = new Date(utcOf(day) - days * DAY_MS);
+function subtractDays(day: CalendarDate, days: number): CalendarDate {
+  const date = new Date(toUtcMs(day) - days * DAY_MS);
   return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() };
 }
 
 /** JavaScript silently rolls 30 February over into March. */
-const isDay = (day: Day): boolean => new Date(utcOf(day)).getUTCDate() === day.day && day.month <= 12;
+const isValidDate = (day: CalendarDate): boolean =>
+  new Date(toUtcMs(day)).getUTCDate() === day.day && day.month <= 12;

@@ -4,31 +4,37 @@ import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { MYSQLCLUSTER_KIND, type MySQLCluster, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
-import { stamp } from "../acts/names";
-import { bad, goesOn, good, said, type Progress } from "../acts/progress";
-import type { Target } from "./backups";
+import { formatNameTimestamp } from "../acts/names";
+import {
+  buildFailedProgress,
+  buildRunningProgress,
+  buildSucceededProgress,
+  getConditionMessage,
+  type ActionProgress,
+} from "../acts/progress";
+import type { PointInTimeTarget } from "./backups";
 
-export interface Origin {
+export interface BackupAndRecoveryTarget {
   readonly backup: string;
-  readonly to: Target;
+  readonly to: PointInTimeTarget;
 }
 
-const originOf = ({ backup, to }: Origin) => ({ backup, ...(to && { to }) });
+const buildSourceFields = ({ backup, to }: BackupAndRecoveryTarget) => ({ backup, ...(to && { to }) });
 
 /** Restores into the existing cluster. An empty `databases` list restores all databases. */
-export function restoreOf(
+export function buildInPlaceRestore(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
-  { databases, ...origin }: Origin & { readonly databases: readonly string[] },
+  { databases, ...origin }: BackupAndRecoveryTarget & { readonly databases: readonly string[] },
   nowMs: number,
 ): MySQLRestore {
   return {
     apiVersion: API_VERSION,
     kind: MYSQLRESTORE_KIND,
-    metadata: { name: `${name}-${stamp(nowMs)}`, namespace },
+    metadata: { name: `${name}-${formatNameTimestamp(nowMs)}`, namespace },
     spec: {
       cluster: name,
       confirm: name,
-      ...originOf(origin),
+      ...buildSourceFields(origin),
       ...(databases.length > 0 && { databases }),
     },
   };
@@ -38,16 +44,20 @@ export function restoreOf(
  * The fields needed to run the restored data like the original. Services and their addresses stay with the
  * original cluster.
  */
-const COPIED = [
+const COPIED_FIELDS = [
   ...["version", "image", "imagePullPolicy", "imagePullSecrets", "instances", "witness", "resources"],
   ...["storage", "config", "pod", "tls", "encryption", "backup", "networkPolicy"],
 ] as readonly (keyof MySQLClusterSpec)[];
 
 /** Builds a new cluster with the source's settings, bootstrapped from its backup. */
-export function restoredCluster(source: MySQLCluster, name: string, origin: Origin): MySQLCluster {
+export function buildRestoredCluster(
+  source: MySQLCluster,
+  name: string,
+  origin: BackupAndRecoveryTarget,
+): MySQLCluster {
   const spec = Object.fromEntries(
-    COPIED.flatMap((field) => {
-      const own = written(source.spec[field], (MySQLClusterDefaults as MySQLClusterSpec)[field]);
+    COPIED_FIELDS.flatMap((field) => {
+      const own = omitDefaults(source.spec[field], (MySQLClusterDefaults as MySQLClusterSpec)[field]);
       return own === undefined ? [] : [[field, own]];
     }),
   );
@@ -55,16 +65,16 @@ export function restoredCluster(source: MySQLCluster, name: string, origin: Orig
     apiVersion: API_VERSION,
     kind: MYSQLCLUSTER_KIND,
     metadata: { name, namespace: source.metadata.namespace },
-    spec: { ...spec, bootstrap: { restore: originOf(origin) } },
+    spec: { ...spec, bootstrap: { restore: buildSourceFields(origin) } },
   };
 }
 
 /** Removes the default values that the API server filled in. */
-function written(value: unknown, standard: unknown): unknown {
-  if (isDeepStrictEqual(value, standard)) return undefined;
-  if (!isFields(value) || !isFields(standard)) return value;
+function omitDefaults(value: unknown, defaults: unknown): unknown {
+  if (isDeepStrictEqual(value, defaults)) return undefined;
+  if (!isFields(value) || !isFields(defaults)) return value;
   const own = Object.entries(value)
-    .map(([field, one]) => [field, written(one, standard[field])] as const)
+    .map(([field, one]) => [field, omitDefaults(one, defaults[field])] as const)
     .filter(([, one]) => one !== undefined);
   return own.length === 0 ? undefined : Object.fromEntries(own);
 }
@@ -73,21 +83,26 @@ const isFields = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Reports success once the restored data is available for checking. */
-export function restoreProgress({ spec, status = {} }: MySQLRestore): Progress {
+export function getRestoreProgress({ spec, status = {} }: MySQLRestore): ActionProgress {
   const { phase = "Pending", restoredTo = "the backup" } = status;
-  if (phase === "Failed") return bad(said(status, "Failed") ?? "the restore failed");
-  if (phase !== "AwaitingConclusion") return goesOn(phase, said(status, "Complete"));
-  return good(
+  if (phase === "Failed")
+    return buildFailedProgress(getConditionMessage(status, "Failed") ?? "the restore failed");
+  if (phase !== "AwaitingConclusion")
+    return buildRunningProgress(phase, getConditionMessage(status, "Complete"));
+  return buildSucceededProgress(
     `Restored ${spec.databases?.join(", ") ?? "all databases"} of cluster ${spec.cluster} to ${restoredTo}`,
   );
 }
 
 /** Reports the progress of accepting or reverting a restore. */
-export function conclusionProgress({ status = {} }: MySQLRestore): Progress {
+export function getRestoreConclusionProgress({ status = {} }: MySQLRestore): ActionProgress {
   const { phase = "" } = status;
   if (phase === "Failed")
-    return bad(said(status, "Failed") ?? "the restore could not be accepted or reverted");
-  if (phase === "Accepted") return good("Restore accepted: the previous data was deleted");
-  if (phase === "Reverted") return good("Restore reverted: the previous data is in use again");
-  return goesOn("Concluding", said(status, "Complete"));
+    return buildFailedProgress(
+      getConditionMessage(status, "Failed") ?? "the restore could not be accepted or reverted",
+    );
+  if (phase === "Accepted") return buildSucceededProgress("Restore accepted: the previous data was deleted");
+  if (phase === "Reverted")
+    return buildSucceededProgress("Restore reverted: the previous data is in use again");
+  return buildRunningProgress("Concluding", getConditionMessage(status, "Complete"));
 }

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { readMoment, told, written } from "./spokenTime";
-import { momentsOf, wallAt, zoneNamed } from "./zones";
+import { parsePointInTime, describePointInTime, formatRfc3339Time } from "./spokenTime";
+import { findInstantsForWallClock, toWallClockTime, parseTimeZone } from "./zones";
 
 /** A Saturday, 13:00 in Berlin. */
 const nowMs = Date.parse("2026-11-21T12:00:00Z");
 const berlin = { nowMs, zone: "Europe/Berlin" };
-const read = (said: string, speaker = berlin): string => written(readMoment(said, speaker));
+const read = (input: string, context = berlin): string => formatRfc3339Time(parsePointInTime(input, context));
 
 describe("in Berlin on Saturday at 13:00", () => {
   test.each([
@@ -33,7 +33,7 @@ describe("in Berlin on Saturday at 13:00", () => {
     ["an hour and 5 minutes ago", "2026-11-21T10:55:00Z"],
     ["1.5 hours ago", "2026-11-21T10:30:00Z"],
     ["2 days ago", "2026-11-19T12:00:00Z"],
-  ])("parses %s as %s", (said, moment) => expect(read(said)).toBe(moment));
+  ])("parses %s as %s", (input, moment) => expect(read(input)).toBe(moment));
 });
 
 describe("with a time zone", () => {
@@ -45,7 +45,7 @@ describe("with a time zone", () => {
     ["yesterday 23:10 America/New_York", "2026-11-21T04:10:00Z"],
     ["06:00 -0500", "2026-11-21T11:00:00Z"],
     ["23:30 Asia/Tokyo", "2026-11-20T14:30:00Z"],
-  ])("parses %s as %s", (said, moment) => expect(read(said)).toBe(moment));
+  ])("parses %s as %s", (input, moment) => expect(read(input)).toBe(moment));
 });
 
 describe("invalid and ambiguous times", () => {
@@ -66,7 +66,7 @@ describe("invalid and ambiguous times", () => {
       "is ambiguous in Europe/Berlin because of a daylight saving change; add the UTC offset",
     ],
     ["2026-03-29 02:30", "does not exist in Europe/Berlin"],
-  ])("rejects %s", (said, why) => expect(() => read(said)).toThrow(why));
+  ])("rejects %s", (input, message) => expect(() => read(input)).toThrow(message));
 
   test("accepts a repeated local time if it has a UTC offset", () => {
     expect(read("2026-10-25 02:30 +02:00")).toBe("2026-10-25T00:30:00Z");
@@ -75,10 +75,10 @@ describe("invalid and ambiguous times", () => {
 });
 
 test("a parsed time is described in local time, in UTC and relative to now", () => {
-  expect(told(readMoment("yesterday 23:10", berlin), nowMs)).toBe(
+  expect(describePointInTime(parsePointInTime("yesterday 23:10", berlin), nowMs)).toBe(
     "Friday, 20 November 2026, 23:10:00 in Europe/Berlin (+01:00); 2026-11-20T22:10:00Z, 13h ago",
   );
-  expect(told(readMoment("2 min ago", { nowMs, zone: "UTC" }), nowMs)).toBe(
+  expect(describePointInTime(parsePointInTime("2 min ago", { nowMs, zone: "UTC" }), nowMs)).toBe(
     "Saturday, 21 November 2026, 11:58:00 in UTC; 2026-11-21T11:58:00Z, 2m ago",
   );
 });
@@ -93,12 +93,12 @@ const two = (value: number): string => String(value).padStart(2, "0");
 test("every unambiguous local time parses back to its instant", () => {
   fc.assert(
     fc.property(moments, ({ ms, zone }) => {
-      const wall = wallAt(ms, zone);
-      expect(momentsOf(wall, zone)).toContain(ms);
-      fc.pre(momentsOf(wall, zone).length === 1);
+      const wall = toWallClockTime(ms, zone);
+      expect(findInstantsForWallClock(wall, zone)).toContain(ms);
+      fc.pre(findInstantsForWallClock(wall, zone).length === 1);
       const { year, month, day, hour, minute, second } = wall;
-      const said = `${year}-${two(month)}-${two(day)} ${two(hour)}:${two(minute)}:${two(second)}.${String(wall.ms).padStart(3, "0")}`;
-      expect(Date.parse(read(said, { nowMs, zone }))).toBe(ms);
+      const input = `${year}-${two(month)}-${two(day)} ${two(hour)}:${two(minute)}:${two(second)}.${String(wall.ms).padStart(3, "0")}`;
+      expect(Date.parse(read(input, { nowMs, zone }))).toBe(ms);
     }),
   );
 });
@@ -109,7 +109,7 @@ test("a time without a date resolves to the last 25 hours", () => {
     fc.property(times, ({ now: { ms: now, zone }, hour, minute }) => {
       let ms = now;
       try {
-        ({ ms } = readMoment(`${hour}:${two(minute)}`, { nowMs: now, zone }));
+        ({ ms } = parsePointInTime(`${hour}:${two(minute)}`, { nowMs: now, zone }));
       } catch (error) {
         expect(String(error)).toMatch(/is ambiguous|does not exist/);
       }
@@ -121,9 +121,9 @@ test("a time without a date resolves to the last 25 hours", () => {
 
 test("arbitrary input yields a past time or a CLI error", () => {
   fc.assert(
-    fc.property(fc.string(), (said) => {
+    fc.property(fc.string(), (input) => {
       try {
-        expect(readMoment(said, berlin).ms).toBeLessThanOrEqual(nowMs);
+        expect(parsePointInTime(input, berlin).ms).toBeLessThanOrEqual(nowMs);
       } catch (error) {
         expect((error as Error).name).toBe("CliError");
       }
@@ -132,7 +132,7 @@ test("arbitrary input yields a past time or a CLI error", () => {
 });
 
 test("time zones are accepted by name or offset, but not by ambiguous abbreviation", () => {
-  expect(["z", "+0100", "europe/berlin", "CST", "+99:00"].map(zoneNamed)).toEqual([
+  expect(["z", "+0100", "europe/berlin", "CST", "+99:00"].map(parseTimeZone)).toEqual([
     "UTC",
     "+01:00",
     "Europe/Berlin",

@@ -1,20 +1,28 @@
 /** Parses the value of --to: a time, a GTID or "latest". */
-import type { Target } from "./backups";
-import { readMoment, told, written, type Speaker } from "./spokenTime";
+import type { PointInTimeTarget } from "./backups";
+import {
+  parsePointInTime,
+  describePointInTime,
+  formatRfc3339Time,
+  type TimeParsingContext,
+} from "./spokenTime";
 
 const GTID = /^(before )?([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?::[a-z_][a-z0-9_]*)?:\d+)$/i;
 
-export interface Meant {
-  readonly to: Target;
+export interface ParsedRecoveryTarget {
+  readonly to: PointInTimeTarget;
   /** A full description for the user to check. */
   readonly description: string;
 }
 
 /** @throws CliError */
-export function readTarget(said: string | undefined, speaker: Speaker): Meant {
-  if (said === undefined)
+export function parseRecoveryTarget(
+  input: string | undefined,
+  context: TimeParsingContext,
+): ParsedRecoveryTarget {
+  if (input === undefined)
     return { to: undefined, description: "the end of the backup (no binary logs are replayed)" };
-  const text = said.trim();
+  const text = input.trim();
   if (/^latest$/i.test(text))
     return { to: { latest: true }, description: "the end of the binary log archive" };
   const [, before, gtid] = GTID.exec(text) ?? [];
@@ -22,12 +30,12 @@ export function readTarget(said: string | undefined, speaker: Speaker): Meant {
     return before === undefined
       ? { to: { gtid }, description: `everything up to and including transaction ${gtid}` }
       : { to: { beforeGtid: gtid }, description: `everything before transaction ${gtid}` };
-  const moment = readMoment(text, speaker);
-  return { to: { time: written(moment) }, description: told(moment, speaker.nowMs) };
+  const moment = parsePointInTime(text, context);
+  return { to: { time: formatRfc3339Time(moment) }, description: describePointInTime(moment, context.nowMs) };
 }
 
 /** Returns the time zone in TZ, falling back to the system's. */
-export function zoneOf(environment: Readonly<Record<string, string | undefined>>): string {
+export function getLocalTimeZone(environment: Readonly<Record<string, string | undefined>>): string {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   try {
     return new Intl.DateTimeFormat("en", { timeZone: environment["TZ"] }).resolvedOptions().timeZone;

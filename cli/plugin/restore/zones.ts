@@ -1,16 +1,16 @@
 /** Converts between instants and wall-clock times in a time zone. */
 
 /** An identifier that Intl accepts, such as "Europe/Berlin", "UTC" or "+01:00". */
-export type Zone = string;
+export type TimeZoneId = string;
 
-export interface Day {
+export interface CalendarDate {
   readonly year: number;
   /** January is 1. */
   readonly month: number;
   readonly day: number;
 }
 
-export interface Wall extends Day {
+export interface WallClockTime extends CalendarDate {
   readonly hour: number;
   readonly minute: number;
   readonly second: number;
@@ -23,19 +23,19 @@ const DAY_MS = 86_400_000;
  * Parses "Z", "+0100" or "europe/berlin". Returns undefined for unknown zones and for abbreviations such as
  * IST or CST, most of which are ambiguous.
  */
-export function zoneNamed(said: string): Zone | undefined {
-  if (/^(z|utc|gmt|etc\/utc)$/i.test(said)) return "UTC";
-  const [, hours, minutes] = /^([+-]\d{2}):?(\d{2})$/.exec(said) ?? [];
-  if (hours === undefined && !said.includes("/")) return undefined;
+export function parseTimeZone(input: string): TimeZoneId | undefined {
+  if (/^(z|utc|gmt|etc\/utc)$/i.test(input)) return "UTC";
+  const [, hours, minutes] = /^([+-]\d{2}):?(\d{2})$/.exec(input) ?? [];
+  if (hours === undefined && !input.includes("/")) return undefined;
   try {
-    const timeZone = hours === undefined ? said : `${hours}:${minutes}`;
+    const timeZone = hours === undefined ? input : `${hours}:${minutes}`;
     return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
   } catch {
     return undefined;
   }
 }
 
-export function wallAt(ms: number, zone: Zone): Wall {
+export function toWallClockTime(ms: number, zone: TimeZoneId): WallClockTime {
   const shape = { year: "numeric", month: "numeric", day: "numeric" } as const;
   const clock = { hour: "numeric", minute: "numeric", second: "numeric", hourCycle: "h23" } as const;
   const format = new Intl.DateTimeFormat("en", { timeZone: zone, ...shape, ...clock });
@@ -44,18 +44,18 @@ export function wallAt(ms: number, zone: Zone): Wall {
   return { year, month, day, hour, minute, second, ms: ((ms % 1_000) + 1_000) % 1_000 };
 }
 
-const asUtc = ({ year, month, day, hour, minute, second, ms }: Wall): number =>
+const asUtc = ({ year, month, day, hour, minute, second, ms }: WallClockTime): number =>
   Date.UTC(year, month - 1, day, hour, minute, second, ms);
 
 /** Returns how far the zone is ahead of UTC at the given instant. */
-export const offsetAt = (ms: number, zone: Zone): number => asUtc(wallAt(ms, zone)) - ms;
+export const getUtcOffsetMs = (ms: number, zone: TimeZoneId): number => asUtc(toWallClockTime(ms, zone)) - ms;
 
 /** Returns two instants if a daylight saving change repeats the time, and none if it skips it. */
-export function momentsOf(wall: Wall, zone: Zone): number[] {
+export function findInstantsForWallClock(wall: WallClockTime, zone: TimeZoneId): number[] {
   const near = asUtc(wall);
-  const offsets = new Set([offsetAt(near - DAY_MS, zone), offsetAt(near + DAY_MS, zone)]);
+  const offsets = new Set([getUtcOffsetMs(near - DAY_MS, zone), getUtcOffsetMs(near + DAY_MS, zone)]);
   return [...offsets]
     .map((offset) => near - offset)
-    .filter((ms) => asUtc(wallAt(ms, zone)) === near)
+    .filter((ms) => asUtc(toWallClockTime(ms, zone)) === near)
     .sort((a, b) => a - b);
 }

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
-import { CLIENT } from "./session";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
+import { MYSQL_CLIENT_SCRIPT } from "./session";
 
 const members: MySQLClusterStatus["members"] = [
   { name: "shop-0", role: "primary", ready: true },
@@ -15,14 +15,17 @@ const members: MySQLClusterStatus["members"] = [
   { name: "shop-witness", role: "witness", ready: true },
 ];
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
-  person.api.put({ ...sample(), status: { phase: "Ready", primary: "shop-0", members } } as never);
+  person = new CliTestHarness();
+  person.api.put({
+    ...buildSampleCluster(),
+    status: { phase: "Ready", primary: "shop-0", members },
+  } as never);
 });
 
 /** Splits the recorded kubectl call into its own arguments and those of the client script. */
-function called(): { readonly exec: string; readonly client: readonly string[] } {
+function getKubectlCall(): { readonly exec: string; readonly client: readonly string[] } {
   const [words = []] = person.programs;
   const end = words.indexOf("--");
   return { exec: words.slice(0, end).join(" "), client: words.slice(end + 5) };
@@ -37,15 +40,15 @@ describe("the sql command", () => {
     [["--instance=shop-1"], "shop-1-0", APP, "shop-1 (replica) [\\d]> "],
     [["--as", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
     [["-u", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
-  ])("with %j connects to pod %s", async (switches, pod, secret, prompt) => {
-    expect((await person.types("sql", "shop", ...switches)).err).toBe("");
-    const { exec, client } = called();
+  ])("with %j connects to pod %s", async (flags, pod, secret, prompt) => {
+    expect((await person.runCommand("sql", "shop", ...flags)).err).toBe("");
+    const { exec, client } = getKubectlCall();
     expect(exec).toBe(`kubectl exec --context=test --namespace=retail --stdin ${pod} --container=mysql`);
     expect(client).toEqual([secret, prompt]);
   });
 
   test("passes the global flags to kubectl, including --as unless it names a MySQL account", async () => {
-    await person.types(
+    await person.runCommand(
       "sql",
       "--context=test",
       "--as=ann",
@@ -55,38 +58,38 @@ describe("the sql command", () => {
       "-e",
       "SELECT 1",
     );
-    const { exec, client } = called();
+    const { exec, client } = getKubectlCall();
     expect(exec).toContain("exec --context=test --as=ann --as-group=staff --namespace=retail");
     expect(client.slice(2)).toEqual(["-e", "SELECT 1"]);
     expect(person.common?.as).toBe("ann");
-    await person.types("sql", "--as=root");
+    await person.runCommand("sql", "--as=root");
     expect(person.common?.as).toBeUndefined();
   });
 
   test("allocates a TTY when run in a terminal", async () => {
     person.isAtTerminal = true;
-    await person.types("sql");
-    expect(called().exec).toContain("--stdin --tty");
+    await person.runCommand("sql");
+    expect(getKubectlCall().exec).toContain("--stdin --tty");
   });
 
   test("prints the pod without connecting if -o is given", async () => {
-    expect((await person.types("sql", "-o", "name")).out).toBe("pod/shop-0-0\n");
+    expect((await person.runCommand("sql", "-o", "name")).out).toBe("pod/shop-0-0\n");
     expect(person.programs).toEqual([]);
   });
 
   test.each([
     [["--instance=shop-7"], "--instance must be one of shop-0, shop-1, shop-2; got shop-7"],
     [["--account=admin"], "--account must be one of app, root"],
-  ])("rejects %j", async (switches, said) => {
-    const { err, code } = await person.types("sql", ...switches);
-    expect(err).toContain(said);
+  ])("rejects %j", async (flags, message) => {
+    const { err, code } = await person.runCommand("sql", ...flags);
+    expect(err).toContain(message);
     expect(code).toBe(2);
   });
 
   test("fails if there is no primary or no ready replica", async () => {
-    person.api.put({ ...sample(), status: { phase: "NoQuorum", members: [] } } as never);
-    expect((await person.types("sql")).err).toContain("cluster shop has no primary (phase NoQuorum)");
-    expect((await person.types("sql", "--replica")).err).toContain("cluster shop has no ready replica");
+    person.api.put({ ...buildSampleCluster(), status: { phase: "NoQuorum", members: [] } } as never);
+    expect((await person.runCommand("sql")).err).toContain("cluster shop has no primary (phase NoQuorum)");
+    expect((await person.runCommand("sql", "--replica")).err).toContain("cluster shop has no ready replica");
   });
 });
 
@@ -100,7 +103,7 @@ test("the mysql client receives the password through a pipe, not in arguments or
     const seen = 'echo "$@"; env; echo FILE; cat /dev/fd/3';
     writeFileSync(join(folder, "mysql"), `#!/bin/sh\n${seen}\n`, { mode: 0o755 });
     const env = { PATH: `${folder}:${process.env["PATH"]}` };
-    const { stdout } = spawnSync("sh", ["-c", CLIENT, "sh", secret, "ps> ", "-e", "SELECT 1"], {
+    const { stdout } = spawnSync("sh", ["-c", MYSQL_CLIENT_SCRIPT, "sh", secret, "ps> ", "-e", "SELECT 1"], {
       env,
       encoding: "utf8",
     });

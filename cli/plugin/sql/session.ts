@@ -1,51 +1,54 @@
 /** Selects the instance for a `sql` session and builds the client's command line. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { Failure, misused } from "../frame/failure";
+import { CliError, createUsageError } from "../frame/failure";
 
-export const ACCOUNTS = ["app", "root"] as const;
-export type Account = (typeof ACCOUNTS)[number];
+export const SQL_SESSION_ACCOUNTS = ["app", "root"] as const;
+export type SqlSessionAccount = (typeof SQL_SESSION_ACCOUNTS)[number];
 
-export interface Session {
+export interface SqlSessionTarget {
   readonly instance: string;
   /** The role to show in the prompt. */
   readonly role: string;
   readonly pod: string;
-  readonly account: Account;
+  readonly account: SqlSessionAccount;
 }
 
-export interface Wish {
-  readonly account: Account;
+export interface SqlSessionRequest {
+  readonly account: SqlSessionAccount;
   readonly replica: boolean;
   readonly instance: string | undefined;
 }
 
 /** @throws CliError if no instance matches */
-export function sessionOf(cluster: MySQLCluster, { account, replica, instance }: Wish): Session {
+export function selectSqlSessionTarget(
+  cluster: MySQLCluster,
+  { account, replica, instance }: SqlSessionRequest,
+): SqlSessionTarget {
   const { members = [], primary, phase } = cluster.status ?? {};
-  const to = (name: string): Session => {
+  const buildTarget = (name: string): SqlSessionTarget => {
     const role = members.find((one) => one.name === name)?.role ?? "role unknown";
-    return { instance: name, role, pod: names.pod(name), account };
+    return { instance: name, role, pod: resourceNames.pod(name), account };
   };
   if (instance !== undefined) {
     const known = members.filter(({ role }) => role !== "witness").map(({ name }) => name);
     if (known.length > 0 && !known.includes(instance))
-      throw misused(`--instance must be one of ${known.join(", ")}; got ${instance}`);
-    return to(instance);
+      throw createUsageError(`--instance must be one of ${known.join(", ")}; got ${instance}`);
+    return buildTarget(instance);
   }
   if (replica) {
     const serving = members.filter(({ ready }) => ready);
     const found =
       serving.find(({ role }) => role === "replica") ?? serving.find(({ role }) => role === "learner");
-    if (found) return to(found.name);
-    throw new Failure(
+    if (found) return buildTarget(found.name);
+    throw new CliError(
       `cluster ${cluster.metadata.name} has no ready replica; omit --replica to use the primary`,
     );
   }
-  if (primary !== undefined) return to(primary);
+  if (primary !== undefined) return buildTarget(primary);
   const state = phase === undefined ? "" : ` (phase ${phase})`;
-  throw new Failure(
+  throw new CliError(
     `cluster ${cluster.metadata.name} has no primary${state}; use --instance to connect to a specific instance`,
   );
 }
@@ -56,7 +59,7 @@ export function sessionOf(cluster: MySQLCluster, { account, replica, instance }:
  * variables. No history file is written. The official image has no locale, so the client would default to
  * latin1.
  */
-export const CLIENT = `
+export const MYSQL_CLIENT_SCRIPT = `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
 quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "$1")"; }
 exec mysql --defaults-extra-file=/dev/fd/3 "$@" 3<<END
@@ -70,7 +73,17 @@ $(test ! -e database || printf 'database=%s' "$(quoted database)")
 END`;
 
 /** Returns the arguments that follow `kubectl exec POD --`. */
-export const clientCommand = ({ instance, role, account }: Session, words: readonly string[]): string[] => [
-  ...["sh", "-c", CLIENT, "sh", `${POD_PATHS.secrets}/${account}`, `${instance} (${role}) [\\d]> `],
-  ...words,
+export const buildMysqlClientCommand = (
+  { instance, role, account }: SqlSessionTarget,
+  args: readonly string[],
+): string[] => [
+  ...[
+    "sh",
+    "-c",
+    MYSQL_CLIENT_SCRIPT,
+    "sh",
+    `${POD_PATHS.secrets}/${account}`,
+    `${instance} (${role}) [\\d]> `,
+  ],
+  ...args,
 ];

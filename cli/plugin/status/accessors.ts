@@ -1,15 +1,16 @@
 /** Status helpers shared with the console's page, which cannot import Node.js modules. */
-import type { ToldEvent } from "../../../kube/events";
-import type { Seen } from "./facts";
+import type { StoredKubeEvent } from "../../../kube/events";
+import type { ResourceListResult } from "./facts";
 
 /** Returns no items if the list could not be read. */
-export const listed = <T>(seen: Seen<T>): readonly T[] => ("all" in seen ? seen.all : []);
+export const getVisibleItems = <T>(seen: ResourceListResult<T>): readonly T[] =>
+  "all" in seen ? seen.all : [];
 
 /** Returns the time of an event's last occurrence. The field depends on the API that created the event. */
-export const toldAt = ({ lastTimestamp, eventTime, series, metadata }: ToldEvent): string =>
+export const getEventTimestamp = ({ lastTimestamp, eventTime, series, metadata }: StoredKubeEvent): string =>
   lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? metadata.creationTimestamp ?? "";
 
-export const toneOfPhase = (phase: string | undefined): "good" | "bad" | "busy" => {
+export const getClusterPhaseTone = (phase: string | undefined): "good" | "bad" | "busy" => {
   if (phase === "Ready") return "good";
   return phase === "Failed" || phase === "NoQuorum" || phase === "FailingOver" ? "bad" : "busy";
 };

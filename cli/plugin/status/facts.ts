@@ -2,7 +2,7 @@
  * Reads a cluster's related resources. Only the MySQLCluster must be readable. For any other kind that cannot
  * be listed, the result records the reason.
  */
-import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../../../api/kinds/object";
+import { getClusterNamespace, type PorpoiseResource, type ClusterRef } from "../../../api/kinds/object";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -10,57 +10,71 @@ import type { MySQLOperation } from "../../../api/kinds/mysqloperation";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { MySQLUser } from "../../../api/kinds/mysqluser";
 import { API_VERSION } from "../../../api/kinds/names";
-import { isAbsentKind, isRefusal } from "../../../kube/errors";
-import type { ToldEvent } from "../../../kube/events";
+import { isUnknownKindError, isForbiddenError } from "../../../kube/errors";
+import type { StoredKubeEvent } from "../../../kube/events";
 import type { KubeObject } from "../../../kube/objects";
-import type { Query } from "../../../kube/port";
-import { failureOf } from "../frame/failure";
-import type { Api } from "../frame/verb";
+import type { KubeListQuery } from "../../../kube/port";
+import { toCliError } from "../frame/failure";
+import type { CliKubeClient } from "../frame/verb";
 
 /** Distinguishes an empty list from one that could not be read. */
-export type Seen<T> = { readonly all: readonly T[] } | { readonly hidden: string };
+export type ResourceListResult<T> = { readonly all: readonly T[] } | { readonly hidden: string };
 
-export interface Facts {
+export interface ClusterWithRelatedResources {
   readonly nowMs: number;
   readonly cluster: MySQLCluster;
-  readonly operations: Seen<MySQLOperation>;
-  readonly restores: Seen<MySQLRestore>;
-  readonly backups: Seen<MySQLBackup>;
-  readonly schedules: Seen<MySQLBackupSchedule>;
-  readonly users: Seen<MySQLUser>;
-  readonly events: Seen<ToldEvent>;
+  readonly operations: ResourceListResult<MySQLOperation>;
+  readonly restores: ResourceListResult<MySQLRestore>;
+  readonly backups: ResourceListResult<MySQLBackup>;
+  readonly schedules: ResourceListResult<MySQLBackupSchedule>;
+  readonly users: ResourceListResult<MySQLUser>;
+  readonly events: ResourceListResult<StoredKubeEvent>;
 }
 
 /** A namespace can have thousands of backups, and the status does not need them all. */
-const MOST = 1_000;
+const MAX_LISTED_OBJECTS = 1_000;
 
-export async function factsOf(api: Api, cluster: MySQLCluster, nowMs: number): Promise<Facts> {
+export async function fetchRelatedResources(
+  api: CliKubeClient,
+  cluster: MySQLCluster,
+  nowMs: number,
+): Promise<ClusterWithRelatedResources> {
   const { namespace, name, uid = "" } = cluster.metadata;
-  const ours = async <T extends ApiObject<string, ClusterRef>>(kind: string): Promise<Seen<T>> => {
-    const seen = await look<T>(api, { apiVersion: API_VERSION, kind, namespace, most: MOST });
+  const listForCluster = async <T extends PorpoiseResource<string, ClusterRef>>(
+    kind: string,
+  ): Promise<ResourceListResult<T>> => {
+    const seen = await tryList<T>(api, {
+      apiVersion: API_VERSION,
+      kind,
+      namespace,
+      most: MAX_LISTED_OBJECTS,
+    });
     if ("hidden" in seen) return seen;
     const isOfCluster = (one: T): boolean =>
-      one.spec.cluster === name && clusterNamespaceOf(one) === namespace;
+      one.spec.cluster === name && getClusterNamespace(one) === namespace;
     return { all: seen.all.filter(isOfCluster) };
   };
-  const told = { apiVersion: "v1", kind: "Event", namespace, fields: { "involvedObject.uid": uid } };
+  const eventQuery = { apiVersion: "v1", kind: "Event", namespace, fields: { "involvedObject.uid": uid } };
   const [operations, restores, backups, schedules, users, events] = await Promise.all([
-    ours<MySQLOperation>("MySQLOperation"),
-    ours<MySQLRestore>("MySQLRestore"),
-    ours<MySQLBackup>("MySQLBackup"),
-    ours<MySQLBackupSchedule>("MySQLBackupSchedule"),
-    ours<MySQLUser>("MySQLUser"),
-    look<ToldEvent>(api, told),
+    listForCluster<MySQLOperation>("MySQLOperation"),
+    listForCluster<MySQLRestore>("MySQLRestore"),
+    listForCluster<MySQLBackup>("MySQLBackup"),
+    listForCluster<MySQLBackupSchedule>("MySQLBackupSchedule"),
+    listForCluster<MySQLUser>("MySQLUser"),
+    tryList<StoredKubeEvent>(api, eventQuery),
   ]);
   return { nowMs, cluster, operations, restores, backups, schedules, users, events };
 }
 
-async function look<T extends KubeObject>(api: Api, query: Query): Promise<Seen<T>> {
+async function tryList<T extends KubeObject>(
+  api: CliKubeClient,
+  query: KubeListQuery,
+): Promise<ResourceListResult<T>> {
   try {
     return { all: await api.list<T>(query) };
   } catch (error) {
-    if (isRefusal(error)) return { hidden: `you do not have permission to list ${query.kind}s` };
-    if (isAbsentKind(error)) return { hidden: `the ${query.kind} resource type is not installed` };
-    return { hidden: failureOf(error).message };
+    if (isForbiddenError(error)) return { hidden: `you do not have permission to list ${query.kind}s` };
+    if (isUnknownKindError(error)) return { hidden: `the ${query.kind} resource type is not installed` };
+    return { hidden: toCliError(error).message };
   }
 }

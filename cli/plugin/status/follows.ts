@@ -3,7 +3,7 @@ import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
 
 type Row = readonly [name: string, text: string];
 
-export function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
+export function buildReplicationSourceRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
   if (replicaOf === undefined) return [];
   const { source = "unknown", state, lag, message, givenUp, secrets } = replicaOf;
   const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");

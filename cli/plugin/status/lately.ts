@@ -1,9 +1,9 @@
 /** Formats a cluster's running actions and recent events. */
-import type { ApiObject } from "../../../api/kinds/object";
-import { table } from "../frame/output";
-import { age } from "../frame/times";
-import type { Facts, Seen } from "./facts";
-import { toldAt } from "./accessors";
+import type { PorpoiseResource } from "../../../api/kinds/object";
+import { formatTextTable } from "../frame/output";
+import { formatAge } from "../frame/times";
+import type { ClusterWithRelatedResources, ResourceListResult } from "./facts";
+import { getEventTimestamp } from "./accessors";
 
 interface Progress {
   readonly step?: string;
@@ -11,7 +11,7 @@ interface Progress {
   readonly left?: string;
 }
 
-interface ActStatus {
+interface ActionStatus {
   readonly phase?: string;
   readonly progress?: string | Progress;
   readonly conditions?: readonly {
@@ -21,46 +21,56 @@ interface ActStatus {
   }[];
 }
 
-type Act = ApiObject<string, object, ActStatus>;
+type ActionResource = PorpoiseResource<string, object, ActionStatus>;
 
 /** When an action finishes, one of these conditions becomes True permanently. */
-const ENDS = ["Complete", "Failed"];
+const TERMINAL_CONDITIONS = ["Complete", "Failed"];
 
-const isOpen = ({ status }: Act): boolean =>
-  !(status?.conditions ?? []).some(({ type, status: is }) => ENDS.includes(type) && is === "True");
+const isInProgress = ({ status }: ActionResource): boolean =>
+  !(status?.conditions ?? []).some(
+    ({ type, status: is }) => TERMINAL_CONDITIONS.includes(type) && is === "True",
+  );
 
-export function underWay({ operations, restores, backups, nowMs }: Facts): string[] {
-  const open = [...actsIn(operations), ...actsIn(restores), ...actsIn(backups)];
-  return table(
-    open.filter(isOpen).map((act) => {
+export function formatRunningActions({
+  operations,
+  restores,
+  backups,
+  nowMs,
+}: ClusterWithRelatedResources): string[] {
+  const open = [...listActions(operations), ...listActions(restores), ...listActions(backups)];
+  return formatTextTable(
+    open.filter(isInProgress).map((act) => {
       const { kind, metadata, status = {} } = act;
-      const says = status.conditions?.find(({ type }) => type === "Complete")?.message;
+      const message = status.conditions?.find(({ type }) => type === "Complete")?.message;
       return [
         `${kind} ${metadata.name}`,
-        [status.phase ?? "Pending", progressOf(status)].filter(Boolean).join(" "),
-        `${age(metadata.creationTimestamp, nowMs) ?? ""}`,
-        says ?? "",
+        [status.phase ?? "Pending", formatProgress(status)].filter(Boolean).join(" "),
+        `${formatAge(metadata.creationTimestamp, nowMs) ?? ""}`,
+        message ?? "",
       ];
     }),
   );
 }
 
-const actsIn = (seen: Seen<Act>): readonly Act[] => ("all" in seen ? seen.all : []);
+const listActions = (seen: ResourceListResult<ActionResource>): readonly ActionResource[] =>
+  "all" in seen ? seen.all : [];
 
-function progressOf({ progress }: ActStatus): string {
+function formatProgress({ progress }: ActionStatus): string {
   if (progress === undefined || typeof progress === "string") return progress ?? "";
   const { step, percent, left } = progress;
   return [step, percent, left === undefined ? undefined : `${left} left`].filter(Boolean).join(", ");
 }
 
-const EVENTS_MAX = 10;
+const MAX_EVENTS = 10;
 
-export function eventLines({ events, nowMs }: Facts): string[] {
+export function formatRecentEvents({ events, nowMs }: ClusterWithRelatedResources): string[] {
   if ("hidden" in events) return [];
-  const latest = [...events.all].sort((a, b) => toldAt(b).localeCompare(toldAt(a))).slice(0, EVENTS_MAX);
-  return table(
+  const latest = [...events.all]
+    .sort((a, b) => getEventTimestamp(b).localeCompare(getEventTimestamp(a)))
+    .slice(0, MAX_EVENTS);
+  return formatTextTable(
     latest.map((event) => [
-      `${age(toldAt(event), nowMs) ?? ""} ago`,
+      `${formatAge(getEventTimestamp(event), nowMs) ?? ""} ago`,
       event.type ?? "",
       event.reason ?? "",
       (event.message ?? "").replace(/\s+/g, " "),

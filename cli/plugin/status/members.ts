@@ -1,14 +1,14 @@
 /** Formats the table of a cluster's members. */
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../../api/kinds/quantity";
-import { table, UNKNOWN, type Paint } from "../frame/output";
-import { age } from "../frame/times";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
+import { formatAge } from "../frame/times";
 import { formatVolumeSize } from "./accessors";
 
 /** A mysqld exit is shown for this long. */
-const LATELY_MS = 3_600_000;
+const RECENT_EXIT_MS = 3_600_000;
 
-const SHOWN: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
+const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
   name: true,
   role: true,
   ready: true,
@@ -25,60 +25,63 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
   lastEnd: true,
 };
 
-export function memberTable({ status }: MySQLCluster, nowMs: number, paint: Paint): string[] {
+export function formatMemberTable({ status }: MySQLCluster, nowMs: number, paint: TextColouriser): string[] {
   const { members = [], rollout } = status ?? {};
   if (members.length === 0) return ["No instances have reported their status yet."];
   const head = ["INSTANCE", "ROLE", "READY", "LAG", "VOLUME", "NODE", "STATE"].map((one) =>
     paint("dim", one),
   );
-  return table([
+  return formatTextTable([
     head,
     ...members.map((member) => [
       member.name,
       member.role === "primary" ? paint("strong", "primary") : member.role,
       member.ready ? paint("good", "yes") : paint("bad", "no"),
-      member.role === "primary" ? "-" : (member.lag ?? UNKNOWN),
-      volumeOf(member),
-      [member.node, member.zone].filter(Boolean).join(" in ") || UNKNOWN,
-      doing(member, { nowMs, wanted: rollout?.revision }),
+      member.role === "primary" ? "-" : (member.lag ?? UNKNOWN_PLACEHOLDER),
+      formatVolumeUsage(member),
+      [member.node, member.zone].filter(Boolean).join(" in ") || UNKNOWN_PLACEHOLDER,
+      describeMemberState(member, { nowMs, wanted: rollout?.revision }),
     ]),
   ]);
 }
 
-function volumeOf({ disk, volumeDeleted }: MySQLClusterStatusMembersItem): string {
+function formatVolumeUsage({ disk, volumeDeleted }: MySQLClusterStatusMembersItem): string {
   const deleted = volumeDeleted ? ", deleted" : "";
-  if (disk?.free === undefined || disk.total === undefined) return `${disk?.total ?? UNKNOWN}${deleted}`;
-  return `${usedPercent(disk.free, disk.total)} of ${formatVolumeSize(disk.total)}${deleted}`;
+  if (disk?.free === undefined || disk.total === undefined)
+    return `${disk?.total ?? UNKNOWN_PLACEHOLDER}${deleted}`;
+  return `${formatUsedPercent(disk.free, disk.total)} of ${formatVolumeSize(disk.total)}${deleted}`;
 }
 
 /** The result is approximate, because the status rounds both quantities. */
-function usedPercent(free: string, total: string): string {
+function formatUsedPercent(free: string, total: string): string {
   try {
     const all = parseQuantity(total);
-    return all === 0 ? UNKNOWN : `${Math.round((1 - parseQuantity(free) / all) * 100)}%`;
+    return all === 0 ? UNKNOWN_PLACEHOLDER : `${Math.round((1 - parseQuantity(free) / all) * 100)}%`;
   } catch {
-    return UNKNOWN;
+    return UNKNOWN_PLACEHOLDER;
   }
 }
 
-function endedLately(lastEnd: MySQLClusterStatusMembersItem["lastEnd"], nowMs: number): string[] {
+function describeRecentExit(lastEnd: MySQLClusterStatusMembersItem["lastEnd"], nowMs: number): string[] {
   const { at, how = "exited" } = lastEnd ?? {};
-  return nowMs - Date.parse(at ?? "") < LATELY_MS ? [`mysqld ${how} (${age(at, nowMs)} ago)`] : [];
+  return nowMs - Date.parse(at ?? "") < RECENT_EXIT_MS ? [`mysqld ${how} (${formatAge(at, nowMs)} ago)`] : [];
 }
 
-function doing(
+function describeMemberState(
   member: MySQLClusterStatusMembersItem,
   { nowMs, wanted }: { readonly nowMs: number; readonly wanted: string | undefined },
 ): string {
   const { phase, silentSince, errant, revision, lastEnd } = member;
-  const others = Object.entries(member).filter(([name]) => !(name in SHOWN));
+  const others = Object.entries(member).filter(([name]) => !(name in KNOWN_FIELDS));
   const parts = [
-    ...(silentSince === undefined ? [] : [`unresponsive for ${age(silentSince, nowMs) ?? UNKNOWN}`]),
+    ...(silentSince === undefined
+      ? []
+      : [`unresponsive for ${formatAge(silentSince, nowMs) ?? UNKNOWN_PLACEHOLDER}`]),
     ...(phase === undefined ? [] : [phase]),
-    ...endedLately(lastEnd, nowMs),
+    ...describeRecentExit(lastEnd, nowMs),
     ...(errant ? [`errant transactions: ${errant}`] : []),
     ...(wanted !== undefined && revision !== undefined && revision !== wanted ? ["restart pending"] : []),
     ...others.map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ];
-  return parts.join(", ") || UNKNOWN;
+  return parts.join(", ") || UNKNOWN_PLACEHOLDER;
 }

@@ -1,22 +1,22 @@
 /** Formats the table of clusters. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { table, UNKNOWN, type Paint } from "../frame/output";
-import { age } from "../frame/times";
-import { toneOfPhase } from "./accessors";
-import { waitsOf } from "./waits";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
+import { formatAge } from "../frame/times";
+import { getClusterPhaseTone } from "./accessors";
+import { listClusterProblems } from "./waits";
 
-export interface Shape {
+export interface ClusterTableOptions {
   readonly nowMs: number;
   /** Set by -A. */
   readonly withNamespace: boolean;
   /** Set by -o wide. */
   readonly isWide: boolean;
-  readonly paint: Paint;
+  readonly paint: TextColouriser;
 }
 
-export function overviewOf(
+export function formatClusterTable(
   clusters: readonly MySQLCluster[],
-  { nowMs, withNamespace, isWide, paint }: Shape,
+  { nowMs, withNamespace, isWide, paint }: ClusterTableOptions,
 ): string[] {
   const head = [
     ...(withNamespace ? ["NAMESPACE"] : []),
@@ -26,29 +26,33 @@ export function overviewOf(
   ];
   const row = (cluster: MySQLCluster): string[] => [
     ...(withNamespace ? [cluster.metadata.namespace] : []),
-    ...coreOf(cluster, nowMs, paint),
-    ...(isWide ? datesOf(cluster) : []),
-    waitsOf(cluster)
+    ...buildDefaultColumns(cluster, nowMs, paint),
+    ...(isWide ? buildWideColumns(cluster) : []),
+    listClusterProblems(cluster)
       .map(({ conditionType, reason }) => `${conditionType}: ${reason}`)
       .join(", ") || "-",
   ];
-  return table([head.map((one) => paint("dim", one)), ...clusters.map(row)]);
+  return formatTextTable([head.map((one) => paint("dim", one)), ...clusters.map(row)]);
 }
 
-function coreOf({ metadata, status = {} }: MySQLCluster, nowMs: number, paint: Paint): string[] {
+function buildDefaultColumns(
+  { metadata, status = {} }: MySQLCluster,
+  nowMs: number,
+  paint: TextColouriser,
+): string[] {
   const { phase, ready, primary, lag, version, backup } = status;
-  const backupAge = age(backup?.last, nowMs);
+  const backupAge = formatAge(backup?.last, nowMs);
   return [
     metadata.name,
-    paint(toneOfPhase(phase), phase ?? UNKNOWN),
-    ready ?? UNKNOWN,
+    paint(getClusterPhaseTone(phase), phase ?? UNKNOWN_PLACEHOLDER),
+    ready ?? UNKNOWN_PLACEHOLDER,
     primary ?? "none",
     lag ?? "-",
-    version ?? UNKNOWN,
+    version ?? UNKNOWN_PLACEHOLDER,
     backupAge === undefined ? "none" : `${backupAge} ago`,
-    age(metadata.creationTimestamp, nowMs) ?? UNKNOWN,
+    formatAge(metadata.creationTimestamp, nowMs) ?? UNKNOWN_PLACEHOLDER,
   ];
 }
 
-const datesOf = ({ status: { backup, tls } = {} }: MySQLCluster): string[] =>
+const buildWideColumns = ({ status: { backup, tls } = {} }: MySQLCluster): string[] =>
   [backup?.restorableFrom, backup?.restorableTo, tls?.notAfter].map((at) => at ?? "-");

@@ -2,11 +2,11 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
-import { plain } from "../frame/output";
+import { noOpColouriser } from "../frame/output";
 import { formatVolumeSize } from "./accessors";
-import type { Facts } from "./facts";
-import { overviewOf } from "./overview";
-import { pageOf } from "./page";
+import type { ClusterWithRelatedResources } from "./facts";
+import { formatClusterTable } from "./overview";
+import { formatClusterStatus } from "./page";
 
 const FOLDER = join(__dirname, "testdata");
 const nowMs = Date.parse("2026-11-21T12:00:00Z");
@@ -14,8 +14,10 @@ const names = readdirSync(FOLDER)
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => file.replace(".yaml", ""));
 /** A fixture's optional `at` field overrides the current time. */
-const factsIn = (name: string): Facts => {
-  const file = load(readFileSync(join(FOLDER, `${name}.yaml`), "utf8")) as Facts & { readonly at?: string };
+const loadFixture = (name: string): ClusterWithRelatedResources => {
+  const file = load(readFileSync(join(FOLDER, `${name}.yaml`), "utf8")) as ClusterWithRelatedResources & {
+    readonly at?: string;
+  };
   return { ...file, nowMs: file.at === undefined ? nowMs : Date.parse(file.at) };
 };
 
@@ -28,15 +30,15 @@ function expectPage(lines: readonly string[], name: string): void {
 }
 
 test.each(names)("the status of fixture %s matches its golden file", (name) =>
-  expectPage(pageOf(factsIn(name), plain), name),
+  expectPage(formatClusterStatus(loadFixture(name), noOpColouriser), name),
 );
 
 test.each([
   ["overview", { withNamespace: false, isWide: false }],
   ["overview-wide", { withNamespace: true, isWide: true }],
 ])("the cluster table matches the golden file %s", (name, shape) => {
-  const clusters = names.map((one) => factsIn(one).cluster);
-  expectPage(overviewOf(clusters, { nowMs, paint: plain, ...shape }), name);
+  const clusters = names.map((one) => loadFixture(one).cluster);
+  expectPage(formatClusterTable(clusters, { nowMs, paint: noOpColouriser, ...shape }), name);
 });
 
 test.each([

@@ -3,19 +3,19 @@
  * additional fields from a newer controller are printed unchanged.
  */
 import type { MySQLCluster, MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
-import { isOfAll } from "../../../api/kinds/mysqlbackup";
-import { passwordAgeMs } from "../../../api/kinds/passwordAge";
-import { table, UNKNOWN, type Paint } from "../frame/output";
-import { age, clock, moment, span } from "../frame/times";
-import type { Facts, Seen } from "./facts";
-import { followsRows } from "./follows";
-import { eventLines, underWay } from "./lately";
-import { listed, toneOfPhase } from "./accessors";
-import { memberTable } from "./members";
-import { isUnknown, waitsOf } from "./waits";
+import { coversAllDatabases } from "../../../api/kinds/mysqlbackup";
+import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
+import { formatAge, formatUtcTimestamp, formatTimestampWithAge, formatShortDuration } from "../frame/times";
+import type { ClusterWithRelatedResources, ResourceListResult } from "./facts";
+import { buildReplicationSourceRows } from "./follows";
+import { formatRecentEvents, formatRunningActions } from "./lately";
+import { getVisibleItems, getClusterPhaseTone } from "./accessors";
+import { formatMemberTable } from "./members";
+import { isUnknownConditionType, listClusterProblems } from "./waits";
 
 /** The status fields that this version knows. The type ensures that none is missing. */
-const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
+const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   phase: true,
   observedGeneration: true,
   conditions: true,
@@ -49,56 +49,56 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   effective: true,
 };
 
-export function pageOf(facts: Facts, paint: Paint): string[] {
+export function formatClusterStatus(facts: ClusterWithRelatedResources, paint: TextColouriser): string[] {
   const { cluster } = facts;
   return [
-    ...table(glance(facts, paint), ""),
+    ...formatTextTable(buildSummaryRows(facts, paint), ""),
     "",
-    ...memberTable(cluster, facts.nowMs, paint),
-    ...section("Problems", waitLines(facts, paint), paint),
-    ...section("Pending changes", cluster.status?.pending ?? [], paint),
-    ...section("In progress", underWay(facts), paint),
-    ...section("Additional status from a newer controller", newer(cluster), paint),
-    ...section("Events", eventLines(facts), paint),
-    ...section("Not shown", hidden(facts), paint),
+    ...formatMemberTable(cluster, facts.nowMs, paint),
+    ...formatSection("Problems", formatProblems(facts, paint), paint),
+    ...formatSection("Pending changes", cluster.status?.pending ?? [], paint),
+    ...formatSection("In progress", formatRunningActions(facts), paint),
+    ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster), paint),
+    ...formatSection("Events", formatRecentEvents(facts), paint),
+    ...formatSection("Not shown", formatHiddenResources(facts), paint),
   ];
 }
 
-function section(title: string, lines: readonly string[], paint: Paint): string[] {
+function formatSection(title: string, lines: readonly string[], paint: TextColouriser): string[] {
   return lines.length === 0 ? [] : ["", paint("strong", title), ...lines.map((line) => `  ${line}`)];
 }
 
 type Row = readonly [label: string, value: string];
 
-function glance(facts: Facts, paint: Paint): Row[] {
+function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouriser): Row[] {
   const { cluster, nowMs } = facts;
   const { metadata, status = {} } = cluster;
-  const told = (line: string): string | undefined => (cluster.status ? line : undefined);
+  const ifReported = (line: string): string | undefined => (cluster.status ? line : undefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ["Cluster", `${metadata.namespace}/${metadata.name}`],
-    ["Status", phaseLine(cluster, paint)],
-    ["MySQL", mysqlLine(status)],
-    ["Primary", told(primaryLine(status))],
+    ["Status", formatPhase(cluster, paint)],
+    ["MySQL", formatMysqlVersion(status)],
+    ["Primary", ifReported(formatPrimary(status))],
     ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
-    ...followsRows(status),
-    ...proxyRow(status),
-    ["Last failover", told(failoverLine(status, nowMs))],
-    ["Recovery window", told(restorableLine(status))],
-    ["Last backup", told(backupLine(facts))],
-    ["Certificate", certificateLine(status, nowMs)],
-    ["Passwords", passwordLine(facts)],
-    ["Created", moment(metadata.creationTimestamp, nowMs)],
+    ...buildReplicationSourceRows(status),
+    ...buildProxyRow(status),
+    ["Last failover", ifReported(formatLastFailover(status, nowMs))],
+    ["Recovery window", ifReported(formatRecoveryWindow(status))],
+    ["Last backup", ifReported(formatLastBackup(facts))],
+    ["Certificate", formatCertificate(status, nowMs)],
+    ["Passwords", formatPasswordRotation(facts)],
+    ["Created", formatTimestampWithAge(metadata.creationTimestamp, nowMs)],
   ];
-  return rows.map(([label, value]) => [paint("dim", label), value ?? UNKNOWN]);
+  return rows.map(([label, value]) => [paint("dim", label), value ?? UNKNOWN_PLACEHOLDER]);
 }
 
-function phaseLine({ metadata, status, spec }: MySQLCluster, paint: Paint): string {
+function formatPhase({ metadata, status, spec }: MySQLCluster, paint: TextColouriser): string {
   if (!status?.phase)
-    return `${UNKNOWN}: not reconciled yet. Check that the controller is running and watches this namespace.`;
+    return `${UNKNOWN_PLACEHOLDER}: not reconciled yet. Check that the controller is running and watches this namespace.`;
   const { phase, ready, quorum, observedGeneration: seen } = status;
   const votes = quorum && `${quorum.alive ?? "?"} of ${quorum.voters ?? "?"} voters reachable`;
   const parts = [
-    paint(toneOfPhase(phase), phase),
+    paint(getClusterPhaseTone(phase), phase),
     ...(ready === undefined ? [] : [`${ready} instances ready`]),
     ...(votes === undefined ? [] : [votes]),
     ...(spec.paused ? ["reconciliation paused"] : []),
@@ -109,71 +109,72 @@ function phaseLine({ metadata, status, spec }: MySQLCluster, paint: Paint): stri
   return parts.join(", ");
 }
 
-const mysqlLine = ({ version, image }: MySQLClusterStatus): string | undefined =>
+const formatMysqlVersion = ({ version, image }: MySQLClusterStatus): string | undefined =>
   version === undefined ? image : `${version}${image === undefined ? "" : ` (${image})`}`;
 
-const proxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
+const buildProxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
   proxy === undefined ? [] : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready`]];
 
-function primaryLine({ primary, term, endpoints }: MySQLClusterStatus): string {
+function formatPrimary({ primary, term, endpoints }: MySQLClusterStatus): string {
   if (primary === undefined) return "none";
   const where = endpoints?.primary === undefined ? "" : `, at ${endpoints.primary}`;
   return `${primary}${where}${term === undefined ? "" : ` (term ${term})`}`;
 }
 
-function failoverLine({ lastFailover }: MySQLClusterStatus, nowMs: number): string {
+function formatLastFailover({ lastFailover }: MySQLClusterStatus, nowMs: number): string {
   if (lastFailover === undefined) return "none";
   const { at, from, to, reason, outage, discarded } = lastFailover;
   return [
-    moment(at, nowMs) ?? UNKNOWN,
+    formatTimestampWithAge(at, nowMs) ?? UNKNOWN_PLACEHOLDER,
     ...(from === undefined && to === undefined ? [] : [`${from ?? "?"} to ${to ?? "?"}`]),
     ...(reason === undefined ? [] : [reason]),
-    `write downtime ${outage ?? UNKNOWN}`,
+    `write downtime ${outage ?? UNKNOWN_PLACEHOLDER}`,
     ...(discarded ? [`discarded transactions: ${discarded}`] : []),
   ].join(", ");
 }
 
-function restorableLine({ backup }: MySQLClusterStatus): string {
+function formatRecoveryWindow({ backup }: MySQLClusterStatus): string {
   const { restorableFrom: from, restorableTo: to, archiveLag } = backup ?? {};
   if (from === undefined && to === undefined) return "none";
-  const known = (text: string | undefined): string =>
-    text === undefined ? UNKNOWN : clock(Date.parse(text));
-  return `from ${known(from)} to ${known(to)}${archiveLag === undefined ? "" : `, archive lag ${archiveLag}`}`;
+  const formatTime = (text: string | undefined): string =>
+    text === undefined ? UNKNOWN_PLACEHOLDER : formatUtcTimestamp(Date.parse(text));
+  return `from ${formatTime(from)} to ${formatTime(to)}${archiveLag === undefined ? "" : `, archive lag ${archiveLag}`}`;
 }
 
-function backupLine({ cluster, backups, schedules, nowMs }: Facts): string {
+function formatLastBackup({ cluster, backups, schedules, nowMs }: ClusterWithRelatedResources): string {
   const { last } = cluster.status?.backup ?? {};
-  const good = listed(backups)
-    .filter((one) => one.status?.phase === "Succeeded" && isOfAll(one))
+  const good = getVisibleItems(backups)
+    .filter((one) => one.status?.phase === "Succeeded" && coversAllDatabases(one))
     .sort((a, b) => (b.status?.endTime ?? "").localeCompare(a.status?.endTime ?? ""));
   const [newest] = good;
   const size = newest?.status?.size;
-  const next = listed(schedules)
+  const next = getVisibleItems(schedules)
     .flatMap(({ status }) => status?.nextRun ?? [])
     .sort()[0];
   return [
-    moment(last ?? newest?.status?.endTime, nowMs) ?? ("hidden" in backups ? UNKNOWN : "none"),
+    formatTimestampWithAge(last ?? newest?.status?.endTime, nowMs) ??
+      ("hidden" in backups ? UNKNOWN_PLACEHOLDER : "none"),
     ...(newest === undefined ? [] : [`${newest.metadata.name}${size === undefined ? "" : `, ${size}`}`]),
-    ...(next === undefined ? [] : [`next ${moment(next, nowMs)}`]),
+    ...(next === undefined ? [] : [`next ${formatTimestampWithAge(next, nowMs)}`]),
   ].join(", ");
 }
 
-function certificateLine({ tls }: MySQLClusterStatus, nowMs: number): string | undefined {
+function formatCertificate({ tls }: MySQLClusterStatus, nowMs: number): string | undefined {
   if (tls?.notAfter === undefined) return undefined;
-  return `${Date.parse(tls.notAfter) < nowMs ? "expired" : "expires"} ${moment(tls.notAfter, nowMs)}${tls.issuer === undefined ? "" : `, issued by ${tls.issuer}`}`;
+  return `${Date.parse(tls.notAfter) < nowMs ? "expired" : "expires"} ${formatTimestampWithAge(tls.notAfter, nowMs)}${tls.issuer === undefined ? "" : `, issued by ${tls.issuer}`}`;
 }
 
 /**
  * Shows the MySQLUser that is due next. The built-in accounts' dates are in Secrets, which `status` does not
  * read.
  */
-function passwordLine({ cluster, users, nowMs }: Facts): string {
+function formatPasswordRotation({ cluster, users, nowMs }: ClusterWithRelatedResources): string {
   const { passwords } = cluster.spec;
-  const dues = listed(users)
+  const dues = getVisibleItems(users)
     .filter(({ spec }) => spec.password === undefined)
     .flatMap(({ metadata, spec, status }) => {
       const changedMs = Date.parse(status?.passwordChangedAt ?? "");
-      const ageMs = passwordAgeMs(spec.rotate, passwords);
+      const ageMs = computeMaxPasswordAgeMs(spec.rotate, passwords);
       return ageMs === undefined || Number.isNaN(changedMs)
         ? []
         : [{ name: metadata.name, ms: changedMs + ageMs }];
@@ -183,30 +184,40 @@ function passwordLine({ cluster, users, nowMs }: Facts): string {
   const [first] = dues;
   const own = every === undefined ? "automatic rotation off" : `rotated every ${every}`;
   if (first === undefined) return own;
-  const due = first.ms > nowMs ? `in ${span(first.ms - nowMs)}` : `(overdue by ${span(nowMs - first.ms)})`;
+  const due =
+    first.ms > nowMs
+      ? `in ${formatShortDuration(first.ms - nowMs)}`
+      : `(overdue by ${formatShortDuration(nowMs - first.ms)})`;
   return `${own}, next due: ${first.name} ${due}`;
 }
 
-function waitLines({ cluster, nowMs }: Facts, paint: Paint): string[] {
-  return waitsOf(cluster).flatMap(({ conditionType, reason, message, since, action }) => [
-    `${paint("bad", conditionType)} ${reason}, for ${age(since, nowMs) ?? UNKNOWN}: ${message}`,
+function formatProblems({ cluster, nowMs }: ClusterWithRelatedResources, paint: TextColouriser): string[] {
+  return listClusterProblems(cluster).flatMap(({ conditionType, reason, message, since, action }) => [
+    `${paint("bad", conditionType)} ${reason}, for ${formatAge(since, nowMs) ?? UNKNOWN_PLACEHOLDER}: ${message}`,
     `  Action: ${action}`,
   ]);
 }
 
-const LENGTH_MAX = 300;
+const MAX_UNKNOWN_FIELD_LENGTH = 300;
 
-function newer({ status = {} }: MySQLCluster): string[] {
-  const fields = Object.entries(status).filter(([name]) => !(name in SHOWN));
-  const conditions = (status.conditions ?? []).filter(isUnknown);
+function formatUnknownStatus({ status = {} }: MySQLCluster): string[] {
+  const fields = Object.entries(status).filter(([name]) => !(name in KNOWN_FIELDS));
+  const conditions = (status.conditions ?? []).filter(isUnknownConditionType);
   return [
     ...conditions.map(({ type, status: is, reason, message }) => `${type} is ${is} (${reason}): ${message}`),
-    ...fields.map(([name, value]) => `${name}: ${JSON.stringify(value).slice(0, LENGTH_MAX)}`),
+    ...fields.map(([name, value]) => `${name}: ${JSON.stringify(value).slice(0, MAX_UNKNOWN_FIELD_LENGTH)}`),
   ];
 }
 
-function hidden({ operations, restores, backups, schedules, users, events }: Facts): string[] {
-  const each: readonly (readonly [string, Seen<unknown>])[] = [
+function formatHiddenResources({
+  operations,
+  restores,
+  backups,
+  schedules,
+  users,
+  events,
+}: ClusterWithRelatedResources): string[] {
+  const each: readonly (readonly [string, ResourceListResult<unknown>])[] = [
     ["operations", operations],
     ["restores", restores],
     ["backups", backups],

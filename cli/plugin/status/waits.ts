@@ -1,11 +1,11 @@
 /** Lists a cluster's unhealthy conditions, each with a recommended action. */
 import {
-  CONDITIONS,
-  GOOD,
-  isBad,
-  type CONDITIONS_OF,
+  CONDITION_REASONS,
+  HEALTHY_REASON,
+  isConditionAbnormal,
+  type CONDITIONS_BY_KIND,
   type ConditionType,
-  type NOT_TOLD_YET,
+  type RESERVED_CONDITION_REASONS,
 } from "../../../api/kinds/conditions";
 import type { MySQLCluster, MySQLClusterStatusConditionsItem } from "../../../api/kinds/mysqlcluster";
 
@@ -14,11 +14,14 @@ const FIX_REPORTED = "fix the problem described in the message";
 const CHECK_RENEWAL = "check that the controller is running and can renew the certificate";
 
 /** Ready is excluded because it repeats the reasons of the other conditions. */
-type ClusterConditions = Exclude<(typeof CONDITIONS_OF)["MySQLCluster"][number], "Ready">;
-type ClusterReason = Exclude<(typeof CONDITIONS)[ClusterConditions][number], (typeof NOT_TOLD_YET)[number]>;
+type ClusterConditions = Exclude<(typeof CONDITIONS_BY_KIND)["MySQLCluster"][number], "Ready">;
+type ClusterReason = Exclude<
+  (typeof CONDITION_REASONS)[ClusterConditions][number],
+  (typeof RESERVED_CONDITION_REASONS)[number]
+>;
 
 /** docs/troubleshooting.md describes each reason in more detail. */
-const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
+const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Creating: NO_ACTION,
   Scaling: NO_ACTION,
   Updating: NO_ACTION,
@@ -79,7 +82,7 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
   Protected: "set spec.deletion.protect to false to allow the deletion",
 };
 
-export interface Wait {
+export interface ClusterProblem {
   readonly conditionType: string;
   readonly reason: string;
   readonly message: string;
@@ -88,13 +91,15 @@ export interface Wait {
 }
 
 /** For a condition that a later release added, this version cannot tell which status is healthy. */
-export const isUnknown = ({ type }: Pick<MySQLClusterStatusConditionsItem, "type">): boolean =>
-  !(type in CONDITIONS);
+export const isUnknownConditionType = ({ type }: Pick<MySQLClusterStatusConditionsItem, "type">): boolean =>
+  !(type in CONDITION_REASONS);
 
-export function waitsOf({ status: { conditions = [] } = {} }: MySQLCluster): Wait[] {
+export function listClusterProblems({ status: { conditions = [] } = {} }: MySQLCluster): ClusterProblem[] {
   // Many conditions of a stopped cluster are Unknown, which is expected and not a problem.
-  const told = conditions.filter((one) => !isUnknown(one) && one.reason !== GOOD);
-  const bad = told.filter((one) => isBad({ ...one, type: one.type as ConditionType }));
+  const candidates = conditions.filter(
+    (one) => !isUnknownConditionType(one) && one.reason !== HEALTHY_REASON,
+  );
+  const bad = candidates.filter((one) => isConditionAbnormal({ ...one, type: one.type as ConditionType }));
   // Ready repeats the reason and message of the first unhealthy condition.
   const isRepeated = (one: MySQLClusterStatusConditionsItem): boolean =>
     one.type === "Ready" && bad.some(({ type, reason }) => type !== "Ready" && reason === one.reason);
@@ -105,6 +110,6 @@ export function waitsOf({ status: { conditions = [] } = {} }: MySQLCluster): Wai
       reason,
       message,
       since: lastTransitionTime,
-      action: (ENDED_BY as Readonly<Record<string, string>>)[reason] ?? "see the message",
+      action: (ACTION_BY_REASON as Readonly<Record<string, string>>)[reason] ?? "see the message",
     }));
 }

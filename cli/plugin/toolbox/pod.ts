@@ -1,15 +1,15 @@
 /** Builds the pod for the `toolbox` command. */
 import type { V1Container } from "@kubernetes/client-node";
-import { names } from "../../../api/kinds/names";
-import { ownerOf, type Pod } from "../../../kube/objects";
+import { resourceNames } from "../../../api/kinds/names";
+import { buildClusterOwnerReference, type Pod } from "../../../kube/objects";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { stamp } from "../acts/names";
-import { HOME, LOGIN, SETUP, STAY } from "./setup";
+import { formatNameTimestamp } from "../acts/names";
+import { TOOLBOX_HOME, TOOLBOX_CREDENTIALS_PATH, TOOLBOX_SETUP_SCRIPT, KEEP_ALIVE_SCRIPT } from "./setup";
 
 /** An official image whose repositories have all the tools. They are installed when the pod starts. */
-export const DEBIAN = "debian:sid-slim";
+export const DEFAULT_TOOLBOX_IMAGE = "debian:sid-slim";
 
-export interface Toolbox {
+export interface ToolboxPodOptions {
   readonly cluster: MySQLCluster;
   /** The name of the Secret with the username and password. */
   readonly secret: string;
@@ -18,53 +18,53 @@ export interface Toolbox {
 }
 
 /** Stops the pod even if the user disconnects without exiting the shell. */
-const HOURS_MAX = 12;
-const OWN_USER = 1_000;
+const MAX_LIFETIME_HOURS = 12;
+const NON_ROOT_UID = 1_000;
 
 /** Only apt needs to run as root. */
-const installing = {
+const APT_SECURITY_CONTEXT = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ["ALL"], add: ["CHOWN", "DAC_OVERRIDE", "FOWNER", "SETGID", "SETUID"] },
 };
-const restricted = {
+const RESTRICTED_SECURITY_CONTEXT = {
   allowPrivilegeEscalation: false,
   runAsNonRoot: true,
-  runAsUser: OWN_USER,
-  runAsGroup: OWN_USER,
+  runAsUser: NON_ROOT_UID,
+  runAsGroup: NON_ROOT_UID,
   capabilities: { drop: ["ALL"] },
 };
 
-export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): Pod {
+export function buildToolboxPod({ cluster, secret, image }: ToolboxPodOptions, nowMs: number): Pod {
   const { name, namespace } = cluster.metadata;
   const host = (service: string): string => `${service}.${namespace}.svc`;
   const container: V1Container = {
     name: "toolbox",
-    image: image ?? DEBIAN,
-    command: ["/bin/sh", "-c", `${SETUP}${STAY}`],
+    image: image ?? DEFAULT_TOOLBOX_IMAGE,
+    command: ["/bin/sh", "-c", `${TOOLBOX_SETUP_SCRIPT}${KEEP_ALIVE_SCRIPT}`],
     env: [
-      { name: "HOME", value: HOME },
+      { name: "HOME", value: TOOLBOX_HOME },
       { name: "LANG", value: "C.UTF-8" },
-      { name: "PATH", value: `${HOME}/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin` },
-      { name: "PRIMARY", value: host(names.primaryService(name)) },
-      { name: "REPLICAS", value: host(names.replicasService(name)) },
+      { name: "PATH", value: `${TOOLBOX_HOME}/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin` },
+      { name: "PRIMARY", value: host(resourceNames.primaryService(name)) },
+      { name: "REPLICAS", value: host(resourceNames.replicasService(name)) },
     ],
-    workingDir: HOME,
+    workingDir: TOOLBOX_HOME,
     volumeMounts: [
-      { name: "home", mountPath: HOME },
-      { name: "login", mountPath: LOGIN, readOnly: true },
+      { name: "home", mountPath: TOOLBOX_HOME },
+      { name: "login", mountPath: TOOLBOX_CREDENTIALS_PATH, readOnly: true },
     ],
     // This puts the cause of a failure in the pod's status.
     terminationMessagePolicy: "FallbackToLogsOnError",
-    readinessProbe: { exec: { command: ["test", "-e", `${HOME}/ready`] }, periodSeconds: 1 },
+    readinessProbe: { exec: { command: ["test", "-e", `${TOOLBOX_HOME}/ready`] }, periodSeconds: 1 },
     resources: { requests: { cpu: "100m", memory: "128Mi" } },
-    securityContext: image === undefined ? installing : restricted,
+    securityContext: image === undefined ? APT_SECURITY_CONTEXT : RESTRICTED_SECURITY_CONTEXT,
   };
-  const { blockOwnerDeletion: _, ...owner } = ownerOf(cluster);
+  const { blockOwnerDeletion: _, ...owner } = buildClusterOwnerReference(cluster);
   return {
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      name: `${name}-toolbox-${stamp(nowMs)}`,
+      name: `${name}-toolbox-${formatNameTimestamp(nowMs)}`,
       namespace,
       labels: { "app.kubernetes.io/name": "porpoise-toolbox" },
       ownerReferences: [{ ...owner, controller: false }],
@@ -77,11 +77,11 @@ export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): 
       ],
 
       restartPolicy: "Never",
-      activeDeadlineSeconds: HOURS_MAX * 3_600,
+      activeDeadlineSeconds: MAX_LIFETIME_HOURS * 3_600,
       terminationGracePeriodSeconds: 1,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      securityContext: { fsGroup: OWN_USER, seccompProfile: { type: "RuntimeDefault" } },
+      securityContext: { fsGroup: NON_ROOT_UID, seccompProfile: { type: "RuntimeDefault" } },
     },
   };
 }

@@ -6,8 +6,8 @@
 /** Debian packages, including the MySQL client. */
 const PACKAGES = "mysql-client mydumper sysbench percona-toolkit less";
 
-export const HOME = "/toolbox";
-export const LOGIN = "/login";
+export const TOOLBOX_HOME = "/toolbox";
+export const TOOLBOX_CREDENTIALS_PATH = "/login";
 
 /**
  * Expects the primary's host name in $PRIMARY. The tool-specific settings have these reasons:
@@ -18,15 +18,15 @@ export const LOGIN = "/login";
  * - mysqldump needs privileges for GTIDs that application accounts do not have.
  * - mysqlbinlog rejects a character set in [client]. Other MySQL clients take it from the pod's locale.
  */
-export const SETUP = `set -e
+export const TOOLBOX_SETUP_SCRIPT = `set -e
 if [ "$(id -u)" = 0 ] && ! command -v mydumper > /dev/null && command -v apt-get > /dev/null; then
   export DEBIAN_FRONTEND=noninteractive
   apt-get -q update
   apt-get -q -y --no-install-recommends install ${PACKAGES}
 fi
 umask 077
-quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "${LOGIN}/$1")"; }
-cd ${HOME}
+quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "${TOOLBOX_CREDENTIALS_PATH}/$1")"; }
+cd ${TOOLBOX_HOME}
 cat > .my.cnf <<END
 [client]
 host=$PRIMARY
@@ -36,7 +36,7 @@ password=$(quoted password)
 ssl-enforce=1
 ssl-verify-server-cert=0
 END
-database=$(cat ${LOGIN}/database 2> /dev/null || true)
+database=$(cat ${TOOLBOX_CREDENTIALS_PATH}/database 2> /dev/null || true)
 cat >> .my.cnf <<END
 [mysql]
 default-character-set=utf8mb4
@@ -51,13 +51,13 @@ set-gtid-purged=OFF
 END
 cat > .sysbench <<END
 mysql-host=$PRIMARY
-mysql-user="$(cat ${LOGIN}/username)"
-mysql-password="$(cat ${LOGIN}/password)"
+mysql-user="$(cat ${TOOLBOX_CREDENTIALS_PATH}/username)"
+mysql-password="$(cat ${TOOLBOX_CREDENTIALS_PATH}/password)"
 mysql-db=$database
 END
 if sysbench=$(command -v sysbench); then
   mkdir -p bin
-  printf '#!/bin/sh\\nexec %s --config-file=${HOME}/.sysbench "$@"\\n' "$sysbench" > bin/sysbench
+  printf '#!/bin/sh\\nexec %s --config-file=${TOOLBOX_HOME}/.sysbench "$@"\\n' "$sysbench" > bin/sysbench
   chmod 700 bin/sysbench
 fi
 for tool in $(grep -l '^=item --host' /usr/bin/pt-* 2> /dev/null); do
@@ -68,4 +68,4 @@ touch ready
 `;
 
 /** Keeps the container running until the pod is deleted. */
-export const STAY = "trap 'exit 0' TERM INT; sleep infinity & wait";
+export const KEEP_ALIVE_SCRIPT = "trap 'exit 0' TERM INT; sleep infinity & wait";

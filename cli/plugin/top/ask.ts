@@ -1,29 +1,29 @@
 /** Fetches query statistics from a member's agent. */
-import { messageIn } from "../../../api/wire/schema";
-import { STATEMENTS, type Statements } from "../../../api/wire/statements";
-import { askAgent, type Member } from "../frame/agent";
-import { Failure } from "../frame/failure";
-import type { Call } from "../frame/verb";
-import { refusalIn } from "./page";
+import { parseWireMessage } from "../../../api/wire/schema";
+import { TOP_STATEMENTS_SCHEMA, type TopStatementsReport } from "../../../api/wire/statements";
+import { callAgentViaExec, type ClusterMemberRef } from "../frame/agent";
+import { CliError } from "../frame/failure";
+import type { CommandInvocation } from "../frame/verb";
+import { extractAgentErrorReason } from "./page";
 
 /** @throws CliError if no statistics are available */
-export async function statementsOf(
-  call: Pick<Call, "world" | "common" | "connect">,
-  member: Member,
-): Promise<Statements> {
-  const answer = await askAgent(call, member, { path: "/v1/statements" });
-  const refusal = refusalIn(answer);
+export async function fetchQueryStatistics(
+  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  member: ClusterMemberRef,
+): Promise<TopStatementsReport> {
+  const answer = await callAgentViaExec(call, member, { path: "/v1/statements" });
+  const refusal = extractAgentErrorReason(answer);
   // Released agents that lack this endpoint report it only as text.
   if (refusal?.startsWith("no GET"))
-    throw new Failure(
+    throw new CliError(
       `the agent of ${member.instance} is too old to collect query statistics; update it with spec.update.agent: now`,
     );
   if (refusal !== undefined)
-    throw new Failure(`cannot read query statistics from ${member.instance}: ${refusal}`);
-  const told = messageIn(STATEMENTS, answer);
-  if (typeof told === "string")
-    throw new Failure(`unexpected response from the agent of ${member.instance}: ${told}`);
-  if (told.isOff)
-    throw new Failure(`no query statistics are available on ${member.instance}: performance_schema is off`);
-  return told;
+    throw new CliError(`cannot read query statistics from ${member.instance}: ${refusal}`);
+  const statistics = parseWireMessage(TOP_STATEMENTS_SCHEMA, answer);
+  if (typeof statistics === "string")
+    throw new CliError(`unexpected response from the agent of ${member.instance}: ${statistics}`);
+  if (statistics.isOff)
+    throw new CliError(`no query statistics are available on ${member.instance}: performance_schema is off`);
+  return statistics;
 }

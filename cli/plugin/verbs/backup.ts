@@ -1,11 +1,11 @@
-import { ACT, carryOut } from "../acts/act";
-import { backupOf, backupProgress, checkStore } from "../acts/backups";
-import { deletion } from "../acts/names";
-import { clusterNamed } from "../frame/clusters";
-import { Failure, misused } from "../frame/failure";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { buildBackupResource, getBackupProgress, checkBackupStoreExists } from "../acts/backups";
+import { formatKubectlDelete } from "../acts/names";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CliError, createUsageError } from "../frame/failure";
+import { defineCommand } from "../frame/verb";
 
-export const backup = verb({
+export const backupCommand = defineCommand({
   name: "backup",
   help: "Take a backup of a cluster",
   words: [{ name: "CLUSTER", optional: true }],
@@ -32,7 +32,7 @@ export const backup = verb({
       type: "boolean",
       help: "Wait for the backup to finish. This is the default unless --no-wait is given.",
     },
-    ...ACT,
+    ...ACTION_FLAGS,
   },
   examples: `
 # Take a physical backup of the cluster shop
@@ -43,17 +43,17 @@ kubectl porpoise backup shop --snapshot
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
     const { store, dump, snapshot, database, expires, wait, "no-wait": noWait } = call.switches;
-    if (wait && noWait) throw misused("--wait and --no-wait cannot be used together");
+    if (wait && noWait) throw createUsageError("--wait and --no-wait cannot be used together");
     const isDump = dump || database.length > 0;
     if (snapshot && isDump)
-      throw misused("--snapshot covers the whole volume, and excludes --dump and --database");
-    const cluster = await clusterNamed(call, call.words[0]);
-    const problem = checkStore(cluster, store);
+      throw createUsageError("--snapshot covers the whole volume, and excludes --dump and --database");
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const problem = checkBackupStoreExists(cluster, store);
     if (problem !== undefined) {
       // A script may generate a manifest, or queue a backup with --no-wait, before it configures the store.
       const dryRun = call.switches["dry-run"];
-      if (dryRun ? dryRun === "server" : !noWait) throw new Failure(problem);
-      call.output.note(`warning: ${problem}`);
+      if (dryRun ? dryRun === "server" : !noWait) throw new CliError(problem);
+      call.output.printNotice(`warning: ${problem}`);
     }
     const details = {
       ...(store !== undefined && { store }),
@@ -62,8 +62,8 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
       ...(database.length > 0 && { databases: database }),
       ...(expires !== undefined && { expires }),
     };
-    const object = backupOf(cluster, details, call.world.nowMs());
-    const cancel = deletion(object.kind, object.metadata);
-    return carryOut(call, { object, progressOf: backupProgress, cancel });
+    const object = buildBackupResource(cluster, details, call.world.nowMs());
+    const cancel = formatKubectlDelete(object.kind, object.metadata);
+    return createResourceAndWait(call, { object, getProgress: getBackupProgress, cancel });
   },
 });

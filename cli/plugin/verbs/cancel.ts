@@ -1,21 +1,21 @@
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
-import { refOf } from "../../../kube/objects";
-import { ACT } from "../acts/act";
-import { announceContext } from "../acts/confirm";
-import { follow } from "../acts/follow";
-import { operationProgress } from "../acts/operations";
-import { bad, good, type Progress } from "../acts/progress";
-import { EXIT, Failure } from "../frame/failure";
-import { verb } from "../frame/verb";
+import { toObjectRef } from "../../../kube/objects";
+import { ACTION_FLAGS } from "../acts/act";
+import { printKubeContextOnce } from "../acts/confirm";
+import { waitForCompletion } from "../acts/follow";
+import { getOperationProgress } from "../acts/operations";
+import { buildFailedProgress, buildSucceededProgress, type ActionProgress } from "../acts/progress";
+import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import { defineCommand } from "../frame/verb";
 
 const CHANGE = { spec: { cancel: true } };
 
-export const cancel = verb({
+export const cancelCommand = defineCommand({
   name: "cancel",
   help: "Cancel a queued or running operation",
   words: [{ name: "OPERATION" }],
-  switches: ACT,
+  switches: ACTION_FLAGS,
   description: ["A running operation stops at the next point at which no step is left incomplete."],
   examples: `
 # List the operations in progress
@@ -35,29 +35,34 @@ kubectl porpoise cancel shop-restart-20261121120000`,
     });
     if (!operation) {
       const remedy = `list the operations with kubectl get mysqloperations -n ${namespace}`;
-      throw new Failure(`MySQLOperation ${name} not found in namespace ${namespace}; ${remedy}`, EXIT.absent);
+      throw new CliError(
+        `MySQLOperation ${name} not found in namespace ${namespace}; ${remedy}`,
+        CLI_EXIT_CODES.absent,
+      );
     }
-    const { end } = cancellationProgress(operation);
+    const { end } = getCancellationProgress(operation);
     if (end?.isGood) return output.show(operation, () => [end.result]);
-    if (end) throw new Failure(end.result);
+    if (end) throw new CliError(end.result);
     if (switches["dry-run"]) {
-      if (switches["dry-run"] === "server") await api.tryPatch(refOf(operation), CHANGE);
+      if (switches["dry-run"] === "server") await api.dryRunPatch(toObjectRef(operation), CHANGE);
       const changed = { ...operation, spec: { ...operation.spec, ...CHANGE.spec } };
       return output.show(changed, () => [`would cancel MySQLOperation ${name}`]);
     }
-    await announceContext(call);
-    const patched = await api.patch<MySQLOperation>(refOf(operation), CHANGE);
+    await printKubeContextOnce(call);
+    const patched = await api.patch<MySQLOperation>(toObjectRef(operation), CHANGE);
     if (switches["no-wait"]) return output.show(patched, () => [`Requested the cancellation of ${name}.`]);
-    const ended = await follow(call, patched, { progressOf: cancellationProgress });
+    const ended = await waitForCompletion(call, patched, { getProgress: getCancellationProgress });
     if (ended) output.show(ended.last ?? patched, () => [ended.result]);
   },
 });
 
-function cancellationProgress(operation: MySQLOperation): Progress {
+function getCancellationProgress(operation: MySQLOperation): ActionProgress {
   const { name } = operation.metadata;
   const { phase, result = "" } = operation.status ?? {};
-  if (phase === "Cancelled") return good(`${name}: ${result || "Cancelled."}`);
+  if (phase === "Cancelled") return buildSucceededProgress(`${name}: ${result || "Cancelled."}`);
   if (phase === "Succeeded" || phase === "Failed")
-    return bad(`${name} ${phase.toLowerCase()} before it could be cancelled. ${result}`.trim());
-  return operationProgress(operation);
+    return buildFailedProgress(
+      `${name} ${phase.toLowerCase()} before it could be cancelled. ${result}`.trim(),
+    );
+  return getOperationProgress(operation);
 }

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { Person } from "../../../testkit/plugin/person";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
 const ADDRESS = /^http:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}\n$/;
 
 test("console prints its URL, opens a browser and stops on Ctrl-C", async () => {
-  const person = new Person();
+  const person = new CliTestHarness();
   let address = "";
   person.written = ([, opened = ""]) => {
     address = opened;
     return { code: 0, out: "", err: "" };
   };
   person.meanwhile = () => person.stop();
-  const { out, err, code } = await person.types("console");
+  const { out, err, code } = await person.runCommand("console");
   expect(out).toMatch(ADDRESS);
   expect([err, code]).toEqual(["Press Ctrl-C to stop the console.\n", 130]);
   // The browser gets a different token, because other local users can read its arguments.
@@ -25,20 +25,20 @@ test("console prints its URL, opens a browser and stops on Ctrl-C", async () => 
 });
 
 test("console --no-open only prints the URL", async () => {
-  const person = new Person();
+  const person = new CliTestHarness();
   person.meanwhile = () => person.stop();
-  expect((await person.types("console", "--no-open")).out).toMatch(ADDRESS);
+  expect((await person.runCommand("console", "--no-open")).out).toMatch(ADDRESS);
   expect(person.programs).toEqual([]);
 });
 
 test("console with a cluster name links to that cluster's page", async () => {
-  const person = new Person();
+  const person = new CliTestHarness();
   person.meanwhile = () => person.stop();
-  const { out } = await person.types("console", "shop", "--no-open", "-n", "sales");
+  const { out } = await person.runCommand("console", "shop", "--no-open", "-n", "sales");
   expect(out).toMatch(/\/\?token=[\w-]{32}#\/cluster\/sales\/shop\n$/);
 });
 
 test("console rejects an invalid port", async () => {
-  const { err, code } = await new Person().types("console", "--port=http");
+  const { err, code } = await new CliTestHarness().runCommand("console", "--port=http");
   expect([err, code]).toEqual(["error: --port must be an integer from 0 to 65535; got http\n", 2]);
 });

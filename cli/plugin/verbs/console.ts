@@ -1,21 +1,21 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { Warnings } from "../../console/server/warnings";
-import { misused } from "../frame/failure";
-import type { Switches } from "../frame/switches";
-import { verb, type World } from "../frame/verb";
-import { sessionOf } from "../sql/session";
-import { statementsOf } from "../top/ask";
+import { AdmissionWarningCollector } from "../../console/server/warnings";
+import { createUsageError } from "../frame/failure";
+import type { FlagDefinitions } from "../frame/switches";
+import { defineCommand, type CliHost } from "../frame/verb";
+import { selectSqlSessionTarget } from "../sql/session";
+import { fetchQueryStatistics } from "../top/ask";
 
-const SWITCHES = {
+const FLAGS = {
   port: { type: "string", value: "PORT", help: "Local port to listen on. Defaults to a free port." },
   "no-open": { type: "boolean", help: "Print the URL without opening a browser." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export const console = verb({
+export const consoleCommand = defineCommand({
   name: "console",
   help: "Open the web console",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: [
     "The console listens on 127.0.0.1 until you press Ctrl-C. It uses your kubeconfig and has no permissions of its own.",
   ],
@@ -30,39 +30,44 @@ ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --no-open --port=809
     const { world, output, common, switches } = call;
     const port = Number(switches.port ?? 0);
     if (!Number.isInteger(port) || port < 0 || port > 65_535)
-      throw misused(`--port must be an integer from 0 to 65535; got ${switches.port}`);
-    const warnings = new Warnings();
-    const connection = await world.connect(common, warnings.heard);
+      throw createUsageError(`--port must be an integer from 0 to 65535; got ${switches.port}`);
+    const warnings = new AdmissionWarningCollector();
+    const connection = await world.connect(common, warnings.onWarning);
     // Loaded on demand, because no other command needs it.
-    const { openRoom } = await import("../../console/server/room");
-    const room = {
+    const { startConsole } = await import("../../console/server/room");
+    const dependencies = {
       connection,
       warnings,
       only: common.namespace,
       nowMs: () => world.nowMs(),
-      statements(cluster: MySQLCluster) {
-        const { instance } = sessionOf(cluster, { account: "app", replica: false, instance: undefined });
+      fetchStatements(cluster: MySQLCluster) {
+        const { instance } = selectSqlSessionTarget(cluster, {
+          account: "app",
+          replica: false,
+          instance: undefined,
+        });
         const { name, namespace = connection.namespace } = cluster.metadata;
-        return statementsOf(call, { cluster: name, namespace, instance });
+        return fetchQueryStatistics(call, { cluster: name, namespace, instance });
       },
     };
-    const serving = await openRoom(room, { port });
+    const server = await startConsole(dependencies, { port });
     const [name] = call.words;
-    const place = name === undefined ? "" : `#/cluster/${connection.namespace}/${encodeURIComponent(name)}`;
-    output.lines([`${serving.address}${place}`]);
-    output.note("Press Ctrl-C to stop the console.");
-    if (!switches["no-open"]) await open(world, `${serving.opening}${place}`);
+    const fragment =
+      name === undefined ? "" : `#/cluster/${connection.namespace}/${encodeURIComponent(name)}`;
+    output.printLines([`${server.address}${fragment}`]);
+    output.printNotice("Press Ctrl-C to stop the console.");
+    if (!switches["no-open"]) await openBrowser(world, `${server.opening}${fragment}`);
     while (!world.signal.aborted) await world.pause(60_000);
-    await serving.close();
+    await server.close();
   },
 });
 
 /** Opens the default browser. Errors are ignored, because the user can open the printed URL instead. */
-async function open(world: World, address: string): Promise<void> {
+async function openBrowser(world: CliHost, address: string): Promise<void> {
   const programs: Readonly<Record<string, readonly [string, ...string[]]>> = {
     darwin: ["open"],
     win32: ["rundll32", "url.dll,FileProtocolHandler"],
   };
   const [program, ...words] = programs[process.platform] ?? ["xdg-open"];
-  await world.read(program, [...words, address], "").catch(() => undefined);
+  await world.capture(program, [...words, address], "").catch(() => undefined);
 }

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { Person } from "../../../testkit/plugin/person";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
 test("create prompts for omitted flags and uses the default for an empty answer", async () => {
-  const person = new Person();
+  const person = new CliTestHarness();
   person.isAtTerminal = true;
   person.answers = ["5", "4Gi", "", ""];
   person.meanwhile = () => {
     const cluster = person.api.find<MySQLCluster>("MySQLCluster retail/shop");
     if (cluster) person.api.put({ ...cluster, status: { phase: "Ready", ready: "5/5" } } as MySQLCluster);
   };
-  const { out, code } = await person.types("create", "shop", "--storage=20Gi");
+  const { out, code } = await person.runCommand("create", "shop", "--storage=20Gi");
   expect(person.api.find("MySQLCluster retail/shop")).toMatchObject({
     spec: { instances: 5, storage: { size: "20Gi" }, resources: { requests: { memory: "4Gi" } } },
   });
@@ -23,28 +23,28 @@ test("create prompts for omitted flags and uses the default for an empty answer"
 });
 
 test("create does not prompt without a terminal or with --yes, and rejects an existing name", async () => {
-  const person = new Person();
-  expect((await person.types("create", "shop", "--no-wait")).code).toBe(0);
+  const person = new CliTestHarness();
+  expect((await person.runCommand("create", "shop", "--no-wait")).code).toBe(0);
   person.isAtTerminal = true;
-  expect((await person.types("create", "till", "--yes", "--no-wait")).code).toBe(0);
+  expect((await person.runCommand("create", "till", "--yes", "--no-wait")).code).toBe(0);
   expect(person.api.all("MySQLCluster").map(({ metadata }) => metadata.name)).toEqual(["shop", "till"]);
-  const { err, code } = await person.types("create", "till", "--yes");
+  const { err, code } = await person.runCommand("create", "till", "--yes");
   expect(err).toContain("MySQLCluster retail/till already exists; nothing was changed");
   expect(code).toBe(1);
 });
 
 test("create --dry-run rejects invalid flags without contacting the API server", async () => {
-  const person = new Person();
-  person.api.tryOut = () => Promise.reject(new Error("unexpected request"));
-  const { err, code } = await person.types("create", "--instances=none", "--dry-run");
+  const person = new CliTestHarness();
+  person.api.dryRunCreate = () => Promise.reject(new Error("unexpected request"));
+  const { err, code } = await person.runCommand("create", "--instances=none", "--dry-run");
   expect(err).toContain("--instances must be a positive integer; got none");
   expect(code).toBe(2);
-  expect((await person.types("create", "--memory=much", "--dry-run")).code).toBe(2);
+  expect((await person.runCommand("create", "--memory=much", "--dry-run")).code).toBe(2);
 });
 
 test("create --timeout stops waiting and exits with 6", async () => {
-  const person = new Person();
-  const { err, code } = await person.types("create", "shop", "--timeout=1m");
+  const person = new CliTestHarness();
+  const { err, code } = await person.runCommand("create", "shop", "--timeout=1m");
   expect(err).toContain(
     "timed out waiting for MySQLCluster retail/shop (Pending). It is still in progress. To cancel it, run: kubectl delete mysqlcluster shop -n retail",
   );
@@ -52,7 +52,7 @@ test("create --timeout stops waiting and exits with 6", async () => {
 });
 
 test("create keeps waiting while pods are unschedulable, and fails if the spec is rejected", async () => {
-  const person = new Person();
+  const person = new CliTestHarness();
   const stalled = (reason: string) => () => {
     const cluster = person.api.find<MySQLCluster>("MySQLCluster retail/shop")!;
     const condition = {
@@ -65,8 +65,10 @@ test("create keeps waiting while pods are unschedulable, and fails if the spec i
     person.api.put({ ...cluster, status: { phase: "Creating", conditions: [condition] } } as never);
   };
   person.meanwhile = stalled("Unschedulable");
-  expect((await person.types("create", "shop", "--timeout=1m")).err).toContain("Creating: No node has room.");
+  expect((await person.runCommand("create", "shop", "--timeout=1m")).err).toContain(
+    "Creating: No node has room.",
+  );
   person.api.objects.clear();
   person.meanwhile = stalled("Refused");
-  expect((await person.types("create", "shop")).code).toBe(1);
+  expect((await person.runCommand("create", "shop")).code).toBe(1);
 });

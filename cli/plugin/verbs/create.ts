@@ -1,24 +1,29 @@
-import { names } from "../../../api/kinds/names";
-import { ACT, carryOut } from "../acts/act";
-import { clusterProgress } from "../acts/clusters";
-import { YES } from "../acts/confirm";
-import { deletion } from "../acts/names";
-import { clusterOf, QUESTIONS, type Answers, type Question } from "../create/cluster";
-import { readTime } from "../frame/commandLine";
-import { EXIT } from "../frame/failure";
-import { verb, type Call } from "../frame/verb";
+import { resourceNames } from "../../../api/kinds/names";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { getClusterCreationProgress } from "../acts/clusters";
+import { YES_FLAG } from "../acts/confirm";
+import { formatKubectlDelete } from "../acts/names";
+import {
+  buildClusterFromAnswers,
+  CREATE_CLUSTER_PROMPTS,
+  type CreateClusterAnswers,
+  type CreateClusterField,
+} from "../create/cluster";
+import { parseDurationFlagMs } from "../frame/commandLine";
+import { CLI_EXIT_CODES } from "../frame/failure";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
 
-const SWITCHES = {
+const FLAGS = {
   instances: {
     type: "string",
     value: "NUMBER",
-    defaultText: QUESTIONS.instances.defaultValue,
+    defaultText: CREATE_CLUSTER_PROMPTS.instances.defaultValue,
     help: "Number of MySQL instances. Three tolerate the loss of one.",
   },
   storage: {
     type: "string",
     value: "SIZE",
-    defaultText: QUESTIONS.storage.defaultValue,
+    defaultText: CREATE_CLUSTER_PROMPTS.storage.defaultValue,
     help: "Volume size per instance.",
   },
   "storage-class": {
@@ -29,19 +34,19 @@ const SWITCHES = {
   memory: {
     type: "string",
     value: "SIZE",
-    defaultText: QUESTIONS.memory.defaultValue,
+    defaultText: CREATE_CLUSTER_PROMPTS.memory.defaultValue,
     help: "Memory per instance.",
   },
   cpu: {
     type: "string",
     value: "NUMBER",
-    defaultText: QUESTIONS.cpu.defaultValue,
+    defaultText: CREATE_CLUSTER_PROMPTS.cpu.defaultValue,
     help: "CPU request per instance.",
   },
   database: {
     type: "string",
     value: "NAME",
-    defaultText: QUESTIONS.database.defaultValue,
+    defaultText: CREATE_CLUSTER_PROMPTS.database.defaultValue,
     help: "Name of the initial database.",
   },
   timeout: {
@@ -49,17 +54,17 @@ const SWITCHES = {
     value: "DURATION",
     help: "How long to wait for the cluster to accept writes. By default there is no limit.",
   },
-  yes: { ...YES.yes, help: "Do not prompt. Omitted flags use their defaults." },
-  ...ACT,
+  yes: { ...YES_FLAG.yes, help: "Do not prompt. Omitted flags use their defaults." },
+  ...ACTION_FLAGS,
 } as const;
 
-type CreateCall = Call<typeof SWITCHES>;
+type CreateCall = CommandInvocation<typeof FLAGS>;
 
-export const create = verb({
+export const createClusterCommand = defineCommand({
   name: "create",
   help: "Create a MySQL cluster",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: [
     "Prompts for the settings that are not on the command line. With --yes, with --dry-run or without a terminal, omitted flags use their defaults.",
   ],
@@ -72,20 +77,20 @@ kubectl porpoise create shop --yes
 kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml`,
   async run(call) {
     // Report a missing kubeconfig before the user has answered all the prompts.
-    const where = await namespaceOf(call);
-    const answers = await answersOf(call);
-    if (!answers) return EXIT.interrupted;
+    const where = await resolveNamespace(call);
+    const answers = await collectAnswers(call);
+    if (!answers) return CLI_EXIT_CODES.interrupted;
     const { timeout, "storage-class": storageClass } = call.switches;
-    const limitMs = timeout === undefined ? undefined : readTime("timeout", timeout);
-    const object = clusterOf(answers, where, storageClass);
+    const limitMs = timeout === undefined ? undefined : parseDurationFlagMs("timeout", timeout);
+    const object = buildClusterFromAnswers(answers, where, storageClass);
     const { name, namespace } = object.metadata;
-    return carryOut(call, {
+    return createResourceAndWait(call, {
       object,
-      progressOf: clusterProgress,
+      getProgress: getClusterCreationProgress,
       limitMs,
-      cancel: deletion(object.kind, object.metadata),
+      cancel: formatKubectlDelete(object.kind, object.metadata),
       next: () => [
-        `Applications connect to ${names.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${names.appSecret(name)}`,
+        `Applications connect to ${resourceNames.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${resourceNames.appSecret(name)}`,
         `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,
       ],
     });
@@ -93,22 +98,23 @@ kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
 });
 
 /** Returns undefined if the user aborts. */
-async function answersOf(call: CreateCall): Promise<Answers | undefined> {
+async function collectAnswers(call: CreateCall): Promise<CreateClusterAnswers | undefined> {
   const { switches, world } = call;
-  const isAsked = world.inputIsTerminal && !switches.yes && !switches["dry-run"];
-  const given: Partial<Answers> = { ...switches, name: call.words[0] };
-  const answers: Partial<Record<Question, string>> = {};
-  for (const question of Object.keys(QUESTIONS) as Question[]) {
-    const { label, defaultValue } = QUESTIONS[question];
-    const said = given[question] ?? (isAsked ? await world.ask(`${label} [${defaultValue}]: `) : "");
-    if (said === undefined) return undefined;
-    answers[question] = said.trim() || defaultValue;
+  const shouldPrompt = world.inputIsTerminal && !switches.yes && !switches["dry-run"];
+  const given: Partial<CreateClusterAnswers> = { ...switches, name: call.words[0] };
+  const answers: Partial<Record<CreateClusterField, string>> = {};
+  for (const question of Object.keys(CREATE_CLUSTER_PROMPTS) as CreateClusterField[]) {
+    const { label, defaultValue } = CREATE_CLUSTER_PROMPTS[question];
+    const answer =
+      given[question] ?? (shouldPrompt ? await world.prompt(`${label} [${defaultValue}]: `) : "");
+    if (answer === undefined) return undefined;
+    answers[question] = answer.trim() || defaultValue;
   }
-  return answers as Answers;
+  return answers as CreateClusterAnswers;
 }
 
 /** A dry run must work without a kubeconfig. */
-async function namespaceOf(call: CreateCall): Promise<string> {
+async function resolveNamespace(call: CreateCall): Promise<string> {
   if (call.common.namespace !== undefined) return call.common.namespace;
   if (!call.switches["dry-run"]) return (await call.connect()).namespace;
   return call.connect().then(

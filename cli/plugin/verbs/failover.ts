@@ -1,9 +1,14 @@
-import { ACT, carryOut } from "../acts/act";
-import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { findClusterByInstances } from "../acts/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { defineCommand } from "../frame/verb";
 
-export const failover = verb({
+export const failoverCommand = defineCommand({
   name: "failover",
   help: "Fail over manually when no primary is elected",
   words: [{ name: "INSTANCE" }],
@@ -12,8 +17,8 @@ export const failover = verb({
       type: "boolean",
       help: "Proceed even if commits that exist only on unreachable members are lost.",
     },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   description: [
     'If commits could be lost, the command reports this and changes nothing unless you pass --accept-data-loss. To find the most up-to-date member after quorum loss, use "kubectl porpoise recover".',
@@ -25,10 +30,13 @@ kubectl porpoise failover shop-1
 kubectl porpoise failover shop-1 --accept-data-loss`,
   async run(call) {
     const [to = ""] = call.words;
-    const cluster = await clusterWith(call, [to]);
+    const cluster = await findClusterByInstances(call, [to]);
     const { "accept-data-loss": acceptDataLoss } = call.switches;
     const how = { to, ...(acceptDataLoss && { acceptDataLoss }) };
-    const details = { type: "failover", failover: how, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = { type: "failover", failover: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

@@ -1,18 +1,23 @@
-import { ACT, carryOut } from "../acts/act";
-import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { findClusterByInstances } from "../acts/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { defineCommand } from "../frame/verb";
 
 const INSTANCES = [{ name: "INSTANCE", many: true }] as const;
 
-export const fence = verb({
+export const fenceCommand = defineCommand({
   name: "fence",
   help: "Stop mysqld on instances while keeping their pods running",
   words: INSTANCES,
   switches: {
     force: { type: "boolean", help: "Proceed even if the cluster loses quorum and stops accepting writes." },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   examples: `
 # Stop mysqld on shop-2
@@ -23,25 +28,36 @@ kubectl exec -it shop-2-0 -c mysql -- sh
 kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.words];
-    const cluster = await clusterWith(call, instances);
+    const cluster = await findClusterByInstances(call, instances);
     const { force } = call.switches;
-    const details = { type: "fence", fence: { instances }, force, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = {
+      type: "fence",
+      fence: { instances },
+      force,
+      ...readTimingFlags(call.switches),
+    } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });
 
-export const unfence = verb({
+export const unfenceCommand = defineCommand({
   name: "unfence",
   help: "Start mysqld on fenced instances",
   words: INSTANCES,
-  switches: { ...TIMING, ...ACT },
+  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   examples: `
 # Return shop-2 to service
 kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.words];
-    const cluster = await clusterWith(call, instances);
-    const details = { type: "unfence", unfence: { instances }, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const cluster = await findClusterByInstances(call, instances);
+    const details = { type: "unfence", unfence: { instances }, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

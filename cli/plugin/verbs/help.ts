@@ -1,8 +1,8 @@
-import { verbNamed } from "../frame/run";
-import { overview, pageOf } from "../frame/help";
-import { verb } from "../frame/verb";
+import { findCommandByName } from "../frame/run";
+import { formatProgramHelp, formatCommandHelp } from "../frame/help";
+import { defineCommand } from "../frame/verb";
 
-export const help = verb({
+export const helpCommand = defineCommand({
   name: "help",
   help: "List the commands or show help for one",
   words: [{ name: "COMMAND", optional: true }],
@@ -11,10 +11,10 @@ export const help = verb({
 # Show help for the upgrade command
 kubectl porpoise help upgrade`,
   async run({ words: [name], output, world }) {
-    output.lines(
+    output.printLines(
       name === undefined
-        ? overview(world.program, world.verbs)
-        : pageOf(world.program, verbNamed(name, world)),
+        ? formatProgramHelp(world.program, world.verbs)
+        : formatCommandHelp(world.program, findCommandByName(name, world)),
     );
   },
 });

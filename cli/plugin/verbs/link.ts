@@ -1,10 +1,10 @@
 import { dump } from "js-yaml";
-import { names } from "../../../api/kinds/names";
-import { linkLogin } from "../../../api/mysql/linkAccount";
+import { resourceNames } from "../../../api/kinds/names";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import type { Secret } from "../../../kube/objects";
-import { clusterNamed } from "../frame/clusters";
-import { EXIT, Failure } from "../frame/failure";
-import { verb } from "../frame/verb";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import { defineCommand } from "../frame/verb";
 
 /** Maps each key of the Secret for `replicaOf.secretName` to its source Secret and key. */
 const KEYS = {
@@ -19,9 +19,13 @@ const KEYS = {
   "root-password": ["root", "password"],
 } as const;
 
-const SECRETS = { system: names.systemSecret, app: names.appSecret, root: names.rootSecret };
+const SECRETS = {
+  system: resourceNames.systemSecret,
+  app: resourceNames.appSecret,
+  root: resourceNames.rootSecret,
+};
 
-export const link = verb({
+export const linkCommand = defineCommand({
   name: "link",
   help: "Print the Secret that a replica cluster in another Kubernetes cluster needs",
   words: [{ name: "CLUSTER", optional: true }],
@@ -36,30 +40,41 @@ export const link = verb({
 # Copy the replication credentials of shop from the context east to the context west
 kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
   async run(call) {
-    const { metadata, status } = await clusterNamed(call, call.words[0]);
-    const { name: c, namespace } = metadata;
+    const { metadata, status } = await resolveClusterArgument(call, call.words[0]);
+    const { name: clusterName, namespace } = metadata;
     const { restricted = false } = call.switches;
     if (restricted && status?.linkAccount === undefined)
-      throw new Failure(
-        `${c} has no link account yet. Update its agents with spec.update.agent: now.`,
-        EXIT.failed,
+      throw new CliError(
+        `${clusterName} has no link account yet. Update its agents with spec.update.agent: now.`,
+        CLI_EXIT_CODES.failed,
       );
     const { api } = await call.connect();
     const found = new Map<string, Secret | undefined>();
-    for (const [whose, of] of Object.entries(SECRETS))
-      found.set(whose, await api.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: of(c) }));
-    const data = Object.entries(KEYS).map(([key, [whose, own]]) => {
-      const value = found.get(whose)?.data?.[own];
+    for (const [source, getSecretName] of Object.entries(SECRETS))
+      found.set(
+        source,
+        await api.get<Secret>({
+          apiVersion: "v1",
+          kind: "Secret",
+          namespace,
+          name: getSecretName(clusterName),
+        }),
+      );
+    const data = Object.entries(KEYS).map(([key, [source, sourceKey]]) => {
+      const value = found.get(source)?.data?.[sourceKey];
       if (value === undefined)
-        throw new Failure(
-          `Secret ${SECRETS[whose](c)} has no key ${own} yet. Try again when the cluster is ready.`,
-          EXIT.failed,
+        throw new CliError(
+          `Secret ${SECRETS[source](clusterName)} has no key ${sourceKey} yet. Try again when the cluster is ready.`,
+          CLI_EXIT_CODES.failed,
         );
       if (!restricted || key !== "password") return [key, value] as const;
       // An earlier release waits for the missing key instead of replicating the members' own account.
-      return ["link-password", btoa(linkLogin(Buffer.from(value, "base64").toString()).password)] as const;
+      return [
+        "link-password",
+        btoa(deriveLinkLogin(Buffer.from(value, "base64").toString()).password),
+      ] as const;
     });
-    const { name = `${c}-site` } = call.switches;
+    const { name = `${clusterName}-site` } = call.switches;
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };
     call.output.show(secret, () => [
       `# replicaOf: { clusterId: ${status?.clusterId ?? "…"}, secretName: ${name}, endpoints: [{ host: … }] }`,

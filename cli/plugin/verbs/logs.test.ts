@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from "vitest";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
-  person.api.put(sample({ instances: 2 }));
+  person = new CliTestHarness();
+  person.api.put(buildSampleCluster({ instances: 2 }));
   person.api.logs.set("shop-0-0/mysql", [
     "2026-11-21T09:00:01Z supervisor | mysqld started",
     "2026-11-21T09:00:01.5Z mysqld | ready\u001b[2J",
@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 
 test("logs merges all members chronologically and prefixes each line with its source", async () => {
-  expect((await person.types("logs", "shop")).out.split("\n")).toEqual([
+  expect((await person.runCommand("logs", "shop")).out.split("\n")).toEqual([
     "shop-0  supervisor | mysqld started",
     "shop-1  mysqld | ready",
     "shop-0  mysqld | ready�[2J",
@@ -33,22 +33,22 @@ test.each([
   ["agent", 2],
   ["all", 5],
 ])("logs --component=%s selects %i lines", async (component, count) => {
-  const { out } = await person.types("logs", `--component=${component}`);
+  const { out } = await person.runCommand("logs", `--component=${component}`);
   expect(out.trim().split("\n")).toHaveLength(count);
 });
 
 test("logs reports an unreadable member and prints the others", async () => {
   person.api.logs.delete("shop-0-0/mysql");
-  const { out, err, code } = await person.types("logs");
+  const { out, err, code } = await person.runCommand("logs");
   expect(err).toContain("the container has no log");
   expect(out).toContain("shop-1  panic");
   expect(code).toBe(0);
   person.api.logs.clear();
-  expect((await person.types("logs")).code).toBe(1);
+  expect((await person.runCommand("logs")).code).toBe(1);
 });
 
 test("logs -o json prints one object per line", async () => {
-  const { out } = await person.types("logs", "--instance=shop-1", "-o", "json");
+  const { out } = await person.runCommand("logs", "--instance=shop-1", "-o", "json");
   expect(
     out
       .trim()
@@ -61,18 +61,18 @@ test("logs -o json prints one object per line", async () => {
 });
 
 test("logs -f continues after a pod restart without repeating lines", async () => {
-  let looks = 0;
+  let polls = 0;
   person.meanwhile = () => {
-    looks += 1;
-    if (looks === 2) person.api.logs.delete("shop-1-0/mysql");
-    if (looks === 4)
+    polls += 1;
+    if (polls === 2) person.api.logs.delete("shop-1-0/mysql");
+    if (polls === 4)
       person.api.logs.set("shop-1-0/mysql", [
         "2026-11-21T09:00:02Z panic",
         "2026-11-21T09:01:00Z mysqld | again",
       ]);
-    if (looks === 8) person.stop();
+    if (polls === 8) person.stop();
   };
-  const { out, code } = await person.types("logs", "-f");
+  const { out, code } = await person.runCommand("logs", "-f");
   expect(out.match(/panic|again/g)).toEqual(["panic", "again"]);
   expect(code).toBe(130);
 });
@@ -82,8 +82,8 @@ test.each([
   [["--tail=all"], "--tail must be a number of lines; got all"],
   [["--since=soon"], "--since: invalid duration"],
   [["--instance=shop-7"], "--instance must be one of shop-0, shop-1; got shop-7"],
-])("logs rejects %j", async (switches, said) => {
-  const { err, code } = await person.types("logs", ...switches);
-  expect(err).toContain(said);
+])("logs rejects %j", async (flags, message) => {
+  const { err, code } = await person.runCommand("logs", ...flags);
+  expect(err).toContain(message);
   expect(code).toBe(2);
 });

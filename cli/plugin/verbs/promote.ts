@@ -1,9 +1,14 @@
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { defineCommand } from "../frame/verb";
 
-export const promote = verb({
+export const promoteCommand = defineCommand({
   name: "promote",
   help: "Promote a replica cluster so that it accepts writes",
   words: [{ name: "CLUSTER", optional: true }],
@@ -17,8 +22,8 @@ export const promote = verb({
       type: "boolean",
       help: "For a migration from an external server, only check whether the cutover is possible.",
     },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   examples: `
 # Swap the roles of shop and its source cluster without losing data
@@ -28,14 +33,17 @@ kubectl porpoise promote shop --forced
 # Promote shop and accept that loss
 kubectl porpoise promote shop --forced --accept-data-loss`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
     const how = {
       mode: forced ? "forced" : "planned",
       ...(acceptDataLoss && { acceptDataLoss }),
       ...(check && { checkOnly: true }),
     } as const;
-    const details = { type: "promote", promote: how, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = { type: "promote", promote: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

@@ -1,9 +1,14 @@
-import { ACT, carryOut } from "../acts/act";
-import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { findClusterByInstances } from "../acts/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { defineCommand } from "../frame/verb";
 
-export const rebuild = verb({
+export const rebuildCommand = defineCommand({
   name: "rebuild",
   help: "Delete an instance's volume and restore its data onto a new one",
   words: [{ name: "INSTANCE" }],
@@ -23,8 +28,8 @@ export const rebuild = verb({
       type: "boolean",
       help: "Proceed even if other instances are not ready, as long as quorum is kept.",
     },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   examples: `
 # Rebuild shop-2 by cloning another instance
@@ -33,15 +38,18 @@ kubectl porpoise rebuild shop-2
 kubectl porpoise rebuild shop-2 --from=backup --timeout=12h`,
   async run(call) {
     const instances = [...call.words];
-    const cluster = await clusterWith(call, instances);
+    const cluster = await findClusterByInstances(call, instances);
     const { from, force, "accept-loss": acceptLoss } = call.switches;
     const how = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
     const details = {
       type: "rebuild",
       rebuild: { instances, ...how },
       force,
-      ...readTiming(call.switches),
+      ...readTimingFlags(call.switches),
     } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

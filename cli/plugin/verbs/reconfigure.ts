@@ -1,16 +1,21 @@
-import type { OptionValue } from "../../../api/kinds/mysqlcluster";
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { misused } from "../frame/failure";
-import { verb } from "../frame/verb";
-import { typed } from "../options/typed";
+import type { MysqlOptionValue } from "../../../api/kinds/mysqlcluster";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { createUsageError } from "../frame/failure";
+import { defineCommand } from "../frame/verb";
+import { parseOptionInput } from "../options/typed";
 
-export const reconfigure = verb({
+export const reconfigureCommand = defineCommand({
   name: "reconfigure",
   help: "Change MySQL options",
   words: [{ name: "CLUSTER" }, { name: "OPTION", many: true }],
-  switches: { ...TIMING, ...ACT },
+  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   description: ["Each OPTION has the form name=value. If an instance rejects the change, it is rolled back."],
   examples: `
 # Raise the connection limit of the cluster shop
@@ -19,10 +24,17 @@ kubectl porpoise reconfigure shop max_connections=800
 kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --dry-run`,
   async run(call) {
     const [name, ...options] = call.words;
-    const config = Object.fromEntries(options.map(optionOf));
-    const cluster = await clusterNamed(call, name);
-    const details = { type: "reconfigure", reconfigure: { config }, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const config = Object.fromEntries(options.map(parseOptionAssignment));
+    const cluster = await resolveClusterArgument(call, name);
+    const details = {
+      type: "reconfigure",
+      reconfigure: { config },
+      ...readTimingFlags(call.switches),
+    } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });
 
@@ -30,11 +42,11 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
  * Parses an argument such as "sql_mode=ANSI,TRADITIONAL".
  * @throws CliError if it is not an assignment
  */
-function optionOf(word: string): [option: string, value: OptionValue] {
+function parseOptionAssignment(word: string): [option: string, value: MysqlOptionValue] {
   const at = word.indexOf("=");
   if (at < 1)
-    throw misused(
+    throw createUsageError(
       `an option must have the form name=value, for example max_connections=800; got ${JSON.stringify(word)}`,
     );
-  return [word.slice(0, at), typed(word.slice(at + 1))];
+  return [word.slice(0, at), parseOptionInput(word.slice(at + 1))];
 }

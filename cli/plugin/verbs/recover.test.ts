@@ -1,8 +1,8 @@
 /** Tests how `recover` selects a member after quorum loss. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 const plan = (lastTerm: number, received: string) => ({
@@ -17,17 +17,17 @@ const plan = (lastTerm: number, received: string) => ({
   mayBeLost: "Commits that only shop-0 holds.",
 });
 
-let person: Person;
+let person: CliTestHarness;
 let answers: Record<string, object | undefined>;
-let told: string[];
+let requests: string[];
 
 beforeEach(() => {
-  person = new Person();
-  told = [];
-  person.api.put(sample());
+  person = new CliTestHarness();
+  requests = [];
+  person.api.put(buildSampleCluster());
   answers = { "shop-1-0": plan(6, "40"), "shop-2-0": plan(7, "30") };
   person.written = (program, input) => {
-    told.push(input);
+    requests.push(input);
     const pod = Object.keys(answers).find((name) => program.includes(name));
     const answer = pod === undefined ? undefined : answers[pod];
     if (!answer)
@@ -45,7 +45,7 @@ test("recover shows the possible data loss, then promotes the member with the hi
       ...person.api.find<MySQLCluster>("MySQLCluster retail/shop")!,
       status: { clusterId: "new-id", primary: "shop-2", conditions: [available] },
     } as never);
-  const { out, code } = await person.types("recover", "shop");
+  const { out, code } = await person.runCommand("recover", "shop");
   expect(out.split("\n")).toEqual([
     "Members of shop:",
     '  shop-0   unreachable: Error from server (NotFound): pods "shop-0-0" not found',
@@ -56,22 +56,22 @@ test("recover shows the possible data loss, then promotes the member with the hi
     "Recovered: shop-2 is the primary, and the other members are being cloned from it",
     "",
   ]);
-  expect(told.at(-1)).toBe('{"step":"execute","token":"token-30","acceptDataLoss":true}');
+  expect(requests.at(-1)).toBe('{"step":"execute","token":"token-30","acceptDataLoss":true}');
   expect(person.programs.flat().join(" ")).not.toContain("token-30");
   expect(code).toBe(0);
 });
 
 test("recover changes nothing in a dry run or without confirmation", async () => {
-  expect((await person.types("recover", "shop", "--dry-run")).code).toBe(0);
+  expect((await person.runCommand("recover", "shop", "--dry-run")).code).toBe(0);
   person.answers = ["y"];
-  expect((await person.types("recover", "shop")).code).toBe(1);
-  expect(told.filter((input) => input.includes("execute"))).toEqual([]);
+  expect((await person.runCommand("recover", "shop")).code).toBe(1);
+  expect(requests.filter((input) => input.includes("execute"))).toEqual([]);
 });
 
 test("recover fails if the cluster still has quorum", async () => {
   const reason = "a majority answers (shop-1, shop-2): nothing is lost";
   answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
-  const { out, err, code } = await person.types("recover", "shop", "--yes");
+  const { out, err, code } = await person.runCommand("recover", "shop", "--yes");
   expect(out).toContain(`shop-1   not a candidate: ${reason}`);
   expect(err).toContain("cluster shop has quorum and does not need recovery");
   expect(code).toBe(1);
@@ -85,7 +85,7 @@ test.each([
 ])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
   answers["shop-0-0"] = { reason };
   person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
-  const { out } = await person.types("recover", "shop", "--dry-run");
+  const { out } = await person.runCommand("recover", "shop", "--dry-run");
   expect(out).toContain("shop-0 would become the primary");
 });
 
@@ -94,7 +94,7 @@ test.each(["shop-1 leads: nothing is lost", "shop-1 is the primary, so the clust
   async (reason) => {
     answers = { "shop-1-0": { reason } };
     person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
-    const { out, err } = await person.types("recover", "shop", "--dry-run");
+    const { out, err } = await person.runCommand("recover", "shop", "--dry-run");
     expect(err).toContain("to detect the loss of quorum");
     expect(out).toContain("shop-1 would become the primary");
   },

@@ -1,30 +1,42 @@
-import { membersOf } from "../../../api/kinds/members";
+import { listDeclaredMembers } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { ACT } from "../acts/act";
-import { confirm, YES } from "../acts/confirm";
-import { follow } from "../acts/follow";
-import { goesOn, good, said, type Progress } from "../acts/progress";
-import { clusterNamed } from "../frame/clusters";
-import { EXIT, Failure } from "../frame/failure";
-import { verb, type Call } from "../frame/verb";
-import type { Member } from "../frame/agent";
-import { execute, planOf } from "../recover/agent";
-import { bestOf, countMembersWithQuorum, page, proposal, waitedFor, type Answer } from "../recover/plans";
+import { ACTION_FLAGS } from "../acts/act";
+import { confirmByTypingName, YES_FLAG } from "../acts/confirm";
+import { waitForCompletion } from "../acts/follow";
+import {
+  buildRunningProgress,
+  buildSucceededProgress,
+  getConditionMessage,
+  type ActionProgress,
+} from "../acts/progress";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CLI_EXIT_CODES, CliError } from "../frame/failure";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import type { ClusterMemberRef } from "../frame/agent";
+import { executeRecoveryPlan, fetchRecoveryPlan } from "../recover/agent";
+import {
+  selectRecoveryCandidate,
+  countMembersWithQuorum,
+  formatRecoveryResponses,
+  formatRecoveryProposal,
+  decideRecoveryPlanRetry,
+  type RecoveryPlanResponse,
+} from "../recover/plans";
 
-const SWITCHES = {
-  ...YES,
-  ...ACT,
-  "dry-run": { ...ACT["dry-run"], help: "Print the recovery plan without changing anything." },
+const FLAGS = {
+  ...YES_FLAG,
+  ...ACTION_FLAGS,
+  "dry-run": { ...ACTION_FLAGS["dry-run"], help: "Print the recovery plan without changing anything." },
 } as const;
-type RecoverCall = Call<typeof SWITCHES>;
+type RecoverCall = CommandInvocation<typeof FLAGS>;
 
-const EVERY_MS = 3_000;
+const POLL_INTERVAL_MS = 3_000;
 
-export const recover = verb({
+export const recoverCommand = defineCommand({
   name: "recover",
   help: "Recover a cluster from quorum loss",
   words: [{ name: "CLUSTER" }],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: [
     "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation.",
     "It contacts the agents directly, so it requires permission to create pods/exec.",
@@ -35,50 +47,59 @@ kubectl porpoise recover shop --dry-run
 # Recover the cluster shop
 kubectl porpoise recover shop`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { name, namespace } = cluster.metadata;
-    const members = membersOf(cluster)
+    const members = listDeclaredMembers(cluster)
       .filter(({ kind }) => kind === "voter")
-      .map(({ name: instance }): Member => ({ cluster: name, namespace, instance }));
-    const answers = await plansOf(call, members);
-    call.output.lines([`Members of ${name}:`, ...page(answers)]);
-    const best = bestOf(answers);
+      .map(({ name: instance }): ClusterMemberRef => ({ cluster: name, namespace, instance }));
+    const answers = await collectRecoveryPlans(call, members);
+    call.output.printLines([`Members of ${name}:`, ...formatRecoveryResponses(answers)]);
+    const best = selectRecoveryCandidate(answers);
     if (!best)
-      throw new Failure(
+      throw new CliError(
         countMembersWithQuorum(answers) > answers.length / 2
           ? `cluster ${name} has quorum and does not need recovery`
           : `cluster ${name} cannot be recovered from any member; see their responses above and docs/recover.md`,
       );
-    call.output.lines(proposal(best));
-    if (call.switches["dry-run"]) return EXIT.done;
-    await confirm(call, name);
-    const done = await execute(call, { cluster: name, namespace, instance: best.instance }, best.plan.token);
-    if ("refused" in done) throw new Failure(`${best.instance} rejected the recovery: ${done.refused}`);
-    if (call.switches["no-wait"]) return EXIT.done;
-    const progressOf = (one: MySQLCluster): Progress => recoveredProgress(one, done.clusterId);
-    const ended = await follow(call, cluster, { progressOf });
-    if (ended) call.output.lines([ended.result]);
-    return EXIT.done;
+    call.output.printLines(formatRecoveryProposal(best));
+    if (call.switches["dry-run"]) return CLI_EXIT_CODES.done;
+    await confirmByTypingName(call, name);
+    const done = await executeRecoveryPlan(
+      call,
+      { cluster: name, namespace, instance: best.instance },
+      best.plan.token,
+    );
+    if ("refused" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refused}`);
+    if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+    const progressOf = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
+    const ended = await waitForCompletion(call, cluster, { getProgress: progressOf });
+    if (ended) call.output.printLines([ended.result]);
+    return CLI_EXIT_CODES.done;
   },
 });
 
-async function plansOf(call: RecoverCall, members: readonly Member[]): Promise<readonly Answer[]> {
+async function collectRecoveryPlans(
+  call: RecoverCall,
+  members: readonly ClusterMemberRef[],
+): Promise<readonly RecoveryPlanResponse[]> {
   const startedAt = call.world.nowMs();
   for (;;) {
-    const answers = await Promise.all(members.map((member) => planOf(call, member)));
-    const wait = waitedFor(answers);
+    const answers = await Promise.all(members.map((member) => fetchRecoveryPlan(call, member)));
+    const wait = decideRecoveryPlanRetry(answers);
     const waitedMs = call.world.nowMs() - startedAt;
     if (wait === undefined || waitedMs > wait.limitMs || call.world.signal.aborted) return answers;
-    call.output.note(wait.reason);
-    await call.world.pause(EVERY_MS);
+    call.output.printNotice(wait.reason);
+    await call.world.pause(POLL_INTERVAL_MS);
   }
 }
 
-function recoveredProgress({ status }: MySQLCluster, clusterId: string): Progress {
+function getRecoveryProgress({ status }: MySQLCluster, clusterId: string): ActionProgress {
   if (status?.clusterId !== clusterId)
-    return goesOn("Waiting for the controller to adopt the new cluster ID");
+    return buildRunningProgress("Waiting for the controller to adopt the new cluster ID");
   const isAvailable = status.conditions?.some((one) => one.type === "Available" && one.status === "True");
   return isAvailable
-    ? good(`Recovered: ${status.primary} is the primary, and the other members are being cloned from it`)
-    : goesOn(said(status, "Available") ?? "Waiting for a primary");
+    ? buildSucceededProgress(
+        `Recovered: ${status.primary} is the primary, and the other members are being cloned from it`,
+      )
+    : buildRunningProgress(getConditionMessage(status, "Available") ?? "Waiting for a primary");
 }

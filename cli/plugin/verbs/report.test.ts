@@ -1,9 +1,9 @@
 import { gunzipSync } from "node:zlib";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../../kube/objects";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
-import { discreet, discreetLog } from "../report/text";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
+import { redactSensitiveText, redactPodLogLine } from "../report/text";
 
 /** A marker for sensitive values, which must not appear anywhere in the report. */
 const PLANTED = "Pl4nted";
@@ -22,21 +22,21 @@ const metadata = {
     "example.com/note": PLANTED,
   },
 };
-const said = `MySQL says: Duplicate entry 'it's ${PLANTED}' more' for key 'users.email'`;
+const mysqlError = `MySQL says: Duplicate entry 'it's ${PLANTED}' more' for key 'users.email'`;
 
 const OBJECTS: readonly object[] = [
   {
-    ...sample({
+    ...buildSampleCluster({
       config: { init_connect: `SET @a = ${PLANTED}`, max_connections: 800, sql_mode: "ANSI" },
       proxy: { type: "haproxy", config: `stats auth admin:${PLANTED}` },
       pod: { env: [{ name: "API", value: PLANTED }] },
     }),
-    metadata: { ...sample().metadata, ...metadata, name: "shop" },
+    metadata: { ...buildSampleCluster().metadata, ...metadata, name: "shop" },
     status: {
       phase: "Ready",
       effective: { init_connect: PLANTED, max_connections: "800" },
       conditions: [
-        { type: "Ready", status: "False", reason: "Broken", message: said, lastTransitionTime: "" },
+        { type: "Ready", status: "False", reason: "Broken", message: mysqlError, lastTransitionTime: "" },
       ],
       later: { password: PLANTED, apiToken: PLANTED },
     },
@@ -98,23 +98,23 @@ const OTHERS = [
   `supervisor | MYSQL_PWD=${PLANTED} exited`,
 ];
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
+  person = new CliTestHarness();
   for (const object of OBJECTS) person.api.put(object as KubeObject);
   for (const log of ["shop-0-0/mysql", "shop-1-0/mysql", "shop-2-0/mysql"])
     person.api.logs.set(log, [...LINES, ...OTHERS]);
 });
 
-async function written(): Promise<{ readonly text: string; readonly out: string }> {
-  const { out, err } = await person.types("report", "shop");
+async function runReport(): Promise<{ readonly text: string; readonly out: string }> {
+  const { out, err } = await person.runCommand("report", "shop");
   expect(err).toBe("");
   const [archive] = [...person.files.values()];
   return { text: gunzipSync(archive ?? Buffer.alloc(0)).toString(), out };
 }
 
 test("report redacts every sensitive value and keeps the diagnostic details", async () => {
-  const { text, out } = await written();
+  const { text, out } = await runReport();
   expect(
     text.split("\n").filter((line) => line.includes(PLANTED) || line.includes(btoa(PLANTED).slice(0, 9))),
   ).toEqual([]);
@@ -158,7 +158,7 @@ test.each(["text", "json"])(
     person.api.logs.set("shop-0-0/mysql", [...lines, truncated]);
     for (const pod of ["shop-1-0", "shop-2-0"]) person.api.logs.set(`${pod}/mysql`, []);
     person.api.mayDo = (_, resource) => resource !== "secrets";
-    const { text } = await written();
+    const { text } = await runReport();
     expect(text.split("\n").filter((line) => new RegExp(PLANTED, "i").test(line))).toEqual([]);
     expect(text).toContain('"digest":"ab12"');
     expect(text).toContain("ready for connections");
@@ -167,7 +167,7 @@ test.each(["text", "json"])(
 
 test("without access to Secrets, report misses only passwords that are not labelled as such", async () => {
   person.api.mayDo = (_, resource) => resource !== "secrets";
-  const { text, out } = await written();
+  const { text, out } = await runReport();
   const slipped = text.split("\n").filter((line) => line.includes(PLANTED));
   expect(slipped.filter((line) => !line.includes("cannot log in with unmarked-"))).toEqual([]);
   expect(out).toContain("could not read Secrets (read only to redact their values): permission denied");
@@ -175,15 +175,15 @@ test("without access to Secrets, report misses only passwords that are not label
 
 test("with a tenant's permissions, report lists what it could not read", async () => {
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
-  const { text, out } = await written();
+  const { text, out } = await runReport();
   expect(text).toContain("objects/MySQLCluster.yaml");
   expect(text).toMatch(/logs of shop-0: permission denied/);
   expect(out).toContain("could not read Pods: ");
 });
 
 test("report does not overwrite an existing file", async () => {
-  expect((await person.types("report", "--file=a.tar.gz")).code).toBe(0);
-  const { err, code } = await person.types("report", "--file=a.tar.gz");
+  expect((await person.runCommand("report", "--file=a.tar.gz")).code).toBe(0);
+  const { err, code } = await person.runCommand("report", "--file=a.tar.gz");
   expect(err).toContain("a.tar.gz already exists");
   expect(code).toBe(2);
 });
@@ -204,9 +204,9 @@ describe("text redaction", () => {
     [`ann.${PLANTED}@example.com wrote`],
     [`eyJhbGciOi.${PLANTED}.abc`],
   ])("redacts %s", (text) => {
-    expect(discreet(text)).not.toContain(PLANTED);
-    expect(discreet(text)).not.toContain("A1A1");
-    expect(discreet(text)).toMatch(/\[(hidden|statement)\]/);
+    expect(redactSensitiveText(text)).not.toContain(PLANTED);
+    expect(redactSensitiveText(text)).not.toContain("A1A1");
+    expect(redactSensitiveText(text)).toMatch(/\[(hidden|statement)\]/);
   });
 
   test.each([
@@ -218,12 +218,12 @@ describe("text redaction", () => {
     ["spec.config.max_connections: must be 1 to 100000; got 0. Set 1 or more."],
     ["Update the store, or select another one"],
     ["a password is replaced every 90d"],
-  ])("keeps %s", (text) => expect(discreet(text)).toBe(text));
+  ])("keeps %s", (text) => expect(redactSensitiveText(text)).toBe(text));
 
   test("keeps only the mysqld lines that have an error log header", () => {
-    expect(discreetLog("mysqld | 2026-11-21T09:41:08Z 0 [System] [MY-010931] [Server] ready")).toContain(
+    expect(redactPodLogLine("mysqld | 2026-11-21T09:41:08Z 0 [System] [MY-010931] [Server] ready")).toContain(
       "ready",
     );
-    expect(discreetLog("mysqld | TRANSACTION 42, ACTIVE 3 sec")).toBe("mysqld | [hidden]");
+    expect(redactPodLogLine("mysqld | TRANSACTION 42, ACTIVE 3 sec")).toBe("mysqld | [hidden]");
   });
 });

@@ -1,11 +1,11 @@
-import { clusterNamed } from "../frame/clusters";
-import { readTime } from "../frame/commandLine";
-import { misused } from "../frame/failure";
-import { clock } from "../frame/times";
-import type { Switches } from "../frame/switches";
-import { verb } from "../frame/verb";
+import { resolveClusterArgument } from "../frame/clusters";
+import { parseDurationFlagMs } from "../frame/commandLine";
+import { createUsageError } from "../frame/failure";
+import { formatUtcTimestamp } from "../frame/times";
+import type { FlagDefinitions } from "../frame/switches";
+import { defineCommand } from "../frame/verb";
 
-const SWITCHES = {
+const FLAGS = {
   file: {
     type: "string",
     value: "FILE",
@@ -17,16 +17,16 @@ const SWITCHES = {
     value: "DURATION",
     help: "Include only log lines newer than this, for example 2h.",
   },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
 /** Enough for several days of a quiet cluster. */
-const LINES = "20000";
+const MAX_LINES_PER_LOG = "20000";
 
-export const report = verb({
+export const reportCommand = defineCommand({
   name: "report",
   help: "Collect diagnostics for a bug report",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: [
     "Writes an archive with the cluster's objects, events, logs and versions. Passwords, keys, hashes, SQL statements and text quoted by MySQL are redacted. Host, database and account names are not, so review the archive before you share it.",
   ],
@@ -37,23 +37,26 @@ kubectl porpoise report shop
 kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
   async run(call) {
     const { api } = await call.connect();
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { since, file } = call.switches;
     const nowMs = call.world.nowMs();
     const seconds =
-      since === undefined ? undefined : Math.max(1, Math.ceil(readTime("since", since) / 1_000));
-    const logs = { tailLines: LINES, ...(seconds !== undefined && { sinceSeconds: String(seconds) }) };
+      since === undefined ? undefined : Math.max(1, Math.ceil(parseDurationFlagMs("since", since) / 1_000));
+    const logs = {
+      tailLines: MAX_LINES_PER_LOG,
+      ...(seconds !== undefined && { sinceSeconds: String(seconds) }),
+    };
 
-    const { gather } = await import("../report/gather");
-    const { archiveOf } = await import("../report/archive");
-    const { files, missing } = await gather({ api, cluster, nowMs, logs });
-    const name = `porpoise-${cluster.metadata.name}-${clock(nowMs).replace(/[-:]/g, "").replace(" ", "T")}`;
+    const { collectDiagnostics } = await import("../report/gather");
+    const { buildReportArchive } = await import("../report/archive");
+    const { files, missing } = await collectDiagnostics({ api, cluster, nowMs, logs });
+    const name = `porpoise-${cluster.metadata.name}-${formatUtcTimestamp(nowMs).replace(/[-:]/g, "").replace(" ", "T")}`;
     const gaps = { name: "missing.txt", text: `${missing.join("\n")}\n` };
     const all = missing.length === 0 ? files : [...files, gaps];
     const path = file ?? `${name}.tar.gz`;
-    const archive = await archiveOf(name, all, nowMs);
+    const archive = await buildReportArchive(name, all, nowMs);
     if (!(await call.world.save(path, archive)))
-      throw misused(`${path} already exists; choose another path with --file`);
+      throw createUsageError(`${path} already exists; choose another path with --file`);
     const data = { file: path, files: all.map((one) => one.name), missing };
     call.output.show(data, () => [
       `${path}: ${all.length} files, ${Math.ceil(archive.length / 1_024)} KiB`,

@@ -1,27 +1,32 @@
-import { ACT, carryOut } from "../acts/act";
-import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed, clustersOf } from "../frame/clusters";
-import { verb, type Call } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { findClusterByInstances } from "../acts/instances";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument, listClustersInScope } from "../frame/clusters";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 
-const SWITCHES = {
+const FLAGS = {
   force: {
     type: "boolean",
     help: "Proceed even if other instances are not ready, as long as quorum is kept.",
   },
-  ...TIMING,
-  ...ACT,
+  ...OPERATION_TIMING_FLAGS,
+  ...ACTION_FLAGS,
 } as const;
 
-export const restart = verb({
+export const restartCommand = defineCommand({
   name: "restart",
   help: "Perform a rolling restart of a cluster or selected instances",
   words: [
     { name: "CLUSTER", optional: true },
     { name: "INSTANCE", optional: true, many: true },
   ],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: ["Instances restart one at a time. The primary restarts last, after a switchover."],
   examples: `
 # Restart all instances of the cluster shop
@@ -31,21 +36,24 @@ kubectl porpoise restart shop-1 shop-2
 # Schedule a restart for the next maintenance window
 kubectl porpoise restart shop --at=window --no-wait`,
   async run(call) {
-    const { cluster, instances } = await meant(call);
+    const { cluster, instances } = await resolveRestartTargets(call);
     const { force } = call.switches;
     const some = instances.length > 0 && { restart: { instances } };
-    const details = { type: "restart", ...some, force, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = { type: "restart", ...some, force, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });
 
 /** Treats the first argument as a cluster if one has that name, and otherwise as an instance. */
-async function meant(
-  call: Call<typeof SWITCHES>,
+async function resolveRestartTargets(
+  call: CommandInvocation<typeof FLAGS>,
 ): Promise<{ readonly cluster: MySQLCluster; readonly instances: readonly string[] }> {
   const [first, ...others] = call.words;
-  if (first === undefined) return { cluster: await clusterNamed(call, undefined), instances: [] };
-  const isCluster = (await clustersOf(call)).some(({ metadata }) => metadata.name === first);
-  if (isCluster) return { cluster: await clusterNamed(call, first), instances: others };
-  return { cluster: await clusterWith(call, call.words), instances: call.words };
+  if (first === undefined) return { cluster: await resolveClusterArgument(call, undefined), instances: [] };
+  const isCluster = (await listClustersInScope(call)).some(({ metadata }) => metadata.name === first);
+  if (isCluster) return { cluster: await resolveClusterArgument(call, first), instances: others };
+  return { cluster: await findClusterByInstances(call, call.words), instances: call.words };
 }

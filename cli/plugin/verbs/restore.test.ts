@@ -2,14 +2,14 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
+  person = new CliTestHarness();
   person.environment["TZ"] = "Europe/Berlin";
-  person.api.put(sample());
+  person.api.put(buildSampleCluster());
   const backup: MySQLBackup = {
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackup",
@@ -30,7 +30,7 @@ describe("an in-place restore", () => {
   test("prints the resolved target time and asks for the cluster name", async () => {
     person.answers = ["shop"];
     person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
-    const { out, err, code } = await person.types("restore", "shop", "--to=9:41");
+    const { out, err, code } = await person.runCommand("restore", "shop", "--to=9:41");
     expect(err).toContain(
       "Recovery target: Saturday, 21 November 2026, 09:41:00 in Europe/Berlin (+01:00); 2026-11-21T08:41:00Z",
     );
@@ -43,21 +43,21 @@ describe("an in-place restore", () => {
   test.each([
     [["yes"], "not confirmed; nothing was changed", 1],
     [[], "cannot ask for confirmation without a terminal; pass --yes to proceed", 2],
-  ])("changes nothing after the answer %j", async (answers, said, exit) => {
+  ])("changes nothing after the answer %j", async (answers, message, exit) => {
     person.answers = answers;
-    const { err, code } = await person.types("restore", "shop");
-    expect(err).toContain(said);
+    const { err, code } = await person.runCommand("restore", "shop");
+    expect(err).toContain(message);
     expect([code, restores()]).toEqual([exit, []]);
   });
 
   test("skips the confirmation with --yes", async () => {
-    await person.types("restore", "shop", "--yes", "--no-wait");
+    await person.runCommand("restore", "shop", "--yes", "--no-wait");
     expect(restores()).toHaveLength(1);
   });
 });
 
 test("restore --into creates a new cluster without asking for confirmation", async () => {
-  const { code } = await person.types("restore", "shop", "--into=again", "--no-wait");
+  const { code } = await person.runCommand("restore", "shop", "--into=again", "--no-wait");
   expect(code).toBe(0);
   expect(person.api.find("MySQLCluster retail/again")).toMatchObject({
     spec: { bootstrap: { restore: { backup: "nightly" } } },
@@ -66,14 +66,14 @@ test("restore --into creates a new cluster without asking for confirmation", asy
 
 describe("restore --conclude", () => {
   beforeEach(async () => {
-    await person.types("restore", "shop", "--yes", "--no-wait");
+    await person.runCommand("restore", "shop", "--yes", "--no-wait");
     becomes({ phase: "AwaitingConclusion" })();
   });
 
   test("asks for confirmation and waits for the result", async () => {
     person.answers = ["shop"];
     person.meanwhile = becomes({ phase: "Reverted" });
-    const { out, err, code } = await person.types("restore", "shop", "--conclude=revert");
+    const { out, err, code } = await person.runCommand("restore", "shop", "--conclude=revert");
     expect(err).toContain("Everything written since the restore is lost");
     expect(restores()[0]?.spec.conclude).toBe("revert");
     expect([out, code]).toEqual(["Restore reverted: the previous data is in use again\n", 0]);
@@ -81,7 +81,7 @@ describe("restore --conclude", () => {
 
   test("fails if no restore is waiting", async () => {
     becomes({ phase: "Accepted" })();
-    const { err, code } = await person.types("restore", "shop", "--conclude=accept", "--yes");
+    const { err, code } = await person.runCommand("restore", "shop", "--conclude=accept", "--yes");
     expect(err).toContain("cluster shop has no restore that is waiting to be accepted or reverted");
     expect(code).toBe(4);
   });
@@ -96,8 +96,8 @@ test.each([
   ],
   [["--backup=weekly"], "MySQLBackup weekly not found in namespace retail", 4],
   [["--into=again", "--database=orders"], "omit --database", 2],
-])("restore rejects %j", async (switches, said, exit) => {
-  const { err, code } = await person.types("restore", "shop", ...switches);
-  expect(err).toContain(said);
+])("restore rejects %j", async (flags, message, exit) => {
+  const { err, code } = await person.runCommand("restore", "shop", ...flags);
+  expect(err).toContain(message);
   expect(code).toBe(exit);
 });

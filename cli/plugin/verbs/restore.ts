@@ -2,20 +2,25 @@ import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlback
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import { refOf } from "../../../kube/objects";
-import { ACT, carryOut } from "../acts/act";
-import { clusterProgress } from "../acts/clusters";
-import { confirm, YES } from "../acts/confirm";
-import { follow } from "../acts/follow";
-import { deletion } from "../acts/names";
-import { clusterNamed } from "../frame/clusters";
-import { EXIT, Failure, misused } from "../frame/failure";
-import { verb, type Call } from "../frame/verb";
-import { newestFor, type Target } from "../restore/backups";
-import { conclusionProgress, restoredCluster, restoreOf, restoreProgress } from "../restore/objects";
-import { readTarget, zoneOf } from "../restore/target";
+import { toObjectRef } from "../../../kube/objects";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { getClusterCreationProgress } from "../acts/clusters";
+import { confirmByTypingName, YES_FLAG } from "../acts/confirm";
+import { waitForCompletion } from "../acts/follow";
+import { formatKubectlDelete } from "../acts/names";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../frame/failure";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import { selectBaseBackup, type PointInTimeTarget } from "../restore/backups";
+import {
+  getRestoreConclusionProgress,
+  buildRestoredCluster,
+  buildInPlaceRestore,
+  getRestoreProgress,
+} from "../restore/objects";
+import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
 
-const SWITCHES = {
+const FLAGS = {
   to: {
     type: "string",
     value: "TARGET",
@@ -43,17 +48,17 @@ const SWITCHES = {
     choices: ["accept", "revert"],
     help: "Finish an in-place restore by keeping the restored data or returning to the previous data.",
   },
-  ...YES,
-  ...ACT,
+  ...YES_FLAG,
+  ...ACTION_FLAGS,
 } as const;
 
-type RestoreCall = Call<typeof SWITCHES>;
+type RestoreCall = CommandInvocation<typeof FLAGS>;
 
-export const restore = verb({
+export const restoreCommand = defineCommand({
   name: "restore",
   help: "Restore a backup or recover to a point in time",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   description: [
     "Without --into, the restore replaces the cluster's data after asking for confirmation. You can revert it until you accept it with --conclude.",
     'The target is a time, "latest", a GTID such as uuid:23, or "before uuid:23". Times are in your local time zone unless you specify one, as in "2026-11-21 09:41 +01:00" or "9:41 Europe/Berlin".',
@@ -70,57 +75,65 @@ kubectl porpoise restore shop --conclude=accept`,
   async run(call) {
     const { conclude: how, into, to, database: databases } = call.switches;
     if (into !== undefined && databases.length > 0)
-      throw misused("--into restores all databases; omit --database");
+      throw createUsageError("--into restores all databases; omit --database");
     const nowMs = call.world.nowMs();
-    const meant = readTarget(to, { nowMs, zone: zoneOf(call.world.environment) });
-    const cluster = await clusterNamed(call, call.words[0]);
-    if (how !== undefined) return conclude(call, cluster, how as Conclusion);
-    const backup = await backupFor(call, cluster, meant.to);
-    call.output.note(`Recovery target: ${meant.description}`);
-    call.output.note(
+    const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.world.environment) });
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    if (how !== undefined) return concludeRestore(call, cluster, how as Conclusion);
+    const backup = await resolveBaseBackup(call, cluster, target.to);
+    call.output.printNotice(`Recovery target: ${target.description}`);
+    call.output.printNotice(
       `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
     );
-    const origin = { backup: backup.metadata.name, to: meant.to };
+    const origin = { backup: backup.metadata.name, to: target.to };
     return into === undefined
-      ? inPlace(call, cluster, restoreOf(cluster, { ...origin, databases }, nowMs))
-      : intoNew(call, restoredCluster(cluster, into, origin));
+      ? restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, databases }, nowMs))
+      : restoreIntoNewCluster(call, buildRestoredCluster(cluster, into, origin));
   },
 });
 
-async function backupFor(call: RestoreCall, cluster: MySQLCluster, to: Target): Promise<MySQLBackup> {
+async function resolveBaseBackup(
+  call: RestoreCall,
+  cluster: MySQLCluster,
+  to: PointInTimeTarget,
+): Promise<MySQLBackup> {
   const { api } = await call.connect();
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
   const { backup: name } = call.switches;
-  if (name === undefined) return newestFor(to, cluster, await api.list<MySQLBackup>(kind));
+  if (name === undefined) return selectBaseBackup(to, cluster, await api.list<MySQLBackup>(kind));
   const named = await api.get<MySQLBackup>({ ...kind, name });
   if (named) return named;
-  throw new Failure(`MySQLBackup ${name} not found in namespace ${namespace}`, EXIT.absent);
+  throw new CliError(`MySQLBackup ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);
 }
 
-async function intoNew(call: RestoreCall, object: MySQLCluster): Promise<number> {
+async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): Promise<number> {
   const { name } = object.metadata;
-  const cancel = deletion(object.kind, object.metadata);
+  const cancel = formatKubectlDelete(object.kind, object.metadata);
   const next = (): string[] => [
     `To check the data, run: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
   ];
-  return carryOut(call, { object, progressOf: clusterProgress, cancel, next });
+  return createResourceAndWait(call, { object, getProgress: getClusterCreationProgress, cancel, next });
 }
 
-async function inPlace(call: RestoreCall, cluster: MySQLCluster, object: MySQLRestore): Promise<number> {
+async function restoreInPlace(
+  call: RestoreCall,
+  cluster: MySQLCluster,
+  object: MySQLRestore,
+): Promise<number> {
   const { name, namespace } = cluster.metadata;
   if (!call.switches["dry-run"]) {
     const what = object.spec.databases?.join(", ") ?? "all data";
-    call.output.note(
+    call.output.printNotice(
       `This replaces ${what} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
     );
-    await confirm(call, name);
+    await confirmByTypingName(call, name);
   }
   const conclusion = `kubectl porpoise restore ${name} -n ${namespace} --conclude=`;
-  return carryOut(call, {
+  return createResourceAndWait(call, {
     object,
-    progressOf: restoreProgress,
-    cancel: deletion(object.kind, object.metadata),
+    getProgress: getRestoreProgress,
+    cancel: formatKubectlDelete(object.kind, object.metadata),
     next: () => [
       "Check the restored data, then run one of:",
       `  ${conclusion}accept`,
@@ -131,7 +144,7 @@ async function inPlace(call: RestoreCall, cluster: MySQLCluster, object: MySQLRe
 
 type Conclusion = NonNullable<MySQLRestore["spec"]["conclude"]>;
 
-async function conclude(call: RestoreCall, cluster: MySQLCluster, how: Conclusion): Promise<number> {
+async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Conclusion): Promise<number> {
   const { api } = await call.connect();
   const { name, namespace } = cluster.metadata;
   const all = await api.list<MySQLRestore>({ apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND, namespace });
@@ -139,27 +152,27 @@ async function conclude(call: RestoreCall, cluster: MySQLCluster, how: Conclusio
     ({ spec, status }) => spec.cluster === name && status?.phase === "AwaitingConclusion",
   );
   if (!waiting)
-    throw new Failure(
+    throw new CliError(
       `cluster ${name} has no restore that is waiting to be accepted or reverted`,
-      EXIT.absent,
+      CLI_EXIT_CODES.absent,
     );
   const change = { spec: { conclude: how } };
   if (call.switches["dry-run"]) {
-    if (call.switches["dry-run"] === "server") await api.tryPatch(refOf(waiting), change);
+    if (call.switches["dry-run"] === "server") await api.dryRunPatch(toObjectRef(waiting), change);
     call.output.show({ ...waiting, spec: { ...waiting.spec, ...change.spec } }, () => [
       `would set spec.conclude to ${how} on MySQLRestore ${waiting.metadata.name}`,
     ]);
-    return EXIT.done;
+    return CLI_EXIT_CODES.done;
   }
-  call.output.note(
+  call.output.printNotice(
     how === "accept"
       ? `This permanently deletes the data that cluster ${name} had before the restore.`
       : `This returns cluster ${name} to its data from before the restore. Everything written since the restore is lost.`,
   );
-  await confirm(call, name);
-  const told = await api.patch<MySQLRestore>(refOf(waiting), change);
-  if (call.switches["no-wait"]) return EXIT.done;
-  const ended = await follow(call, told, { progressOf: conclusionProgress });
-  if (ended) call.output.show(ended.last ?? told, () => [ended.result]);
-  return EXIT.done;
+  await confirmByTypingName(call, name);
+  const patched = await api.patch<MySQLRestore>(toObjectRef(waiting), change);
+  if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+  const ended = await waitForCompletion(call, patched, { getProgress: getRestoreConclusionProgress });
+  if (ended) call.output.show(ended.last ?? patched, () => [ended.result]);
+  return CLI_EXIT_CODES.done;
 }

@@ -1,30 +1,35 @@
-import { clusterNamed } from "../frame/clusters";
-import { connectionFlags, runKubectl } from "../frame/kubectl";
-import type { CommonSwitches, Switches } from "../frame/switches";
-import { verb, type Call } from "../frame/verb";
-import { ACCOUNTS, clientCommand, sessionOf, type Account } from "../sql/session";
+import { resolveClusterArgument } from "../frame/clusters";
+import { buildKubectlConnectionFlags, runKubectl } from "../frame/kubectl";
+import type { GlobalFlagValues, FlagDefinitions } from "../frame/switches";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import {
+  SQL_SESSION_ACCOUNTS,
+  buildMysqlClientCommand,
+  selectSqlSessionTarget,
+  type SqlSessionAccount,
+} from "../sql/session";
 
-const isAccount = (name: string | undefined): name is Account =>
-  (ACCOUNTS as readonly (string | undefined)[]).includes(name);
+const isAccount = (name: string | undefined): name is SqlSessionAccount =>
+  (SQL_SESSION_ACCOUNTS as readonly (string | undefined)[]).includes(name);
 
-const SWITCHES = {
+const FLAGS = {
   account: {
     type: "string",
     short: "u",
     value: "ACCOUNT",
-    choices: ACCOUNTS,
+    choices: SQL_SESSION_ACCOUNTS,
     defaultText: "app",
     help: "MySQL account to log in as.",
   },
   replica: { type: "boolean", help: "Connect to a replica instead of the primary." },
   instance: { type: "string", value: "INSTANCE", help: "Connect to this instance, for example shop-2." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export const sql = verb({
+export const sqlCommand = defineCommand({
   name: "sql",
   help: "Open a mysql client in the cluster",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   rest: "MYSQL_ARGS...",
   description: [
     "Arguments after -- are passed to mysql. With -o, the command prints the selected pod instead of connecting.",
@@ -40,13 +45,13 @@ kubectl porpoise sql shop --replica -- -e 'SELECT count(*) FROM orders'
 # Run a script
 kubectl porpoise sql shop < changes.sql`,
   async run(call) {
-    const { account, common } = whoIs(call);
+    const { account, common } = resolveAccount(call);
     // Connect with the adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes.
-    const connection = await call.world.connect(common, (text) => call.output.note(text));
+    const connection = await call.world.connect(common, (text) => call.output.printNotice(text));
     const connected = { ...call, common, connect: async () => connection };
-    const cluster = await clusterNamed(connected, call.words[0]);
+    const cluster = await resolveClusterArgument(connected, call.words[0]);
     const { replica, instance } = call.switches;
-    const session = sessionOf(cluster, { account, replica, instance });
+    const session = selectSqlSessionTarget(cluster, { account, replica, instance });
     const { namespace } = cluster.metadata;
     if (call.output.format !== undefined) {
       const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: session.pod, namespace } };
@@ -54,17 +59,22 @@ kubectl porpoise sql shop < changes.sql`,
     }
     const terminal =
       call.world.inputIsTerminal && call.world.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
-    const exec = ["exec", ...(await connectionFlags(connected)), `--namespace=${namespace}`, ...terminal];
+    const exec = [
+      "exec",
+      ...(await buildKubectlConnectionFlags(connected)),
+      `--namespace=${namespace}`,
+      ...terminal,
+    ];
     return runKubectl(call.world, [
       ...[...exec, session.pod, "--container=mysql", "--"],
-      ...clientCommand(session, call.rest),
+      ...buildMysqlClientCommand(session, call.rest),
     ]);
   },
 });
 
-function whoIs({ switches, common }: Call<typeof SWITCHES>): {
-  readonly account: Account;
-  readonly common: CommonSwitches;
+function resolveAccount({ switches, common }: CommandInvocation<typeof FLAGS>): {
+  readonly account: SqlSessionAccount;
+  readonly common: GlobalFlagValues;
 } {
   if (isAccount(switches.account)) return { account: switches.account, common };
   return isAccount(common.as)

@@ -1,19 +1,27 @@
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { defineCommand } from "../frame/verb";
 
-export const start = verb({
+export const startClusterCommand = defineCommand({
   name: "start",
   help: "Start a stopped cluster",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: { ...TIMING, ...ACT },
+  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   examples: `
 # Start the cluster shop
 kubectl porpoise start shop`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
-    const details = { type: "start", ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const details = { type: "start", ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

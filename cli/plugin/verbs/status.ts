@@ -1,14 +1,14 @@
-import { clusterNamed, clustersOf } from "../frame/clusters";
-import { verb, type Call } from "../frame/verb";
-import { factsOf } from "../status/facts";
-import { overviewOf } from "../status/overview";
-import { pageOf } from "../status/page";
+import { resolveClusterArgument, listClustersInScope } from "../frame/clusters";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import { fetchRelatedResources } from "../status/facts";
+import { formatClusterTable } from "../status/overview";
+import { formatClusterStatus } from "../status/page";
 
-const EVERY_MS = 2_000;
+const WATCH_INTERVAL_MS = 2_000;
 /** Clears the terminal and its scrollback, which would otherwise fill with earlier refreshes. */
 const CLEAR = "\u001b[H\u001b[2J\u001b[3J";
 
-export const status = verb({
+export const statusCommand = defineCommand({
   name: "status",
   help: "Show the status of one cluster, or list all clusters",
   words: [{ name: "CLUSTER", optional: true }],
@@ -23,34 +23,34 @@ kubectl porpoise status shop -w`,
   async run(call) {
     let before = "";
     do {
-      const shown = await look(call);
+      const shown = await fetchStatus(call);
       // Piped output is printed only on a change. A terminal is always refreshed, so that the ages advance.
       if (call.world.out.isTerminal && call.switches.watch) call.world.out.write(CLEAR);
       if (call.world.out.isTerminal || shown.state !== before) call.output.show(shown.data, shown.page);
       before = shown.state;
-      if (call.switches.watch) await call.world.pause(EVERY_MS);
+      if (call.switches.watch) await call.world.pause(WATCH_INTERVAL_MS);
     } while (call.switches.watch && !call.world.signal.aborted);
   },
 });
 
-interface Look {
+interface StatusSnapshot {
   readonly data: object;
   readonly state: string;
   readonly page: () => readonly string[];
 }
 
-async function look(call: Call<typeof status.switches>): Promise<Look> {
+async function fetchStatus(call: CommandInvocation<typeof statusCommand.switches>): Promise<StatusSnapshot> {
   const { world, output, common } = call;
   const [name] = call.words;
   const nowMs = world.nowMs();
   if (name !== undefined) {
     const { api } = await call.connect();
-    const cluster = await clusterNamed(call, name);
-    const facts = await factsOf(api, cluster, nowMs);
+    const cluster = await resolveClusterArgument(call, name);
+    const facts = await fetchRelatedResources(api, cluster, nowMs);
     const state = JSON.stringify({ ...facts, nowMs: 0 });
-    return { data: cluster, state, page: () => pageOf(facts, output.paint) };
+    return { data: cluster, state, page: () => formatClusterStatus(facts, output.paint) };
   }
-  const clusters = await clustersOf(call);
+  const clusters = await listClustersInScope(call);
   const shape = {
     nowMs,
     paint: output.paint,
@@ -61,6 +61,7 @@ async function look(call: Call<typeof status.switches>): Promise<Look> {
   const none = common["all-namespaces"]
     ? "No MySQLClusters found."
     : `No MySQLClusters found in namespace ${namespace}.`;
-  const page = (): readonly string[] => (clusters.length === 0 ? [none] : overviewOf(clusters, shape));
+  const page = (): readonly string[] =>
+    clusters.length === 0 ? [none] : formatClusterTable(clusters, shape);
   return { data: clusters, state: JSON.stringify(clusters), page };
 }

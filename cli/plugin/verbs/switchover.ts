@@ -1,9 +1,14 @@
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { defineCommand } from "../frame/verb";
 
-export const switchover = verb({
+export const switchoverCommand = defineCommand({
   name: "switchover",
   help: "Make another instance the primary without losing commits",
   words: [{ name: "CLUSTER", optional: true }],
@@ -13,8 +18,8 @@ export const switchover = verb({
       value: "INSTANCE",
       help: "Instance to promote. Defaults to the most up-to-date replica.",
     },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   examples: `
 # Switch over to the most up-to-date replica
@@ -22,13 +27,16 @@ kubectl porpoise switchover shop
 # Make shop-2 the primary
 kubectl porpoise switchover shop --to=shop-2`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { to } = call.switches;
     const details = {
       type: "switchover",
       ...(to !== undefined && { switchover: { to } }),
-      ...readTiming(call.switches),
+      ...readTimingFlags(call.switches),
     } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

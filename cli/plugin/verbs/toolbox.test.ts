@@ -1,23 +1,23 @@
 import { beforeEach, expect, test } from "vitest";
 import type { Pod } from "../../../kube/objects";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
-let person: Person;
-const is = (status: Pod["status"]) => (): void => {
+let person: CliTestHarness;
+const setPodStatus = (status: Pod["status"]) => (): void => {
   for (const pod of person.api.all("Pod")) person.api.put({ ...pod, status } as Pod);
 };
-const ready = is({ phase: "Running", conditions: [{ type: "Ready", status: "True" }] });
+const ready = setPodStatus({ phase: "Running", conditions: [{ type: "Ready", status: "True" }] });
 
 beforeEach(() => {
-  person = new Person();
-  person.api.put(sample());
+  person = new CliTestHarness();
+  person.api.put(buildSampleCluster());
   person.meanwhile = ready;
 });
 
 test("toolbox opens a shell in a pod and deletes the pod afterwards", async () => {
   person.isAtTerminal = true;
-  const { code } = await person.types("toolbox", "shop");
+  const { code } = await person.runCommand("toolbox", "shop");
   const pod = "shop-toolbox-20261121120000";
   expect(person.programs[0]?.slice(0, 8)).toEqual([
     "kubectl",
@@ -33,21 +33,24 @@ test("toolbox opens a shell in a pod and deletes the pod afterwards", async () =
 });
 
 test("toolbox runs a command without a TTY when piped", async () => {
-  await person.types("toolbox", "shop", "--", "mysqldump", "app");
+  await person.runCommand("toolbox", "shop", "--", "mysqldump", "app");
   expect(person.programs[0]?.slice(-3)).toEqual(["--", "mysqldump", "app"]);
   expect(person.programs[0]).not.toContain("--tty");
 });
 
 test("toolbox reports and deletes a pod that cannot start", async () => {
   const waiting = { reason: "CreateContainerConfigError", message: 'secret "dba-mysql" not found' };
-  person.meanwhile = is({ phase: "Pending", containerStatuses: [{ state: { waiting } }] } as Pod["status"]);
-  const { err, code } = await person.types("toolbox", "shop", "--account=dba");
+  person.meanwhile = setPodStatus({
+    phase: "Pending",
+    containerStatuses: [{ state: { waiting } }],
+  } as Pod["status"]);
+  const { err, code } = await person.runCommand("toolbox", "shop", "--account=dba");
   expect(err).toContain('secret "dba-mysql" not found');
   expect([person.api.all("Pod"), person.programs, code]).toEqual([[], [], 1]);
 });
 
 test("toolbox deletes the pod after Ctrl-C during startup", async () => {
   person.meanwhile = () => person.stop();
-  expect((await person.types("toolbox", "shop")).code).toBe(130);
+  expect((await person.runCommand("toolbox", "shop")).code).toBe(130);
   expect(person.api.all("Pod")).toEqual([]);
 });

@@ -1,16 +1,16 @@
-import { names } from "../../../api/kinds/names";
-import { refOf, type Pod } from "../../../kube/objects";
-import { DRY_RUN, tryOut } from "../acts/act";
-import { follow } from "../acts/follow";
-import { deletion } from "../acts/names";
-import { clusterNamed } from "../frame/clusters";
-import { EXIT, failureOf } from "../frame/failure";
-import { connectionFlags, runKubectl } from "../frame/kubectl";
-import { verb, type Call } from "../frame/verb";
-import { DEBIAN, toolboxPod } from "../toolbox/pod";
-import { toolboxProgress } from "../toolbox/progress";
+import { resourceNames } from "../../../api/kinds/names";
+import { toObjectRef, type Pod } from "../../../kube/objects";
+import { DRY_RUN_FLAG, printDryRun } from "../acts/act";
+import { waitForCompletion } from "../acts/follow";
+import { formatKubectlDelete } from "../acts/names";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CLI_EXIT_CODES, toCliError } from "../frame/failure";
+import { buildKubectlConnectionFlags, runKubectl } from "../frame/kubectl";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import { DEFAULT_TOOLBOX_IMAGE, buildToolboxPod } from "../toolbox/pod";
+import { getToolboxProgress } from "../toolbox/progress";
 
-const SWITCHES = {
+const FLAGS = {
   account: {
     type: "string",
     value: "USER",
@@ -19,16 +19,16 @@ const SWITCHES = {
   image: {
     type: "string",
     value: "IMAGE",
-    help: `Image that already contains the tools. By default they are installed into ${DEBIAN} at startup.`,
+    help: `Image that already contains the tools. By default they are installed into ${DEFAULT_TOOLBOX_IMAGE} at startup.`,
   },
-  ...DRY_RUN,
+  ...DRY_RUN_FLAG,
 } as const;
 
-export const toolbox = verb({
+export const toolboxCommand = defineCommand({
   name: "toolbox",
   help: "Open a shell with mysqldump, mydumper, sysbench and Percona Toolkit",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   rest: "COMMAND [ARGS...]",
   description: [
     "Starts a pod and deletes it when you exit. The tools are configured to log in to the primary. To connect to the replicas, use -h $REPLICAS.",
@@ -42,30 +42,41 @@ kubectl porpoise toolbox shop -- mysqldump app > app.sql
 kubectl porpoise toolbox shop --account=admin -- \\
   pt-online-schema-change --alter "ADD COLUMN note text" D=app,t=orders --execute`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { account, image } = call.switches;
-    const secret = account === undefined ? names.appSecret(cluster.metadata.name) : `${account}-mysql`;
-    const pod = toolboxPod({ cluster, secret, image }, call.world.nowMs());
-    if (call.switches["dry-run"]) return tryOut(call, pod);
+    const secret =
+      account === undefined ? resourceNames.appSecret(cluster.metadata.name) : `${account}-mysql`;
+    const pod = buildToolboxPod({ cluster, secret, image }, call.world.nowMs());
+    if (call.switches["dry-run"]) return printDryRun(call, pod);
     const { api } = await call.connect();
     await api.create(pod);
     try {
-      const cancel = deletion("pod", { name: pod.metadata.name, namespace: cluster.metadata.namespace });
-      const isReady = await follow(call, pod, { progressOf: toolboxProgress, cancel });
-      return isReady ? await enter(call, pod) : EXIT.interrupted;
+      const cancel = formatKubectlDelete("pod", {
+        name: pod.metadata.name,
+        namespace: cluster.metadata.namespace,
+      });
+      const isReady = await waitForCompletion(call, pod, { getProgress: getToolboxProgress, cancel });
+      return isReady ? await execInToolbox(call, pod) : CLI_EXIT_CODES.interrupted;
     } finally {
-      await api.delete(refOf(pod)).catch((error: unknown) => call.output.note(failureOf(error).message));
+      await api
+        .delete(toObjectRef(pod))
+        .catch((error: unknown) => call.output.printNotice(toCliError(error).message));
     }
   },
 });
 
-async function enter(
-  { world, common, connect, rest }: Call<typeof SWITCHES>,
+async function execInToolbox(
+  { world, common, connect, rest }: CommandInvocation<typeof FLAGS>,
   { metadata }: Pod,
 ): Promise<number> {
   const isTerminal = world.inputIsTerminal && world.out.isTerminal;
   const terminal = isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
   const into = [`--namespace=${metadata.namespace}`, ...terminal, metadata.name, "--container=toolbox", "--"];
   const command = rest.length > 0 ? rest : ["sh", "-c", "exec $(command -v bash || echo sh)"];
-  return runKubectl(world, ["exec", ...(await connectionFlags({ common, connect })), ...into, ...command]);
+  return runKubectl(world, [
+    "exec",
+    ...(await buildKubectlConnectionFlags({ common, connect })),
+    ...into,
+    ...command,
+  ]);
 }

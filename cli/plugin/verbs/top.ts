@@ -1,17 +1,22 @@
-import { STATEMENT_EXAMPLE, type Statements } from "../../../api/wire/statements";
-import { messageIn } from "../../../api/wire/schema";
-import { askAgent, type Member } from "../frame/agent";
-import { clusterNamed } from "../frame/clusters";
-import { Failure, misused } from "../frame/failure";
-import type { Switches } from "../frame/switches";
-import { verb, type Call } from "../frame/verb";
-import { sessionOf } from "../sql/session";
-import { statementsOf } from "../top/ask";
-import { ordered, ORDERS, span, type Order } from "../top/figures";
-import { aboutOne, tableOf } from "../top/page";
+import { STATEMENT_EXAMPLE_SCHEMA, type TopStatementsReport } from "../../../api/wire/statements";
+import { parseWireMessage } from "../../../api/wire/schema";
+import { callAgentViaExec, type ClusterMemberRef } from "../frame/agent";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CliError, createUsageError } from "../frame/failure";
+import type { FlagDefinitions } from "../frame/switches";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
+import { selectSqlSessionTarget } from "../sql/session";
+import { fetchQueryStatistics } from "../top/ask";
+import {
+  sortQueriesByCost,
+  QUERY_SORT_KEYS,
+  formatStatisticsPeriod,
+  type QuerySortKey,
+} from "../top/figures";
+import { formatQueryDetails, formatQueryTable } from "../top/page";
 
-const SWITCHES = {
-  by: { type: "string", value: "KEY", choices: ORDERS, defaultText: "time", help: "Sort key." },
+const FLAGS = {
+  by: { type: "string", value: "KEY", choices: QUERY_SORT_KEYS, defaultText: "time", help: "Sort key." },
   limit: {
     type: "string",
     value: "NUMBER",
@@ -29,13 +34,13 @@ const SWITCHES = {
     value: "INSTANCE",
     help: "Read the statistics of this instance, for example shop-2.",
   },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export const top = verb({
+export const topCommand = defineCommand({
   name: "top",
   help: "Show the most expensive queries of the last hour",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   examples: `
 # Show the queries with the highest total time on the primary
 kubectl porpoise top shop
@@ -44,47 +49,58 @@ kubectl porpoise top shop --by=rows --replica
 # Show one query with sample values and its execution plan
 kubectl porpoise top shop --digest=8a2d3739`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
-    const { by = "time", digest, replica, instance: wish } = call.switches;
-    const { instance, role } = sessionOf(cluster, { account: "app", replica, instance: wish });
+    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const { by = "time", digest, replica, instance: requested } = call.switches;
+    const { instance, role } = selectSqlSessionTarget(cluster, {
+      account: "app",
+      replica,
+      instance: requested,
+    });
     const { name, namespace = "default" } = cluster.metadata;
     const member = { cluster: name, namespace, instance };
-    const most = limitOf(call.switches.limit);
-    const statistics = await statementsOf(call, member);
-    if (digest !== undefined) return showOne(call, member, { statistics, digest });
-    const statements = ordered(statistics.statements, by as Order).slice(0, most);
+    const limit = parseLimit(call.switches.limit);
+    const statistics = await fetchQueryStatistics(call, member);
+    if (digest !== undefined) return showQueryDetails(call, member, { statistics, digest });
+    const statements = sortQueriesByCost(statistics.statements, by as QuerySortKey).slice(0, limit);
     const { paint } = call.output;
     call.output.show({ instance, ...statistics, statements }, () => [
-      `Top queries on ${instance} (${role}) in the last ${span(statistics.since, call.world.nowMs())}`,
-      ...tableOf({ statements, seconds: statistics.seconds, columns: call.world.out.columns, paint }),
+      `Top queries on ${instance} (${role}) in the last ${formatStatisticsPeriod(statistics.since, call.world.nowMs())}`,
+      ...formatQueryTable({
+        statements,
+        seconds: statistics.seconds,
+        columns: call.world.out.columns,
+        paint,
+      }),
     ]);
   },
 });
 
-const MOST = 50;
+const MAX_LIMIT = 50;
 
-function limitOf(text = "10"): number {
+function parseLimit(text = "10"): number {
   const limit = Number(text);
-  if (!Number.isInteger(limit) || limit < 1 || limit > MOST)
-    throw misused(`--limit must be an integer from 1 to ${MOST}; got ${text}`);
+  if (!Number.isInteger(limit) || limit < 1 || limit > MAX_LIMIT)
+    throw createUsageError(`--limit must be an integer from 1 to ${MAX_LIMIT}; got ${text}`);
   return limit;
 }
 
-async function showOne(
-  call: Call<typeof SWITCHES>,
-  member: Member,
-  { statistics, digest }: { readonly statistics: Statements; readonly digest: string },
+async function showQueryDetails(
+  call: CommandInvocation<typeof FLAGS>,
+  member: ClusterMemberRef,
+  { statistics, digest }: { readonly statistics: TopStatementsReport; readonly digest: string },
 ): Promise<void> {
   const found = statistics.statements.filter((one) => one.digest.startsWith(digest));
   const [first] = found;
   if (first === undefined || digest === "")
-    throw new Failure(`no query of the last hour has a digest that starts with ${digest}`);
+    throw new CliError(`no query of the last hour has a digest that starts with ${digest}`);
   if (new Set(found.map((one) => one.digest)).size > 1)
-    throw misused(`--digest=${digest} matches more than one query; use a longer prefix`);
-  const answer = messageIn(
-    STATEMENT_EXAMPLE,
-    await askAgent(call, member, { path: `/v1/statements/${first.digest}` }),
+    throw createUsageError(`--digest=${digest} matches more than one query; use a longer prefix`);
+  const answer = parseWireMessage(
+    STATEMENT_EXAMPLE_SCHEMA,
+    await callAgentViaExec(call, member, { path: `/v1/statements/${first.digest}` }),
   );
   const example = typeof answer === "string" ? { noPlan: answer } : answer;
-  call.output.show({ instance: member.instance, ...first, ...example }, () => aboutOne(first, example));
+  call.output.show({ instance: member.instance, ...first, ...example }, () =>
+    formatQueryDetails(first, example),
+  );
 }

@@ -1,9 +1,14 @@
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { defineCommand } from "../frame/verb";
 
-export const upgrade = verb({
+export const upgradeMysqlCommand = defineCommand({
   name: "upgrade",
   help: "Upgrade a cluster to another MySQL version",
   words: [{ name: "CLUSTER" }, { name: "VERSION" }],
@@ -17,8 +22,8 @@ export const upgrade = verb({
       value: "IMAGE",
       help: "Image of the new version, for a cluster that uses a custom image.",
     },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   description: ["If the first instance does not start with the new version, the upgrade is rolled back."],
   examples: `
@@ -31,9 +36,12 @@ kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
   async run(call) {
     const [name, version = ""] = call.words;
     const { check, image } = call.switches;
-    const cluster = await clusterNamed(call, name);
+    const cluster = await resolveClusterArgument(call, name);
     const how = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
-    const details = { type: "upgrade", upgrade: how, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = { type: "upgrade", upgrade: how, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

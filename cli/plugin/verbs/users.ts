@@ -1,25 +1,25 @@
 import { MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
-import { API_VERSION, names } from "../../../api/kinds/names";
-import { ACT, carryOut } from "../acts/act";
-import { announceContext, confirm, isInteractive, YES } from "../acts/confirm";
-import { follow } from "../acts/follow";
-import { deletion } from "../acts/names";
-import { good } from "../acts/progress";
-import { operationAct, operationOf, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { EXIT, Failure, misused } from "../frame/failure";
-import { verb, type Call } from "../frame/verb";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import { printKubeContextOnce, confirmByTypingName, isInteractiveTerminal, YES_FLAG } from "../acts/confirm";
+import { waitForCompletion } from "../acts/follow";
+import { formatKubectlDelete } from "../acts/names";
+import { buildSucceededProgress } from "../acts/progress";
+import { buildOperationAction, buildOperationResource, OPERATION_TIMING_FLAGS } from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../frame/failure";
+import { defineCommand, type CommandInvocation } from "../frame/verb";
 import {
-  listOf,
-  PRESETS,
-  removalProgress,
-  secretOf,
-  userOf,
-  userProgress,
-  type Preset,
+  formatUserTable,
+  PRIVILEGE_PRESET_NAMES,
+  getUserDeletionProgress,
+  getUserSecretName,
+  buildUserResource,
+  getUserCreationProgress,
+  type PrivilegePreset,
 } from "../users/account";
 
-const SWITCHES = {
+const FLAGS = {
   on: {
     type: "string",
     value: "CLUSTER",
@@ -34,7 +34,7 @@ const SWITCHES = {
   preset: {
     type: "string",
     value: "PRESET",
-    choices: PRESETS,
+    choices: PRIVILEGE_PRESET_NAMES,
     multiple: true,
     defaultText: "readWrite",
     help: "For create: privileges to grant.",
@@ -45,31 +45,34 @@ const SWITCHES = {
     multiple: true,
     help: "For create: host that the user may connect from.",
   },
-  at: { ...TIMING.at, help: "For rotate: start immediately, or in the next maintenance window." },
-  ...YES,
-  ...ACT,
+  at: {
+    ...OPERATION_TIMING_FLAGS.at,
+    help: "For rotate: start immediately, or in the next maintenance window.",
+  },
+  ...YES_FLAG,
+  ...ACTION_FLAGS,
 } as const;
 
-type UsersCall = Call<typeof SWITCHES>;
+type UsersCall = CommandInvocation<typeof FLAGS>;
 
 const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promise<number>>> = {
   create: async (call, name) => {
     const { database: databases, preset, host: hosts, on } = call.switches;
-    const presets = preset.length > 0 ? (preset as Preset[]) : (["readWrite"] as const);
+    const presets = preset.length > 0 ? (preset as PrivilegePreset[]) : (["readWrite"] as const);
     const account = { name, databases, presets, hosts };
-    const object = userOf(await clusterNamed(call, on), account);
+    const object = buildUserResource(await resolveClusterArgument(call, on), account);
     const next = (user: MySQLUser): string[] => {
-      const read = `kubectl get secret ${secretOf(user)} -n ${user.metadata.namespace}`;
+      const read = `kubectl get secret ${getUserSecretName(user)} -n ${user.metadata.namespace}`;
       return [
-        `Secret ${secretOf(user)} contains the username, password and endpoints. To print the connection URI, run:`,
+        `Secret ${getUserSecretName(user)} contains the username, password and endpoints. To print the connection URI, run:`,
         `  ${read} -o jsonpath='{.data.uri}' | base64 -d`,
       ];
     };
-    const cancel = deletion(object.kind, object.metadata);
-    return carryOut(call, { object, progressOf: userProgress, cancel, next });
+    const cancel = formatKubectlDelete(object.kind, object.metadata);
+    return createResourceAndWait(call, { object, getProgress: getUserCreationProgress, cancel, next });
   },
   rotate: async (call, name) => {
-    const user = await userNamed(call, name);
+    const user = await getUser(call, name);
     const { cluster, clusterNamespace: namespace = user.metadata.namespace } = user.spec;
     const rotate = { what: "passwords", accounts: [user.spec.name ?? name] } as const;
     const details = {
@@ -79,47 +82,50 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
       ...(call.switches.at === "window" && { at: "window" as const }),
     } as const;
     const metadata = { name: cluster, namespace: user.metadata.namespace };
-    return carryOut(call, operationAct(operationOf({ metadata }, details, call.world.nowMs())));
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource({ metadata }, details, call.world.nowMs())),
+    );
   },
   drop: async (call, name) => {
-    const user = await userNamed(call, name);
+    const user = await getUser(call, name);
     const { api } = await call.connect();
     if (call.switches["dry-run"]) {
-      if (call.switches["dry-run"] === "server") await api.tryDelete(refTo(user.metadata));
-      call.output.lines([`would delete ${dropped(user)}`]);
-      return EXIT.done;
+      if (call.switches["dry-run"] === "server") await api.dryRunDelete(buildUserRef(user.metadata));
+      call.output.printLines([`would delete ${describeDeletedObjects(user)}`]);
+      return CLI_EXIT_CODES.done;
     }
-    await announceContext(call);
-    if (isInteractive(call.world)) {
-      call.output.note(`This deletes ${dropped(user)}.`);
-      await confirm(call, name);
+    await printKubeContextOnce(call);
+    if (isInteractiveTerminal(call.world)) {
+      call.output.printNotice(`This deletes ${describeDeletedObjects(user)}.`);
+      await confirmByTypingName(call, name);
     }
-    await api.delete(refTo(user.metadata), user.metadata.uid);
-    if (call.switches["no-wait"]) return EXIT.done;
-    const ended = await follow<MySQLUser>(call, user, {
-      progressOf: removalProgress,
-      gone: good(`Deleted ${dropped(user)}`),
+    await api.delete(buildUserRef(user.metadata), user.metadata.uid);
+    if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+    const ended = await waitForCompletion<MySQLUser>(call, user, {
+      getProgress: getUserDeletionProgress,
+      gone: buildSucceededProgress(`Deleted ${describeDeletedObjects(user)}`),
     });
-    if (ended) call.output.lines([ended.result]);
-    return EXIT.done;
+    if (ended) call.output.printLines([ended.result]);
+    return CLI_EXIT_CODES.done;
   },
   secret: async (call, name) => {
-    const user = await userNamed(call, name);
-    const metadata = { name: secretOf(user), namespace: user.metadata.namespace };
+    const user = await getUser(call, name);
+    const metadata = { name: getUserSecretName(user), namespace: user.metadata.namespace };
     const secret = { apiVersion: "v1", kind: "Secret", metadata };
-    call.output.show(secret, () => [secretOf(user)]);
-    return EXIT.done;
+    call.output.show(secret, () => [getUserSecretName(user)]);
+    return CLI_EXIT_CODES.done;
   },
 };
 
-export const users = verb({
+export const usersCommand = defineCommand({
   name: "users",
   help: "Manage MySQL accounts and their passwords",
   words: [
     { name: "ACTION", optional: true, choices: ["list", ...Object.keys(ACTIONS)] },
     { name: "USER", optional: true },
   ],
-  switches: SWITCHES,
+  switches: FLAGS,
   examples: `
 # List the MySQLUsers in the current namespace
 kubectl porpoise users
@@ -136,44 +142,44 @@ kubectl porpoise users drop orders-api`,
   async run(call) {
     const [action = "list", name] = call.words;
     if (call.switches.at !== undefined && action !== "rotate")
-      throw misused("--at applies only to users rotate");
-    if (action === "list") return list(call);
+      throw createUsageError("--at applies only to users rotate");
+    if (action === "list") return listUsers(call);
     const act = ACTIONS[action];
     if (!act)
-      throw misused(
+      throw createUsageError(
         `the action for users must be one of list, ${Object.keys(ACTIONS).join(", ")}; got ${JSON.stringify(action)}`,
       );
-    if (name === undefined) throw misused(`users ${action} requires the name of a MySQLUser`);
+    if (name === undefined) throw createUsageError(`users ${action} requires the name of a MySQLUser`);
     return act(call, name);
   },
 });
 
-async function list(call: UsersCall): Promise<number> {
+async function listUsers(call: UsersCall): Promise<number> {
   const { api, namespace } = await call.connect();
   const where = call.common["all-namespaces"] ? {} : { namespace };
   const all = await api.list<MySQLUser>({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, ...where });
   const { on } = call.switches;
   const found = all.filter(({ spec }) => on === undefined || spec.cluster === on);
-  const own = `The credentials of the built-in application account are in Secret ${names.appSecret(on ?? "<cluster>")}.`;
+  const own = `The credentials of the built-in application account are in Secret ${resourceNames.appSecret(on ?? "<cluster>")}.`;
   const page =
     found.length === 0
       ? [`No MySQLUsers found${on === undefined ? "" : ` for cluster ${on}`}.`]
-      : listOf(found);
+      : formatUserTable(found);
   call.output.show(found, () => [...page, own]);
-  return EXIT.done;
+  return CLI_EXIT_CODES.done;
 }
 
-const refTo = ({ name, namespace }: { readonly name: string; readonly namespace: string }) =>
+const buildUserRef = ({ name, namespace }: { readonly name: string; readonly namespace: string }) =>
   ({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, name, namespace }) as const;
 
-async function userNamed(call: UsersCall, name: string): Promise<MySQLUser> {
+async function getUser(call: UsersCall, name: string): Promise<MySQLUser> {
   const { api, namespace } = await call.connect();
-  const found = await api.get<MySQLUser>(refTo({ name, namespace }));
+  const found = await api.get<MySQLUser>(buildUserRef({ name, namespace }));
   if (found) return found;
-  throw new Failure(`MySQLUser ${name} not found in namespace ${namespace}`, EXIT.absent);
+  throw new CliError(`MySQLUser ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);
 }
 
-const dropped = ({ metadata: { namespace, name }, spec }: MySQLUser): string =>
+const describeDeletedObjects = ({ metadata: { namespace, name }, spec }: MySQLUser): string =>
   spec.deletionPolicy === "retain"
     ? `MySQLUser ${namespace}/${name}, but not its MySQL account (deletionPolicy: retain)`
     : `MySQLUser ${namespace}/${name} and its MySQL account`;

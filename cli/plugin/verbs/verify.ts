@@ -1,16 +1,21 @@
-import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
-import { clusterNamed } from "../frame/clusters";
-import { verb } from "../frame/verb";
+import { ACTION_FLAGS, createResourceAndWait } from "../acts/act";
+import {
+  buildOperationAction,
+  buildOperationResource,
+  readTimingFlags,
+  OPERATION_TIMING_FLAGS,
+} from "../acts/operations";
+import { resolveClusterArgument } from "../frame/clusters";
+import { defineCommand } from "../frame/verb";
 
-export const verify = verb({
+export const verifyCommand = defineCommand({
   name: "verify",
   help: "Check that all instances have the same data",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
     database: { type: "string", value: "NAME", multiple: true, help: "Compare only this database." },
-    ...TIMING,
-    ...ACT,
+    ...OPERATION_TIMING_FLAGS,
+    ...ACTION_FLAGS,
   },
   description: ["Applications can keep writing during the comparison."],
   examples: `
@@ -19,10 +24,13 @@ kubectl porpoise verify shop --timeout=12h
 # Compare one database
 kubectl porpoise verify shop --database=orders`,
   async run(call) {
-    const cluster = await clusterNamed(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.words[0]);
     const { database } = call.switches;
     const some = database.length > 0 && { verify: { databases: [...database] } };
-    const details = { type: "verify", ...some, ...readTiming(call.switches) } as const;
-    return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
+    const details = { type: "verify", ...some, ...readTimingFlags(call.switches) } as const;
+    return createResourceAndWait(
+      call,
+      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+    );
   },
 });

@@ -1,15 +1,15 @@
 import { beforeEach, expect, test } from "vitest";
 import { version } from "../../../package.json";
-import { sample } from "../../../testkit/controller/fakes";
-import { Person } from "../../../testkit/plugin/person";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { CliTestHarness } from "../../../testkit/plugin/person";
 
 const AGENT = "/api/v1/namespaces/retail/pods/shop-0-0:8080/proxy/status";
 
-let person: Person;
+let person: CliTestHarness;
 beforeEach(() => {
-  person = new Person();
+  person = new CliTestHarness();
   const { api } = person;
-  api.put({ ...sample({ instances: 2 }), status: { version: "9.7.4" } } as never);
+  api.put({ ...buildSampleCluster({ instances: 2 }), status: { version: "9.7.4" } } as never);
   api.pages.set("/version", { gitVersion: "v1.34.2" });
   api.pages.set(AGENT, { agentVersion: "0.2.0" });
   const deployment = { namespace: "pepr-system", name: "pepr-porpoise-watcher" };
@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 
 test("version lists each component with its version", async () => {
-  expect((await person.types("version")).out).toBe(`kubectl porpoise    ${version}
+  expect((await person.runCommand("version")).out).toBe(`kubectl porpoise    ${version}
 Kubernetes          v1.34.2
 controller          porpoise:0.1.0
 retail/shop
@@ -38,7 +38,7 @@ retail/shop
 test("version shows unreadable components as unknown, with the reason", async () => {
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
   person.api.pages.clear();
-  const { out, code } = await person.types("version", "shop");
+  const { out, code } = await person.runCommand("version", "shop");
   expect(out).toMatch(/controller +unknown: cannot get Deployment: .* is forbidden/);
   expect(out).toMatch(/MySQL +9.7.4/);
   expect(out).toMatch(/agent of shop-0 +unknown: .* is forbidden/);
@@ -46,6 +46,6 @@ test("version shows unreadable components as unknown, with the reason", async ()
 });
 
 test("version --client does not contact the API server", async () => {
-  expect((await person.types("version", "--client")).out).toBe(`kubectl porpoise   ${version}\n`);
+  expect((await person.runCommand("version", "--client")).out).toBe(`kubectl porpoise   ${version}\n`);
   expect([person.common, person.api.asked]).toEqual([undefined, []]);
 });

@@ -1,62 +1,66 @@
 import { version as OWN } from "../../../package.json";
-import { clusterNamed, clustersOf } from "../frame/clusters";
-import { failureOf } from "../frame/failure";
-import type { Switches } from "../frame/switches";
-import { verb, type Call, type Connection } from "../frame/verb";
+import { resolveClusterArgument, listClustersInScope } from "../frame/clusters";
+import { toCliError } from "../frame/failure";
+import type { FlagDefinitions } from "../frame/switches";
+import { defineCommand, type CommandInvocation, type KubeconfigConnection } from "../frame/verb";
 import {
-  clusterVersions,
-  controllerVersion,
-  kubernetesVersion,
-  versionLines,
+  fetchClusterVersions,
+  fetchControllerVersion,
+  fetchKubernetesVersion,
+  formatVersionTable,
   type ClusterVersions,
-  type Version,
+  type ComponentVersion,
 } from "../versions/versions";
 
-const SWITCHES = {
+const FLAGS = {
   client: { type: "boolean", help: "Show only the plugin version, without contacting the API server." },
-} as const satisfies Switches;
+} as const satisfies FlagDefinitions;
 
-export const version = verb({
+export const versionCommand = defineCommand({
   name: "version",
   help: "Show the plugin, controller, agent and MySQL versions",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: SWITCHES,
+  switches: FLAGS,
   examples: `
 # Show the versions for all clusters in the current namespace
 kubectl porpoise version
 # Show only the plugin version
 kubectl porpoise version --client`,
   async run(call) {
-    const plugin: Version = { of: "kubectl porpoise", version: OWN };
-    const { general, clusters } = call.switches.client ? { general: [], clusters: [] } : await asked(call);
+    const plugin: ComponentVersion = { of: "kubectl porpoise", version: OWN };
+    const { general, clusters } = call.switches.client
+      ? { general: [], clusters: [] }
+      : await fetchServerVersions(call);
     const all = [plugin, ...general];
-    call.output.show({ versions: all, clusters }, () => versionLines(all, clusters, call.output.paint));
+    call.output.show({ versions: all, clusters }, () => formatVersionTable(all, clusters, call.output.paint));
   },
 });
 
-interface Asked {
-  readonly general: readonly Version[];
+interface ServerVersions {
+  readonly general: readonly ComponentVersion[];
   readonly clusters: readonly ClusterVersions[];
 }
 
 /** A connection error is part of the result, so that the plugin's own version is always printed. */
-async function asked(call: Call<typeof SWITCHES>): Promise<Asked> {
+async function fetchServerVersions(call: CommandInvocation<typeof FLAGS>): Promise<ServerVersions> {
   const { words } = call;
-  let connection: Connection;
+  let connection: KubeconfigConnection;
   try {
     connection = await call.connect();
   } catch (error) {
-    return { general: [{ of: "Kubernetes", why: failureOf(error).message }], clusters: [] };
+    return { general: [{ of: "Kubernetes", why: toCliError(error).message }], clusters: [] };
   }
   const { api } = connection;
   const [name] = words;
   const clusters =
-    name === undefined ? clustersOf(call).catch(() => []) : clusterNamed(call, name).then((one) => [one]);
+    name === undefined
+      ? listClustersInScope(call).catch(() => [])
+      : resolveClusterArgument(call, name).then((one) => [one]);
   const [kubernetes, controller, found] = await Promise.all([
-    kubernetesVersion(api),
-    controllerVersion(api),
+    fetchKubernetesVersion(api),
+    fetchControllerVersion(api),
     clusters,
   ]);
-  const each = await Promise.all(found.map((cluster) => clusterVersions(api, cluster)));
+  const each = await Promise.all(found.map((cluster) => fetchClusterVersions(api, cluster)));
   return { general: [kubernetes, controller], clusters: each };
 }

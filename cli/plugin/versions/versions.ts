@@ -2,15 +2,15 @@
  * Reads the version of each component. A failed lookup is reported in its row and does not fail the command.
  */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { membersOf } from "../../../api/kinds/members";
-import { CONTROLLER, names } from "../../../api/kinds/names";
-import { HEALTH_PORT } from "../../../api/wire/agent";
+import { listDeclaredMembers } from "../../../api/kinds/members";
+import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
+import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
 import type { KubeObject, Pod } from "../../../kube/objects";
-import { failureOf } from "../frame/failure";
-import { table, UNKNOWN, type Paint } from "../frame/output";
-import type { Api } from "../frame/verb";
+import { toCliError } from "../frame/failure";
+import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../frame/output";
+import type { CliKubeClient } from "../frame/verb";
 
-export interface Version {
+export interface ComponentVersion {
   /** The component, such as "agent of shop-0". */
   readonly of: string;
   readonly version?: string;
@@ -20,19 +20,22 @@ export interface Version {
 
 export interface ClusterVersions {
   readonly cluster: string;
-  readonly versions: readonly Version[];
+  readonly versions: readonly ComponentVersion[];
 }
 
-async function known(of: string, ask: () => Promise<string | undefined>): Promise<Version> {
+async function tryReadVersion(
+  of: string,
+  read: () => Promise<string | undefined>,
+): Promise<ComponentVersion> {
   try {
-    return { of, version: await ask() };
+    return { of, version: await read() };
   } catch (error) {
-    return { of, why: failureOf(error).message };
+    return { of, why: toCliError(error).message };
   }
 }
 
-export const kubernetesVersion = (api: Api): Promise<Version> =>
-  known(
+export const fetchKubernetesVersion = (api: CliKubeClient): Promise<ComponentVersion> =>
+  tryReadVersion(
     "Kubernetes",
     async () => ((await api.read("/version")) as { readonly gitVersion?: string }).gitVersion,
   );
@@ -44,20 +47,25 @@ interface Deployment extends KubeObject {
 }
 
 /** Returns the Deployment's version label, or its image if it has none. */
-export const controllerVersion = (api: Api): Promise<Version> =>
-  known("controller", async () => {
-    const { namespace, app: name } = CONTROLLER;
+export const fetchControllerVersion = (api: CliKubeClient): Promise<ComponentVersion> =>
+  tryReadVersion("controller", async () => {
+    const { namespace, app: name } = CONTROLLER_PODS;
     const found = await api.get<Deployment>({ apiVersion: "apps/v1", kind: "Deployment", namespace, name });
     if (!found) throw new Error(`Deployment ${namespace}/${name} not found`);
     const [container] = found.spec?.template?.spec?.containers ?? [];
     return found.metadata.labels?.["app.kubernetes.io/version"] ?? container?.image;
   });
 
-export async function clusterVersions(api: Api, cluster: MySQLCluster): Promise<ClusterVersions> {
+export async function fetchClusterVersions(
+  api: CliKubeClient,
+  cluster: MySQLCluster,
+): Promise<ClusterVersions> {
   const { metadata, status } = cluster;
-  const mysql: Version = { of: "MySQL", version: status?.version };
-  const agents = membersOf(cluster).map(({ name }) =>
-    known(`agent of ${name}`, () => agentVersion(api, metadata.namespace, names.pod(name))),
+  const mysql: ComponentVersion = { of: "MySQL", version: status?.version };
+  const agents = listDeclaredMembers(cluster).map(({ name }) =>
+    tryReadVersion(`agent of ${name}`, () =>
+      fetchAgentVersion(api, metadata.namespace, resourceNames.pod(name)),
+    ),
   );
   return {
     cluster: `${metadata.namespace}/${metadata.name}`,
@@ -66,31 +74,35 @@ export async function clusterVersions(api: Api, cluster: MySQLCluster): Promise<
 }
 
 /** Requests hang if a network policy blocks the API server. */
-const AGENT_MS = 3_000;
+const AGENT_TIMEOUT_MS = 3_000;
 
 /** Queries the agent, because it can be newer than its pod's image. Falls back to that image. */
-async function agentVersion(api: Api, namespace: string, name: string): Promise<string | undefined> {
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}:${HEALTH_PORT}/proxy/status`;
-  const told = await api.read(path, AGENT_MS).then(
+async function fetchAgentVersion(
+  api: CliKubeClient,
+  namespace: string,
+  name: string,
+): Promise<string | undefined> {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}:${AGENT_HEALTH_PORT}/proxy/status`;
+  const reported = await api.read(path, AGENT_TIMEOUT_MS).then(
     (status) => (status as { readonly agentVersion?: string }).agentVersion,
     () => undefined,
   );
-  if (told !== undefined) return told;
+  if (reported !== undefined) return reported;
   const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace, name });
   if (!pod) throw new Error(`pod ${name} not found`);
   return pod.spec?.initContainers?.[0]?.image;
 }
 
-export function versionLines(
-  general: readonly Version[],
+export function formatVersionTable(
+  general: readonly ComponentVersion[],
   clusters: readonly ClusterVersions[],
-  paint: Paint,
+  paint: TextColouriser,
 ): string[] {
-  const row = ({ of, version, why }: Version, indent = ""): string[] => [
+  const row = ({ of, version, why }: ComponentVersion, indent = ""): string[] => [
     `${indent}${of}`,
-    version ?? `${UNKNOWN}${why === undefined ? "" : `: ${why}`}`,
+    version ?? `${UNKNOWN_PLACEHOLDER}${why === undefined ? "" : `: ${why}`}`,
   ];
-  return table([
+  return formatTextTable([
     ...general.map((one) => row(one)),
     ...clusters.flatMap(({ cluster, versions }) => [
       [paint("strong", cluster)],

@@ -1,6 +1,6 @@
 /** Detects the API server's ports, because the network policies allow Porpoise to reach no others. */
 import type { KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
+import type { KubeClient } from "../../../kube/port";
 import type { InstallOptions } from "../../../scripts/install/manifest";
 
 interface Slice extends KubeObject {
@@ -8,12 +8,12 @@ interface Slice extends KubeObject {
 }
 
 /** Adds the detected ports, such as minikube's 8443, unless the user has specified ports. */
-export async function withApiPorts(
-  kube: Pick<Kube, "get">,
+export async function addDetectedApiServerPorts(
+  kube: Pick<KubeClient, "get">,
   options: InstallOptions,
-  named: string | undefined,
+  specifiedPorts: string | undefined,
 ): Promise<InstallOptions> {
-  if (named !== undefined) return options;
+  if (specifiedPorts !== undefined) return options;
   const place = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace: "default" };
   const slice = await kube.get<Slice>({ ...place, name: "kubernetes" });
   const ports = (slice?.ports ?? []).flatMap(({ port }) => port ?? []);

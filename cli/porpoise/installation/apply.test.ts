@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from "vitest";
-import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
 import { FakeKube } from "../../../testkit/controller/fakes";
-import { applyAll } from "./apply";
-import type { Manifest } from "../../../scripts/install/manifest";
+import { applyManifests } from "./apply";
+import type { KubernetesManifest } from "../../../scripts/install/manifest";
 import { KubeError } from "../../../kube/port";
 
-const webhook = (caBundle?: string): Manifest => ({
+const webhook = (caBundle?: string): KubernetesManifest => ({
   apiVersion: "admissionregistration.k8s.io/v1",
   kind: "ValidatingWebhookConfiguration",
   metadata: { name: "pepr-porpoise" },
@@ -14,11 +14,11 @@ const webhook = (caBundle?: string): Manifest => ({
 
 /** Like the real API server, rejects a stale resourceVersion with a conflict. */
 class Server extends FakeKube {
-  meanwhile = (): void => undefined;
+  beforeApply = (): void => undefined;
 
   override async apply<T extends KubeObject>(object: T): Promise<T> {
-    this.meanwhile();
-    const key = describeRef(refOf(object));
+    this.beforeApply();
+    const key = describeObjectRef(toObjectRef(object));
     const sent = object.metadata.resourceVersion;
     if (sent !== undefined && sent !== this.objects.get(key)?.metadata.resourceVersion)
       throw new KubeError(409, `apply ${key}`, "the object has been modified");
@@ -26,7 +26,7 @@ class Server extends FakeKube {
   }
 
   caBundle(): string | undefined {
-    const stored = this.find<Manifest & KubeObject>("ValidatingWebhookConfiguration pepr-porpoise");
+    const stored = this.find<KubernetesManifest & KubeObject>("ValidatingWebhookConfiguration pepr-porpoise");
     return (stored?.["webhooks"] as { clientConfig: { caBundle?: string } }[] | undefined)?.[0]?.clientConfig
       .caBundle;
   }
@@ -40,27 +40,27 @@ beforeEach(() => {
 test("applying a webhook keeps the current CA bundle, not the one from the start of the installation", async () => {
   kube.put(webhook("OLD"));
   kube.put(webhook("NEW"));
-  await applyAll(kube, [webhook()]);
+  await applyManifests(kube, [webhook()]);
   expect(kube.caBundle()).toBe("NEW");
 });
 
 test("applying a webhook keeps a CA bundle that is renewed between the read and the write", async () => {
   kube.put(webhook("OLD"));
   const renewals = ["NEW", "NEWER"];
-  kube.meanwhile = () => {
+  kube.beforeApply = () => {
     const next = renewals.shift();
     if (next !== undefined) kube.put(webhook(next));
   };
-  await applyAll(kube, [webhook()]);
+  await applyManifests(kube, [webhook()]);
   expect(kube.caBundle()).toBe("NEWER");
 });
 
 test("a first installation applies the webhook without a CA bundle", async () => {
-  await applyAll(kube, [webhook()]);
+  await applyManifests(kube, [webhook()]);
   expect(kube.caBundle()).toBeUndefined();
 });
 
 test("a permanent apply error is reported without retries", async () => {
   kube.refused.add("ValidatingWebhookConfiguration pepr-porpoise");
-  await expect(applyAll(kube, [webhook()])).rejects.toThrow("refused by the test");
+  await expect(applyManifests(kube, [webhook()])).rejects.toThrow("refused by the test");
 });

@@ -3,48 +3,52 @@
  * webhooks only when their pods are ready, waits with a timeout for the new pods only, and prunes objects
  * that the previous release or settings left behind.
  */
-import { PART_IMAGES } from "../../../api/mysql/images";
-import type { HttpKube } from "../../../kube/client";
+import { COMPONENT_IMAGES } from "../../../api/mysql/images";
+import type { HttpKubeClient } from "../../../kube/client";
 import type { KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
+import type { KubeClient } from "../../../kube/port";
 import {
-  MODULE,
-  NAMESPACE,
-  WATCHER,
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  CONTROLLER_DEPLOYMENT_NAME,
   WEBHOOK_KINDS,
-  isWebhook,
+  isWebhookConfiguration,
   type InstallOptions,
-  type Manifest,
+  type KubernetesManifest,
 } from "../../../scripts/install/manifest";
-import { chosenImage, portOf } from "../../../scripts/install/workloads";
-import { applyAll, applyNamespace, type Say } from "./apply";
-import { examine } from "./doctor";
-import { isTrusted, keepUrl } from "./keep";
-import { awaitRemovals } from "./leaving";
-import { prune } from "./prune";
-import { rollout } from "./rollout";
-import { waitUntil } from "./waits";
+import { findCustomOperatorImage, findWebhookPort } from "../../../scripts/install/workloads";
+import { applyManifests, applyOperatorNamespace, type ProgressPrinter } from "./apply";
+import { diagnoseWebhooks } from "./doctor";
+import { allWebhooksHaveCaBundle, preserveWebhookUrl } from "./keep";
+import { waitForPendingDeletions } from "./leaving";
+import { pruneObsoleteObjects } from "./prune";
+import { waitForDeploymentRollout } from "./rollout";
+import { pollWithTimeout } from "./waits";
 
 const TRUST_TIMEOUT_MS = 60_000;
 
-export type Installer = Kube & Pick<HttpKube, "tryOut">;
+export type InstallerKubeClient = KubeClient & Pick<HttpKubeClient, "dryRunCreate">;
 
 /** @throws if Kubernetes rejects an object or a wait times out */
-export async function deploy(kube: Installer, manifests: readonly Manifest[], say: Say): Promise<void> {
-  await awaitRemovals(kube, manifests, { say });
-  const kept = keepUrl(manifests, await readWebhooks(kube));
-  const isNamespace = ({ kind }: Manifest): boolean => kind === "Namespace";
-  await applyNamespace(kube, kept.filter(isNamespace), say);
-  const objects = kept.filter((manifest) => !isWebhook(manifest) && !isNamespace(manifest));
-  await applyAll(kube, objects);
+export async function deployOperator(
+  kube: InstallerKubeClient,
+  manifests: readonly KubernetesManifest[],
+  say: ProgressPrinter,
+): Promise<void> {
+  await waitForPendingDeletions(kube, manifests, { say });
+  const kept = preserveWebhookUrl(manifests, await readWebhooks(kube));
+  const isNamespace = ({ kind }: KubernetesManifest): boolean => kind === "Namespace";
+  await applyOperatorNamespace(kube, kept.filter(isNamespace), say);
+  const objects = kept.filter((manifest) => !isWebhookConfiguration(manifest) && !isNamespace(manifest));
+  await applyManifests(kube, objects);
   say(`applied ${objects.length} objects`);
   const deployments = kept.filter(({ kind }) => kind === "Deployment");
-  await Promise.all(deployments.map((deployment) => rollout(kube, deployment, say)));
-  await applyAll(kube, kept.filter(isWebhook));
-  await awaitTrust(kube);
+  await Promise.all(deployments.map((deployment) => waitForDeploymentRollout(kube, deployment, say)));
+  await applyManifests(kube, kept.filter(isWebhookConfiguration));
+  await waitForCaBundle(kube);
   // Permissions that only the old pods needed are removed last.
-  for (const ref of await prune(kube, kept)) say(`removed ${ref}, which is no longer needed`);
-  await requirePassage(kube, say);
+  for (const ref of await pruneObsoleteObjects(kube, kept)) say(`removed ${ref}, which is no longer needed`);
+  await assertWebhooksReachable(kube, say);
 }
 
 /**
@@ -53,26 +57,34 @@ export async function deploy(kube: Installer, manifests: readonly Manifest[], sa
  * are known to be able to pull. An earlier Porpoise image contains Node.js, so it can run this release's
  * bundles from ConfigMaps.
  */
-export async function keepInstalled(
-  kube: Pick<Kube, "get">,
-  wanted: InstallOptions,
+export async function inheritInstalledSettings(
+  kube: Pick<KubeClient, "get">,
+  desired: InstallOptions,
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<InstallOptions> {
-  const ref = { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE, name: MODULE };
-  const installed = await kube.get<Manifest & KubeObject>(ref);
-  if (!installed) return wanted;
+  const ref = {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    namespace: OPERATOR_NAMESPACE,
+    name: PEPR_MODULE_NAME,
+  };
+  const installed = await kube.get<KubernetesManifest & KubeObject>(ref);
+  if (!installed) return desired;
   const isNamed = (variable: string): boolean => environment[variable] !== undefined;
-  const webhookPort = isNamed("PORPOISE_WEBHOOK_PORT") ? undefined : portOf(installed);
-  const nodeImage = isNamed(PART_IMAGES.node.variable) ? undefined : chosenImage(installed);
+  const webhookPort = isNamed("PORPOISE_WEBHOOK_PORT") ? undefined : findWebhookPort(installed);
+  const nodeImage = isNamed(COMPONENT_IMAGES.node.variable) ? undefined : findCustomOperatorImage(installed);
   return {
-    ...wanted,
+    ...desired,
     ...(webhookPort !== undefined && { webhookPort }),
-    ...(wanted.image === "" && nodeImage !== undefined && { nodeImage }),
+    ...(desired.image === "" && nodeImage !== undefined && { nodeImage }),
   };
 }
 
 /** @throws if a namespace that Porpoise should watch does not exist */
-export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly string[]): Promise<void> {
+export async function assertNamespacesExist(
+  kube: Pick<KubeClient, "get">,
+  names: readonly string[],
+): Promise<void> {
   for (const name of names) {
     if (!(await kube.get({ apiVersion: "v1", kind: "Namespace", name })))
       throw new Error(
@@ -82,18 +94,18 @@ export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly
 }
 
 /** @throws if the API server cannot reach the webhooks, in which case no MySQLCluster can be created */
-async function requirePassage(kube: Installer, say: Say): Promise<void> {
-  const obstacle = await examine(kube, say);
+async function assertWebhooksReachable(kube: InstallerKubeClient, say: ProgressPrinter): Promise<void> {
+  const obstacle = await diagnoseWebhooks(kube, say);
   if (obstacle?.isOurs === true)
     throw new Error(`Porpoise is installed, but MySQLClusters cannot be created: ${obstacle.what}`);
   if (obstacle) say(obstacle.what);
 }
 
 /** The installed webhook configurations. */
-async function readWebhooks(kube: Pick<Kube, "get">): Promise<Manifest[]> {
-  const ref = { apiVersion: "admissionregistration.k8s.io/v1", name: MODULE };
+async function readWebhooks(kube: Pick<KubeClient, "get">): Promise<KubernetesManifest[]> {
+  const ref = { apiVersion: "admissionregistration.k8s.io/v1", name: PEPR_MODULE_NAME };
   const found = await Promise.all(
-    WEBHOOK_KINDS.map((kind) => kube.get<Manifest & KubeObject>({ ...ref, kind })),
+    WEBHOOK_KINDS.map((kind) => kube.get<KubernetesManifest & KubeObject>({ ...ref, kind })),
   );
   return found.flatMap((one) => one ?? []);
 }
@@ -101,10 +113,10 @@ async function readWebhooks(kube: Pick<Kube, "get">): Promise<Manifest[]> {
 /**
  * On a first installation, waits for the controller to publish the CA of the certificate that it generated.
  */
-const awaitTrust = (kube: Pick<Kube, "get">): Promise<void> =>
-  waitUntil(
+const waitForCaBundle = (kube: Pick<KubeClient, "get">): Promise<void> =>
+  pollWithTimeout(
     TRUST_TIMEOUT_MS,
-    async () => (await readWebhooks(kube)).every(isTrusted),
+    async () => (await readWebhooks(kube)).every(allWebhooksHaveCaBundle),
     () =>
-      `the controller has not set the webhooks' CA bundle; see kubectl -n ${NAMESPACE} logs deployment/${WATCHER}`,
+      `the controller has not set the webhooks' CA bundle; see kubectl -n ${OPERATOR_NAMESPACE} logs deployment/${CONTROLLER_DEPLOYMENT_NAME}`,
   );

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { KubeObject } from "../../../kube/objects";
 import { FakeKube } from "../../../testkit/controller/fakes";
-import { examine } from "./doctor";
+import { diagnoseWebhooks } from "./doctor";
 import { KubeError } from "../../../kube/port";
 
 /** Responds to dry runs with the given results in order, and then repeats the last one. */
@@ -20,7 +20,7 @@ class Server extends FakeKube {
     } as KubeObject);
   }
 
-  async tryOut<T extends KubeObject>(object: T): Promise<T> {
+  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     const answer = this.answers[Math.min(this.tried.length, this.answers.length - 1)];
     this.tried.push(`${object.kind} ${object.metadata.namespace}/${object.metadata.name}`);
     if (answer instanceof KubeError) throw answer;
@@ -38,26 +38,26 @@ const unreached = new KubeError(
 test("doctor retries until the dry run passes and prints each problem once", async () => {
   vi.useFakeTimers();
   const kube = new Server([unreached, unreached, "unasked", "passes"]);
-  const said: string[] = [];
-  const done = examine(kube, (line) => void said.push(line));
+  const messages: string[] = [];
+  const done = diagnoseWebhooks(kube, (line) => void messages.push(line));
   await vi.advanceTimersByTimeAsync(5_000);
   expect(await done).toBeUndefined();
   vi.useRealTimers();
-  expect(said).toEqual([
+  expect(messages).toEqual([
     expect.stringContaining("waiting for the webhooks: port 3000 of the admission pods is closed"),
     "waiting for the webhooks: the API server did not call the admission webhooks; check that Porpoise is installed",
   ]);
 });
 
 test("doctor returns the remaining problem after its timeout", async () => {
-  const obstacle = await examine(new Server([unreached]), () => undefined, -1);
+  const obstacle = await diagnoseWebhooks(new Server([unreached]), () => undefined, -1);
   expect(obstacle?.what).toContain("port 3000");
   expect(obstacle?.isOurs).toBe(true);
 });
 
 test("doctor reports a missing user permission immediately, and not as a Porpoise fault", async () => {
   const kube = new Server([new KubeError(403, "try", 'User "ann" cannot create resource "mysqlclusters"')]);
-  expect(await examine(kube, () => undefined)).toMatchObject({ isOurs: false });
+  expect(await diagnoseWebhooks(kube, () => undefined)).toMatchObject({ isOurs: false });
   expect(kube.tried).toEqual(["MySQLCluster default/porpoise-dry-run"]);
 });
 
@@ -70,6 +70,6 @@ test("doctor runs its dry run in a namespace that Porpoise watches", async () =>
     metadata: { name: "pepr-porpoise" },
     webhooks: [{ namespaceSelector: { matchExpressions } }],
   } as KubeObject);
-  expect(await examine(kube, () => undefined)).toBeUndefined();
+  expect(await diagnoseWebhooks(kube, () => undefined)).toBeUndefined();
   expect(kube.tried).toEqual(["MySQLCluster retail/porpoise-dry-run"]);
 });

@@ -4,45 +4,57 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LABEL } from "../../../api/kinds/labels";
-import { HttpKube } from "../../../kube/client";
+import { HttpKubeClient } from "../../../kube/client";
 import type { KubeObject } from "../../../kube/objects";
-import { MODULE, NAMESPACE, WEBHOOK_PORT, WEBHOOK_PORT_NAME } from "../../../scripts/install/manifest";
 import {
-  obstacleOf,
-  type Obstacle,
-  type Policy,
-  type Refusal,
-  type Sight,
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  DEFAULT_WEBHOOK_PORT,
+  WEBHOOK_PORT_NAME,
+} from "../../../scripts/install/manifest";
+import {
+  diagnoseWebhookFailure,
+  type WebhookDiagnosis,
+  type ObservedNetworkPolicy,
+  type ApiServerRejection,
+  type WebhookNetworkState,
 } from "../../../scripts/install/obstacles";
 import { KubeError } from "../../../kube/port";
-import type { Say } from "./apply";
+import type { ProgressPrinter } from "./apply";
 
 /** A new Service may not route to its pods yet, and the API server waits 10 s for a webhook. */
-const LIMIT_MS = 60_000;
-const PAUSE_MS = 1_000;
+const TIMEOUT_MS = 60_000;
+const RETRY_DELAY_MS = 1_000;
 
-export type Patient = Pick<HttpKube, "get" | "list" | "tryOut">;
+export type WebhookProbeClient = Pick<HttpKubeClient, "get" | "list" | "dryRunCreate">;
 
 /** Retries until the dry run passes. Returns the problem that remains after `limitMs`, if any. */
-export async function examine(kube: Patient, say: Say, limitMs = LIMIT_MS): Promise<Obstacle | undefined> {
+export async function diagnoseWebhooks(
+  kube: WebhookProbeClient,
+  print: ProgressPrinter,
+  limitMs = TIMEOUT_MS,
+): Promise<WebhookDiagnosis | undefined> {
   const untilMs = Date.now() + limitMs;
-  const namespace = await watchedNamespace(kube);
-  for (let said = ""; ;) {
-    const refusal = await tryCluster(kube, namespace);
+  const namespace = await findWatchedNamespace(kube);
+  for (let lastMessage = ""; ;) {
+    const refusal = await dryRunTestCluster(kube, namespace);
     if (refusal === undefined) return undefined;
-    const obstacle = obstacleOf(refusal, await look(kube));
+    const obstacle = diagnoseWebhookFailure(refusal, await inspectWebhookNetwork(kube));
     if (!obstacle.isOurs || Date.now() > untilMs) return obstacle;
-    if (obstacle.what !== said) say(`waiting for the webhooks: ${obstacle.what}`);
-    said = obstacle.what;
-    await sleep(PAUSE_MS);
+    if (obstacle.what !== lastMessage) print(`waiting for the webhooks: ${obstacle.what}`);
+    lastMessage = obstacle.what;
+    await sleep(RETRY_DELAY_MS);
   }
 }
 
 /** Submits a minimal MySQLCluster and returns the error, if any. */
-async function tryCluster(kube: Patient, namespace: string): Promise<Refusal | undefined> {
+async function dryRunTestCluster(
+  kube: WebhookProbeClient,
+  namespace: string,
+): Promise<ApiServerRejection | undefined> {
   const metadata = { name: "porpoise-dry-run", namespace };
   try {
-    const made = await kube.tryOut<KubeObject>({
+    const made = await kube.dryRunCreate<KubeObject>({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLCluster",
       metadata,
@@ -71,10 +83,10 @@ interface Configuration extends KubeObject {
 }
 
 /** A namespace that Porpoise watches: the webhooks are called there. */
-async function watchedNamespace(kube: Patient): Promise<string> {
+async function findWatchedNamespace(kube: WebhookProbeClient): Promise<string> {
   const apiVersion = "admissionregistration.k8s.io/v1";
-  const ref = { apiVersion, kind: "ValidatingWebhookConfiguration", name: MODULE };
-  const found = await kube.get<Configuration>(ref).catch(unread);
+  const ref = { apiVersion, kind: "ValidatingWebhookConfiguration", name: PEPR_MODULE_NAME };
+  const found = await kube.get<Configuration>(ref).catch(ignoreKubeError);
   const [chosen] = found?.webhooks?.[0]?.namespaceSelector?.matchExpressions ?? [];
   return (chosen?.operator === "In" ? chosen.values?.[0] : undefined) ?? "default";
 }
@@ -84,27 +96,31 @@ interface Slice extends KubeObject {
   readonly ports?: readonly { readonly name?: string; readonly port?: number }[];
 }
 
-async function look(kube: Patient): Promise<Sight> {
-  const here = { namespace: NAMESPACE };
-  const labels = { "kubernetes.io/service-name": MODULE };
+async function inspectWebhookNetwork(kube: WebhookProbeClient): Promise<WebhookNetworkState> {
+  const here = { namespace: OPERATOR_NAMESPACE };
+  const labels = { "kubernetes.io/service-name": PEPR_MODULE_NAME };
   const slices = await kube
     .list<Slice>({ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", ...here, labels })
-    .catch(unread);
+    .catch(ignoreKubeError);
   const policies = await kube
-    .list<KubeObject & Policy>({ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", ...here })
-    .catch(unread);
+    .list<KubeObject & ObservedNetworkPolicy>({
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      ...here,
+    })
+    .catch(ignoreKubeError);
   const ports = (slices ?? []).flatMap((slice) => slice.ports ?? []);
   const ready = slices
     ?.flatMap(({ endpoints }) => endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false);
   return {
-    port: ports.find(({ name }) => name === WEBHOOK_PORT_NAME)?.port ?? WEBHOOK_PORT,
+    port: ports.find(({ name }) => name === WEBHOOK_PORT_NAME)?.port ?? DEFAULT_WEBHOOK_PORT,
     ...(ready !== undefined && { ready: ready.length }),
     policies: policies ?? [],
   };
 }
 
 /** An object that cannot be read only makes the diagnosis less specific. */
-function unread(error: unknown): undefined {
+function ignoreKubeError(error: unknown): undefined {
   if (!(error instanceof KubeError)) throw error;
 }

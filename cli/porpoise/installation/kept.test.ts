@@ -5,31 +5,31 @@
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../../kube/objects";
 import { FakeKube } from "../../../testkit/controller/fakes";
-import { generatedSample } from "../../../test/samples/peprBuild";
-import { applyNamespace } from "./apply";
-import { keepInstalled } from "./deploy";
-import { readOptions } from "../../../scripts/install/options";
-import { installManifests } from "../../../scripts/manifests";
+import { readSamplePeprBuild } from "../../../test/samples/peprBuild";
+import { applyOperatorNamespace } from "./apply";
+import { inheritInstalledSettings } from "./deploy";
+import { parseInstallOptions } from "../../../scripts/install/options";
+import { buildInstallManifests } from "../../../scripts/manifests";
 
 const ENFORCE = "pod-security.kubernetes.io/enforce";
 const release = (environment: Record<string, string> = {}) =>
-  installManifests({
-    generated: generatedSample(),
+  buildInstallManifests({
+    generated: readSamplePeprBuild(),
     crds: [],
     rbac: { rbac: [], rbacAdmission: [] },
     revision: "",
-    options: readOptions(environment),
+    options: parseInstallOptions(environment),
   });
 const namespaces = release().filter(({ kind }) => kind === "Namespace");
 
 let kube: FakeKube;
-let said: string[];
+let messages: string[];
 beforeEach(() => {
   kube = new FakeKube();
-  said = [];
+  messages = [];
 });
 
-const say = (line: string) => void said.push(line);
+const print = (line: string) => void messages.push(line);
 const deployed = (name: string) =>
   kube.put({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name, namespace: "pepr-system" } });
 const labels = () => kube.find<KubeObject>("Namespace pepr-system")?.metadata.labels ?? {};
@@ -37,16 +37,16 @@ const labels = () => kube.find<KubeObject>("Namespace pepr-system")?.metadata.la
 test("the restricted Pod Security Standard is enforced if Porpoise is alone in its namespace", async () => {
   deployed("pepr-porpoise");
   deployed("pepr-porpoise-watcher");
-  await applyNamespace(kube, namespaces, say);
+  await applyOperatorNamespace(kube, namespaces, print);
   expect(labels()[ENFORCE]).toBe("restricted");
 });
 
 test("the restricted Pod Security Standard only warns if another Pepr module shares the namespace", async () => {
   deployed("pepr-uds-core");
-  await applyNamespace(kube, namespaces, say);
+  await applyOperatorNamespace(kube, namespaces, print);
   expect(labels()).not.toHaveProperty([ENFORCE]);
   expect(labels()).toMatchObject({ "pod-security.kubernetes.io/warn": "restricted" });
-  expect(said.at(-1)).toBe(
+  expect(messages.at(-1)).toBe(
     'namespace pepr-system also contains pepr-uds-core, so the "restricted" Pod Security Standard is set to warn instead of enforce',
   );
 });
@@ -57,26 +57,28 @@ test("existing pod security enforcement is kept and reported with the command th
   const set = { ...namespace, metadata: { name: "pepr-system", labels: { [ENFORCE]: "restricted" } } };
   kube.put(set);
   kube.apply = async (object) => object;
-  await applyNamespace(kube, namespaces, say);
-  expect(said.at(-1)).toContain(`kubectl label namespace pepr-system ${ENFORCE}-`);
+  await applyOperatorNamespace(kube, namespaces, print);
+  expect(messages.at(-1)).toContain(`kubectl label namespace pepr-system ${ENFORCE}-`);
 });
 
 test("an upgrade keeps the installed webhook port unless another is specified", async () => {
-  const wanted = readOptions({});
-  expect(await keepInstalled(kube, wanted, {})).toEqual(wanted);
+  const wanted = parseInstallOptions({});
+  expect(await inheritInstalledSettings(kube, wanted, {})).toEqual(wanted);
   release({ PORPOISE_WEBHOOK_PORT: "10250" }).forEach((manifest) => kube.put(manifest));
-  expect(await keepInstalled(kube, wanted, {})).toEqual({ ...wanted, webhookPort: 10_250 });
-  expect(await keepInstalled(kube, wanted, { PORPOISE_WEBHOOK_PORT: "3000" })).toEqual(wanted);
+  expect(await inheritInstalledSettings(kube, wanted, {})).toEqual({ ...wanted, webhookPort: 10_250 });
+  expect(await inheritInstalledSettings(kube, wanted, { PORPOISE_WEBHOOK_PORT: "3000" })).toEqual(wanted);
 });
 
 test("an upgrade keeps the installed custom image unless another is specified", async () => {
-  const wanted = readOptions({ PORPOISE_IMAGE: "" });
+  const wanted = parseInstallOptions({ PORPOISE_IMAGE: "" });
   for (const variable of ["PORPOISE_IMAGE", "PORPOISE_NODE_IMAGE"]) {
     const own = `registry.example/${variable.toLowerCase()}:7`;
     release({ PORPOISE_IMAGE: "", [variable]: own }).forEach((manifest) => kube.put(manifest));
-    expect(await keepInstalled(kube, wanted, {})).toEqual({ ...wanted, nodeImage: own });
-    expect(await keepInstalled(kube, wanted, { PORPOISE_NODE_IMAGE: "node:24-slim" })).toEqual(wanted);
+    expect(await inheritInstalledSettings(kube, wanted, {})).toEqual({ ...wanted, nodeImage: own });
+    expect(await inheritInstalledSettings(kube, wanted, { PORPOISE_NODE_IMAGE: "node:24-slim" })).toEqual(
+      wanted,
+    );
   }
   release({ PORPOISE_IMAGE: "" }).forEach((manifest) => kube.put(manifest));
-  expect(await keepInstalled(kube, wanted, {})).toEqual(wanted);
+  expect(await inheritInstalledSettings(kube, wanted, {})).toEqual(wanted);
 });

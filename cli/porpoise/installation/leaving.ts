@@ -2,15 +2,15 @@
  * Waits for an earlier uninstallation to finish. A terminating namespace accepts no new objects, and a
  * terminating CRD disappears even if it is applied again.
  */
-import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
-import { NAMESPACE, type Manifest } from "../../../scripts/install/manifest";
-import type { Say } from "./apply";
-import { waitUntil } from "./waits";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
+import type { KubeClient } from "../../../kube/port";
+import { OPERATOR_NAMESPACE, type KubernetesManifest } from "../../../scripts/install/manifest";
+import type { ProgressPrinter } from "./apply";
+import { pollWithTimeout } from "./waits";
 
-const LIMIT_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
-interface Kind extends KubeObject {
+interface CrdOrNamespace extends KubeObject {
   readonly spec?: {
     readonly group: string;
     readonly names: { readonly kind: string };
@@ -19,43 +19,48 @@ interface Kind extends KubeObject {
 }
 
 /** @throws after the timeout, naming the objects that block the deletion */
-export async function awaitRemovals(
-  kube: Pick<Kube, "get" | "list">,
-  manifests: readonly Manifest[],
-  { say, limitMs = LIMIT_MS }: { readonly say: Say; readonly limitMs?: number },
+export async function waitForPendingDeletions(
+  kube: Pick<KubeClient, "get" | "list">,
+  manifests: readonly KubernetesManifest[],
+  { say, limitMs = TIMEOUT_MS }: { readonly say: ProgressPrinter; readonly limitMs?: number },
 ): Promise<void> {
-  const names = manifests.filter(({ kind }) => kind === "CustomResourceDefinition").map(refOf);
-  const namespace = { apiVersion: "v1", kind: "Namespace", name: NAMESPACE };
-  let left: readonly Kind[] = [];
+  const names = manifests.filter(({ kind }) => kind === "CustomResourceDefinition").map(toObjectRef);
+  const namespace = { apiVersion: "v1", kind: "Namespace", name: OPERATOR_NAMESPACE };
+  let left: readonly CrdOrNamespace[] = [];
   const areGone = async (): Promise<boolean> => {
-    const found = await Promise.all([namespace, ...names].map((ref) => kube.get<Kind>(ref)));
+    const found = await Promise.all([namespace, ...names].map((ref) => kube.get<CrdOrNamespace>(ref)));
     left = found.flatMap((one) => (one?.metadata.deletionTimestamp === undefined ? [] : [one]));
     return left.length === 0;
   };
   if (await areGone()) return;
-  say(`waiting for the deletion of ${left.map(nameOf).join(", ")}`);
+  say(`waiting for the deletion of ${left.map(describeObject).join(", ")}`);
   let holders = "";
-  const areGoneOrTold = async (): Promise<boolean> => {
+  const pollAndReport = async (): Promise<boolean> => {
     const done = await areGone();
-    const held = done ? "" : (await Promise.all(left.map((one) => holdersOf(kube, one)))).flat().join("; ");
+    const held = done
+      ? ""
+      : (await Promise.all(left.map((one) => describeBlockers(kube, one)))).flat().join("; ");
     if (held !== "" && held !== holders) say(held);
     holders = held;
     return done;
   };
-  const inVain = (): string =>
-    `${left.map(nameOf).join(", ")} ${left.length === 1 ? "is" : "are"} still being deleted: ` +
-    (holders || `see kubectl get ${commandOf(left[0])} -o yaml`);
-  await waitUntil(limitMs, areGoneOrTold, inVain);
+  const describeTimeout = (): string =>
+    `${left.map(describeObject).join(", ")} ${left.length === 1 ? "is" : "are"} still being deleted: ` +
+    (holders || `see kubectl get ${formatKubectlTarget(left[0])} -o yaml`);
+  await pollWithTimeout(limitMs, pollAndReport, describeTimeout);
 }
 
-const nameOf = (object: KubeObject): string =>
+const describeObject = (object: KubeObject): string =>
   object.kind === "Namespace" ? `namespace ${object.metadata.name}` : `CRD ${object.metadata.name}`;
 
-const commandOf = (object: KubeObject | undefined): string =>
+const formatKubectlTarget = (object: KubeObject | undefined): string =>
   `${object?.kind === "Namespace" ? "namespace" : "crd"} ${object?.metadata.name ?? ""}`;
 
 /** Describes the objects whose finalizers block a CRD's deletion, and how to release them. */
-async function holdersOf(kube: Pick<Kube, "list">, { metadata, spec }: Kind): Promise<string[]> {
+async function describeBlockers(
+  kube: Pick<KubeClient, "list">,
+  { metadata, spec }: CrdOrNamespace,
+): Promise<string[]> {
   if (!spec?.names) return [];
   const version = spec.versions.find(({ storage }) => storage)?.name ?? "v1";
   const query = { apiVersion: `${spec.group}/${version}`, kind: spec.names.kind };
@@ -66,7 +71,7 @@ async function holdersOf(kube: Pick<Kube, "list">, { metadata, spec }: Kind): Pr
       const { namespace = "default", name, finalizers = [] } = one.metadata;
       const release = `kubectl -n ${namespace} patch ${metadata.name} ${name} --type=merge -p '{"metadata":{"finalizers":null}}'`;
       return (
-        `${describeRef(refOf(one))} has the finalizer ${finalizers.join(", ")}. A running controller removes it unless deletion protection is on. ` +
+        `${describeObjectRef(toObjectRef(one))} has the finalizer ${finalizers.join(", ")}. A running controller removes it unless deletion protection is on. ` +
         `If no controller is running, this command removes it, which deletes the pods but keeps retained volumes: ${release}`
       );
     });

@@ -1,24 +1,24 @@
 import { describe, expect, test } from "vitest";
 import { FakeKube } from "../../../testkit/controller/fakes";
-import { PART_OF, type Manifest } from "../../../scripts/install/manifest";
-import { readOptions } from "../../../scripts/install/options";
-import { installManifests } from "../../../scripts/manifests";
-import { prune } from "./prune";
+import { PART_OF_PORPOISE_LABEL, type KubernetesManifest } from "../../../scripts/install/manifest";
+import { parseInstallOptions } from "../../../scripts/install/options";
+import { buildInstallManifests } from "../../../scripts/manifests";
+import { pruneObsoleteObjects } from "./prune";
 
 const rbac = {
   rbac: [{ apiGroups: ["porpoise.dev"], resources: ["mysqlclusters"], verbs: ["list"] }],
   rbacAdmission: [{ apiGroups: [""], resources: ["secrets"], verbs: ["get"] }],
 };
-const release = (namespaces: string): Manifest[] =>
-  installManifests({
+const release = (namespaces: string): KubernetesManifest[] =>
+  buildInstallManifests({
     generated: [],
     crds: [],
     rbac,
     revision: "",
-    options: readOptions({ PORPOISE_NAMESPACES: namespaces }),
+    options: parseInstallOptions({ PORPOISE_NAMESPACES: namespaces }),
   });
 
-function installed(manifests: readonly Manifest[]): FakeKube {
+function installed(manifests: readonly KubernetesManifest[]): FakeKube {
   const kube = new FakeKube();
   manifests.forEach((manifest) => kube.put(manifest));
   return kube;
@@ -29,7 +29,7 @@ const keysIn = (kube: FakeKube) => [...kube.objects.keys()].sort();
 describe("pruning", () => {
   test("removes the roles only in a namespace that is no longer watched", async () => {
     const kube = installed(release("retail,shop"));
-    const removed = await prune(kube, release("shop"));
+    const removed = await pruneObsoleteObjects(kube, release("shop"));
     expect(removed.sort()).toEqual([
       "Role retail/pepr-porpoise",
       "Role retail/pepr-porpoise-watcher",
@@ -40,7 +40,7 @@ describe("pruning", () => {
   });
 
   test("removes the cluster-wide roles when the operator is limited to two namespaces", async () => {
-    const removed = await prune(installed(release("")), release("retail,shop"));
+    const removed = await pruneObsoleteObjects(installed(release("")), release("retail,shop"));
     expect(removed.sort()).toEqual([
       "ClusterRole pepr-porpoise",
       "ClusterRole pepr-porpoise-watcher",
@@ -50,23 +50,31 @@ describe("pruning", () => {
   });
 
   test("removes nothing if the settings are unchanged", async () => {
-    expect(await prune(installed(release("retail")), release("retail"))).toEqual([]);
+    expect(await pruneObsoleteObjects(installed(release("retail")), release("retail"))).toEqual([]);
   });
 });
 
 /** Other owners' objects that have Porpoise's label, its name, or both in another namespace. */
-const foreign: readonly Manifest[] = [
-  ["v1", "ServiceAccount", { name: "shop-ui", namespace: "retail", labels: PART_OF }],
-  ["v1", "ServiceAccount", { name: "pepr-porpoise", namespace: "retail", labels: PART_OF }],
-  ["rbac.authorization.k8s.io/v1", "Role", { name: "shop-ui", namespace: "retail", labels: PART_OF }],
-  ["rbac.authorization.k8s.io/v1", "ClusterRole", { name: "shop-ui", labels: PART_OF }],
+const foreign: readonly KubernetesManifest[] = [
+  ["v1", "ServiceAccount", { name: "shop-ui", namespace: "retail", labels: PART_OF_PORPOISE_LABEL }],
+  ["v1", "ServiceAccount", { name: "pepr-porpoise", namespace: "retail", labels: PART_OF_PORPOISE_LABEL }],
+  [
+    "rbac.authorization.k8s.io/v1",
+    "Role",
+    { name: "shop-ui", namespace: "retail", labels: PART_OF_PORPOISE_LABEL },
+  ],
+  ["rbac.authorization.k8s.io/v1", "ClusterRole", { name: "shop-ui", labels: PART_OF_PORPOISE_LABEL }],
   ["rbac.authorization.k8s.io/v1", "RoleBinding", { name: "pepr-porpoise", namespace: "retail" }],
-  ["networking.k8s.io/v1", "NetworkPolicy", { name: "shop-ui", namespace: "pepr-system", labels: PART_OF }],
-  ["v1", "Secret", { name: "pepr-porpoise", namespace: "pepr-system", labels: PART_OF }],
-].map(([apiVersion, kind, metadata]) => ({ apiVersion, kind, metadata }) as Manifest);
+  [
+    "networking.k8s.io/v1",
+    "NetworkPolicy",
+    { name: "shop-ui", namespace: "pepr-system", labels: PART_OF_PORPOISE_LABEL },
+  ],
+  ["v1", "Secret", { name: "pepr-porpoise", namespace: "pepr-system", labels: PART_OF_PORPOISE_LABEL }],
+].map(([apiVersion, kind, metadata]) => ({ apiVersion, kind, metadata }) as KubernetesManifest);
 
 test("pruning keeps other owners' objects regardless of their labels", async () => {
   const kube = installed([...release("shop"), ...foreign]);
-  expect(await prune(kube, release("shop"))).toEqual([]);
+  expect(await pruneObsoleteObjects(kube, release("shop"))).toEqual([]);
   expect(kube.calls).toEqual([]);
 });

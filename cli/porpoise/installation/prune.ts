@@ -1,9 +1,13 @@
 /** Removes objects that the previous release or settings needed. Runs after the new pods are ready. */
-import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
-import { PART_OF, isInstalled, type Manifest } from "../../../scripts/install/manifest";
-import type { Kube } from "../../../kube/port";
+import { describeObjectRef, toObjectRef, type KubeObject } from "../../../kube/objects";
+import {
+  PART_OF_PORPOISE_LABEL,
+  belongsToInstallation,
+  type KubernetesManifest,
+} from "../../../scripts/install/manifest";
+import type { KubeClient } from "../../../kube/port";
 
-const PRUNED: readonly (readonly [apiVersion: string, kind: string])[] = [
+const PRUNED_KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
   ["rbac.authorization.k8s.io/v1", "ClusterRoleBinding"],
   ["rbac.authorization.k8s.io/v1", "ClusterRole"],
   ["rbac.authorization.k8s.io/v1", "RoleBinding"],
@@ -19,18 +23,18 @@ const PRUNED: readonly (readonly [apiVersion: string, kind: string])[] = [
  * @returns the names of the deleted objects
  * @throws KubeError at the first deletion that fails
  */
-export async function prune(
-  kube: Pick<Kube, "list" | "delete">,
-  wanted: readonly Manifest[],
+export async function pruneObsoleteObjects(
+  kube: Pick<KubeClient, "list" | "delete">,
+  desired: readonly KubernetesManifest[],
 ): Promise<string[]> {
-  const names = new Set(wanted.map((manifest) => describeRef(refOf(manifest))));
+  const names = new Set(desired.map((manifest) => describeObjectRef(toObjectRef(manifest))));
   const removed: string[] = [];
-  for (const [apiVersion, kind] of PRUNED) {
-    const found = await kube.list<KubeObject>({ apiVersion, kind, labels: PART_OF });
-    for (const ref of found.filter(isInstalled).map(refOf)) {
-      if (names.has(describeRef(ref))) continue;
+  for (const [apiVersion, kind] of PRUNED_KINDS) {
+    const found = await kube.list<KubeObject>({ apiVersion, kind, labels: PART_OF_PORPOISE_LABEL });
+    for (const ref of found.filter(belongsToInstallation).map(toObjectRef)) {
+      if (names.has(describeObjectRef(ref))) continue;
       await kube.delete(ref);
-      removed.push(describeRef(ref));
+      removed.push(describeObjectRef(ref));
     }
   }
   return removed;

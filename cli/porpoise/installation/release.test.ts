@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { changeText, releaseOf } from "./release";
+import { describeReleaseChange, getReleaseFromDeployment } from "./release";
 
 const old = { version: "0.1.0", build: "0abc" };
 const same = { version: "0.2.0", build: "1abc" };
@@ -14,7 +14,7 @@ test.each([
   [{ version: "0.10.0" }, now, "DOWNGRADING Porpoise from 0.10.0 to 0.2.0"],
   [{}, now, "upgrading Porpoise from an unknown version to"],
 ])("describes the release change from %j to %j", (from, to, text) =>
-  expect(changeText(from, to)).toContain(text),
+  expect(describeReleaseChange(from, to)).toContain(text),
 );
 
 const controller = (image: string, labels = {}) => ({
@@ -25,9 +25,9 @@ const controller = (image: string, labels = {}) => ({
 });
 
 test("the installed version comes from the version label, or from the image tag of earlier releases", () => {
-  expect(releaseOf(controller("r:5000/porpoise:0.1.0")).version).toBe("0.1.0");
-  expect(releaseOf(controller("r:5000/porpoise:f00d")).version).toBeUndefined();
-  expect(releaseOf(controller("node:24-slim", { "app.kubernetes.io/version": "0.2.0" })).version).toBe(
-    "0.2.0",
-  );
+  expect(getReleaseFromDeployment(controller("r:5000/porpoise:0.1.0")).version).toBe("0.1.0");
+  expect(getReleaseFromDeployment(controller("r:5000/porpoise:f00d")).version).toBeUndefined();
+  expect(
+    getReleaseFromDeployment(controller("node:24-slim", { "app.kubernetes.io/version": "0.2.0" })).version,
+  ).toBe("0.2.0");
 });

@@ -1,10 +1,10 @@
 /** Checks the user's permissions before any change, to avoid a partial installation. */
 import type { KubeObject } from "../../../kube/objects";
-import type { Kube } from "../../../kube/port";
-import { EXIT, Failure } from "../../plugin/frame/failure";
+import type { KubeClient } from "../../../kube/port";
+import { CLI_EXIT_CODES, CliError } from "../../plugin/frame/failure";
 
 /** The most privileged resources that an installation creates. */
-const NEEDED: readonly (readonly [group: string, resource: string])[] = [
+const REQUIRED_RESOURCES: readonly (readonly [group: string, resource: string])[] = [
   ["apiextensions.k8s.io", "customresourcedefinitions"],
   ["admissionregistration.k8s.io", "mutatingwebhookconfigurations"],
   ["rbac.authorization.k8s.io", "clusterrolebindings"],
@@ -15,9 +15,12 @@ interface Review extends KubeObject {
 }
 
 /** @throws CliError that lists the missing permissions */
-export async function requireRights(kube: Pick<Kube, "create">, context: string): Promise<void> {
+export async function assertInstallPermissions(
+  kube: Pick<KubeClient, "create">,
+  context: string,
+): Promise<void> {
   const answers = await Promise.all(
-    NEEDED.map(([group, resource]) =>
+    REQUIRED_RESOURCES.map(([group, resource]) =>
       kube.create({
         apiVersion: "authorization.k8s.io/v1",
         kind: "SelfSubjectAccessReview",
@@ -26,12 +29,12 @@ export async function requireRights(kube: Pick<Kube, "create">, context: string)
       } as KubeObject),
     ),
   );
-  const missing = NEEDED.filter((_, at) => (answers[at] as Review).status?.allowed === false);
+  const missing = REQUIRED_RESOURCES.filter((_, at) => (answers[at] as Review).status?.allowed === false);
   if (missing.length === 0) return;
   const what = missing.map(([, resource]) => resource).join(", ");
-  throw new Failure(
+  throw new CliError(
     `the user of context ${context} does not have permission to create ${what}, which the installation requires. ` +
       "Select a cluster-admin context with --context, or ask your Kubernetes administrator",
-    EXIT.forbidden,
+    CLI_EXIT_CODES.forbidden,
   );
 }

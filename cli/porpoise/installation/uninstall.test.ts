@@ -1,24 +1,29 @@
 import { describe, expect, test } from "vitest";
-import { describeRef } from "../../../kube/objects";
+import { describeObjectRef } from "../../../kube/objects";
 import { FakeKube } from "../../../testkit/controller/fakes";
-import { PART_OF } from "../../../scripts/install/manifest";
-import { readInstalled, refusal, report, type InstalledObjects } from "./uninstall";
+import { PART_OF_PORPOISE_LABEL } from "../../../scripts/install/manifest";
+import {
+  listOperatorObjects,
+  findUninstallBlocker,
+  formatUninstallPlan,
+  type InstallationInventory,
+} from "./uninstall";
 
 const installed = [{ apiVersion: "v1", kind: "Service", name: "pepr-porpoise", namespace: "pepr-system" }];
 const kinds = (clusters: readonly string[], users: readonly string[] = []) => [
   { crd: "mysqlclusters.porpoise.dev", kind: "MySQLCluster", objects: clusters },
   { crd: "mysqlusers.porpoise.dev", kind: "MySQLUser", objects: users },
 ];
-const withClusters: InstalledObjects = {
+const withClusters: InstallationInventory = {
   installed,
   kinds: kinds(["retail/shop"], ["retail/api"]),
   volumes: 3,
 };
-const empty: InstalledObjects = { installed, kinds: kinds([]), volumes: 0 };
+const empty: InstallationInventory = { installed, kinds: kinds([]), volumes: 0 };
 
 describe("the uninstall plan", () => {
   test("keeps clusters, volumes and CRDs", () => {
-    expect(report(withClusters)).toEqual([
+    expect(formatUninstallPlan(withClusters)).toEqual([
       "To remove: the operator (1 object)",
       "To keep: MySQLCluster retail/shop",
       "To keep: MySQLUser retail/api",
@@ -29,17 +34,19 @@ describe("the uninstall plan", () => {
   });
 
   test("suggests deleting the CRDs only if they are unused", () => {
-    const told = "kubectl delete crd mysqlclusters.porpoise.dev mysqlusers.porpoise.dev";
-    expect(report(empty).join("\n")).toContain(told);
-    expect(report(withClusters).join("\n")).not.toContain("kubectl delete crd");
+    const command = "kubectl delete crd mysqlclusters.porpoise.dev mysqlusers.porpoise.dev";
+    expect(formatUninstallPlan(empty).join("\n")).toContain(command);
+    expect(formatUninstallPlan(withClusters).join("\n")).not.toContain("kubectl delete crd");
   });
 
   test("includes the volumes of deleted clusters", () => {
-    expect(report({ ...empty, volumes: 3 })).toContain("To keep: 3 MySQL data volumes and the Secrets");
+    expect(formatUninstallPlan({ ...empty, volumes: 3 })).toContain(
+      "To keep: 3 MySQL data volumes and the Secrets",
+    );
   });
 
   test("is empty if Porpoise is not installed", () => {
-    expect(report({ installed: [], kinds: [], volumes: 0 })).toEqual([
+    expect(formatUninstallPlan({ installed: [], kinds: [], volumes: 0 })).toEqual([
       "To remove: nothing, because Porpoise is not installed",
     ]);
   });
@@ -51,7 +58,7 @@ describe("uninstall", () => {
     [{ ...withClusters, kinds: kinds(["a/b", "a/c"]) }, undefined, "Nothing was removed: 2 clusters"],
     [withClusters, "delete", 'CLUSTERS must be "keep" or unset; got delete.'],
   ])("is blocked by clusters unless they are explicitly kept (case %#)", (found, clusters, message) =>
-    expect(refusal(found, clusters)).toContain(message),
+    expect(findUninstallBlocker(found, clusters)).toContain(message),
   );
 
   test.each([
@@ -59,7 +66,7 @@ describe("uninstall", () => {
     [empty, undefined],
     [{ ...empty, kinds: kinds([], ["retail/api"]) }, undefined],
   ])("proceeds if there are no clusters or they are explicitly kept (case %#)", (found, clusters) =>
-    expect(refusal(found, clusters)).toBeUndefined(),
+    expect(findUninstallBlocker(found, clusters)).toBeUndefined(),
   );
 });
 
@@ -69,7 +76,7 @@ test("uninstall ignores an application's objects that carry Porpoise's label", a
     kube.put({
       apiVersion,
       kind,
-      metadata: { name, labels: PART_OF, ...(namespace !== undefined && { namespace }) },
+      metadata: { name, labels: PART_OF_PORPOISE_LABEL, ...(namespace !== undefined && { namespace }) },
     });
   for (const name of ["pepr-porpoise", "pepr-porpoise-watcher"]) {
     put("apps/v1", "Deployment", name, "pepr-system");
@@ -83,7 +90,7 @@ test("uninstall ignores an application's objects that carry Porpoise's label", a
   put("apps/v1", "Deployment", "pepr-porpoise", "retail");
   put("v1", "Service", "shop-ui", "retail");
   put("rbac.authorization.k8s.io/v1", "ClusterRole", "shop-ui");
-  expect((await readInstalled(kube)).map(describeRef)).toEqual([
+  expect((await listOperatorObjects(kube)).map(describeObjectRef)).toEqual([
     "Deployment pepr-system/pepr-porpoise",
     "Deployment pepr-system/pepr-porpoise-watcher",
     "Role retail/pepr-porpoise",

@@ -4,10 +4,16 @@
  * clusters exist the user must pass --keep-clusters.
  */
 import { formatCount } from "../../../lib/formatCount";
-import { describeRef, refOf, type KubeObject, type Ref } from "../../../kube/objects";
-import { MODULE, NAMESPACE, PART_OF, TLS_SECRET, isInstalled } from "../../../scripts/install/manifest";
-import { type Kube, KubeError } from "../../../kube/port";
-import type { Say } from "./apply";
+import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "../../../kube/objects";
+import {
+  PEPR_MODULE_NAME,
+  OPERATOR_NAMESPACE,
+  PART_OF_PORPOISE_LABEL,
+  WEBHOOK_TLS_SECRET,
+  belongsToInstallation,
+} from "../../../scripts/install/manifest";
+import { type KubeClient, KubeError } from "../../../kube/port";
+import type { ProgressPrinter } from "./apply";
 
 type Kind = readonly [apiVersion: string, kind: string];
 
@@ -15,7 +21,7 @@ type Kind = readonly [apiVersion: string, kind: string];
  * The kinds in order of removal. The webhooks come first, because without their pods they would reject
  * writes.
  */
-const REMOVED: readonly Kind[] = [
+const REMOVAL_ORDER: readonly Kind[] = [
   ["admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration"],
   ["admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration"],
   ["apps/v1", "Deployment"],
@@ -32,10 +38,10 @@ const REMOVED: readonly Kind[] = [
 ];
 
 const CRD: Kind = ["apiextensions.k8s.io/v1", "CustomResourceDefinition"];
-const STORE = { apiVersion: "pepr.dev/v1", kind: "PeprStore", namespace: NAMESPACE };
+const STORE = { apiVersion: "pepr.dev/v1", kind: "PeprStore", namespace: OPERATOR_NAMESPACE };
 
 /** The namespace is kept if it contains another owner's objects of these kinds. */
-const TENANTS: readonly Kind[] = [
+const KINDS_THAT_KEEP_NAMESPACE: readonly Kind[] = [
   ["apps/v1", "Deployment"],
   ["apps/v1", "StatefulSet"],
   ["apps/v1", "DaemonSet"],
@@ -53,9 +59,9 @@ interface Crd extends KubeObject {
   };
 }
 
-export interface InstalledObjects {
+export interface InstallationInventory {
   /** Objects of the installation, in the order of their removal. */
-  readonly installed: readonly Ref[];
+  readonly installed: readonly KubeObjectRef[];
   /** Porpoise's CRDs, each with its existing objects. */
   readonly kinds: readonly {
     readonly crd: string;
@@ -67,13 +73,13 @@ export interface InstalledObjects {
 }
 
 /** Lists what will be removed and what will be kept. */
-export function report({ installed, kinds, volumes }: InstalledObjects): string[] {
+export function formatUninstallPlan({ installed, kinds, volumes }: InstallationInventory): string[] {
   const inUse = kinds.filter(({ objects }) => objects.length > 0);
   const crds = kinds.map(({ crd }) => crd).join(" ");
   return [
     `To remove: ${installed.length === 0 ? "nothing, because Porpoise is not installed" : `the operator (${formatCount(installed.length, "object")})`}`,
     ...inUse.map(({ kind, objects }) => `To keep: ${kind} ${objects.join(", ")}`),
-    ...(clustersOf(kinds).length > 0
+    ...(getClusterNames(kinds).length > 0
       ? [
           "To keep: the MySQL pods. They keep serving and can fail over, but are not updated, repaired or deleted until Porpoise is reinstalled",
         ]
@@ -90,15 +96,18 @@ export function report({ installed, kinds, volumes }: InstalledObjects): string[
 }
 
 /** Returns the reason not to uninstall, if there is one. */
-export function refusal({ kinds }: InstalledObjects, clusters: string | undefined): string | undefined {
-  const names = clustersOf(kinds);
+export function findUninstallBlocker(
+  { kinds }: InstallationInventory,
+  clusters: string | undefined,
+): string | undefined {
+  const names = getClusterNames(kinds);
   if (clusters !== undefined && clusters !== "keep")
     return `The environment variable CLUSTERS must be "keep" or unset; got ${clusters}.`;
   if (names.length === 0 || clusters === "keep") return undefined;
   return `Nothing was removed: ${formatCount(names.length, "cluster")} would keep running without an operator. Delete all clusters first, or pass --keep-clusters (CLUSTERS=keep).`;
 }
 
-function clustersOf(kinds: InstalledObjects["kinds"]): readonly string[] {
+function getClusterNames(kinds: InstallationInventory["kinds"]): readonly string[] {
   return kinds.find(({ kind }) => kind === "MySQLCluster")?.objects ?? [];
 }
 
@@ -106,20 +115,22 @@ function clustersOf(kinds: InstalledObjects["kinds"]): readonly string[] {
  * Returns the operator's objects in order of removal. Other owners' objects are excluded regardless of their
  * labels.
  */
-export async function readInstalled(kube: Pick<Kube, "list">): Promise<Ref[]> {
-  const installed: Ref[] = [];
-  for (const [apiVersion, kind] of REMOVED) {
-    const found = await kube.list<KubeObject>({ apiVersion, kind, labels: PART_OF });
-    installed.push(...found.filter(isInstalled).map(refOf));
+export async function listOperatorObjects(kube: Pick<KubeClient, "list">): Promise<KubeObjectRef[]> {
+  const installed: KubeObjectRef[] = [];
+  for (const [apiVersion, kind] of REMOVAL_ORDER) {
+    const found = await kube.list<KubeObject>({ apiVersion, kind, labels: PART_OF_PORPOISE_LABEL });
+    installed.push(...found.filter(belongsToInstallation).map(toObjectRef));
   }
   return installed;
 }
 
-export async function look(kube: Pick<Kube, "list">): Promise<InstalledObjects> {
-  const installed = await readInstalled(kube);
-  const crds = (await kube.list<Crd>({ apiVersion: CRD[0], kind: CRD[1], labels: PART_OF })).filter(
-    ({ spec }) => spec.group === "porpoise.dev",
-  );
+export async function readInstallationInventory(
+  kube: Pick<KubeClient, "list">,
+): Promise<InstallationInventory> {
+  const installed = await listOperatorObjects(kube);
+  const crds = (
+    await kube.list<Crd>({ apiVersion: CRD[0], kind: CRD[1], labels: PART_OF_PORPOISE_LABEL })
+  ).filter(({ spec }) => spec.group === "porpoise.dev");
   const kinds = [];
   for (const { metadata, spec } of crds) {
     const version = spec.versions.find(({ storage }) => storage)?.name ?? "v1";
@@ -129,40 +140,49 @@ export async function look(kube: Pick<Kube, "list">): Promise<InstalledObjects> 
     );
     kinds.push({ crd: metadata.name, kind: spec.names.kind, objects });
   }
-  const claims = { apiVersion: "v1", kind: "PersistentVolumeClaim", labels: OURS };
+  const claims = { apiVersion: "v1", kind: "PersistentVolumeClaim", labels: MANAGED_LABELS };
   return { installed, kinds, volumes: (await kube.list<KubeObject>(claims)).length };
 }
 
-const OURS = { "app.kubernetes.io/managed-by": "porpoise" } as const;
+const MANAGED_LABELS = { "app.kubernetes.io/managed-by": "porpoise" } as const;
 
 /** Removes the objects in the inventory, and those that the controller created for itself. */
-export async function uninstall(kube: Kube, { installed }: InstalledObjects, say: Say): Promise<void> {
+export async function uninstallOperator(
+  kube: KubeClient,
+  { installed }: InstallationInventory,
+  print: ProgressPrinter,
+): Promise<void> {
   for (const ref of installed) await kube.delete(ref);
-  if (installed.length > 0) say(`removed ${formatCount(installed.length, "object")}`);
-  await kube.delete({ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: TLS_SECRET });
-  for (const name of [`${MODULE}-store`, `${MODULE}-schedule`])
+  if (installed.length > 0) print(`removed ${formatCount(installed.length, "object")}`);
+  await kube.delete({
+    apiVersion: "v1",
+    kind: "Secret",
+    namespace: OPERATOR_NAMESPACE,
+    name: WEBHOOK_TLS_SECRET,
+  });
+  for (const name of [`${PEPR_MODULE_NAME}-store`, `${PEPR_MODULE_NAME}-schedule`])
     await kube.delete({ ...STORE, name }).catch(ignoreAbsentKind);
-  await removeNamespace(kube, say);
+  await removeNamespace(kube, print);
 }
 
 function ignoreAbsentKind(error: unknown): void {
   if (!(error instanceof KubeError) || error.status !== 404) throw error;
 }
 
-async function removeNamespace(kube: Kube, say: Say): Promise<void> {
+async function removeNamespace(kube: KubeClient, print: ProgressPrinter): Promise<void> {
   const tenants: string[] = [];
-  for (const [apiVersion, kind] of TENANTS) {
-    const found = await kube.list<KubeObject>({ apiVersion, kind, namespace: NAMESPACE });
+  for (const [apiVersion, kind] of KINDS_THAT_KEEP_NAMESPACE) {
+    const found = await kube.list<KubeObject>({ apiVersion, kind, namespace: OPERATOR_NAMESPACE });
     tenants.push(
       ...found
-        .filter((object) => object.metadata.name !== "kube-root-ca.crt" && !isInstalled(object))
-        .map((object) => describeRef(refOf(object))),
+        .filter((object) => object.metadata.name !== "kube-root-ca.crt" && !belongsToInstallation(object))
+        .map((object) => describeObjectRef(toObjectRef(object))),
     );
   }
   if (tenants.length > 0) {
-    say(`kept Namespace ${NAMESPACE}, because it contains ${tenants.join(", ")}`);
+    print(`kept Namespace ${OPERATOR_NAMESPACE}, because it contains ${tenants.join(", ")}`);
     return;
   }
-  await kube.delete({ apiVersion: "v1", kind: "Namespace", name: NAMESPACE });
-  say(`removed Namespace ${NAMESPACE}`);
+  await kube.delete({ apiVersion: "v1", kind: "Namespace", name: OPERATOR_NAMESPACE });
+  print(`removed Namespace ${OPERATOR_NAMESPACE}`);
 }

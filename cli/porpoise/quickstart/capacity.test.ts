@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { computePodRequests, findCapacityProblem, parseCapacity, subtractCapacity } from "./capacity";
+import { computePodRequests, findCapacityProblem, parseCpuAndMemory, subtractCapacity } from "./capacity";
 
 const nodes = (...sizes) =>
-  new Map(sizes.map(([cpu, memory], i) => [`n${i}`, parseCapacity({ cpu, memory })]));
+  new Map(sizes.map(([cpu, memory], i) => [`n${i}`, parseCpuAndMemory({ cpu, memory })]));
 
 test("fits one node of 2 CPUs and 4 GiB beside the kernel and a control plane", () => {
-  const allocatable = parseCapacity({ cpu: "2", memory: "3700Mi" });
-  const free = subtractCapacity(allocatable, parseCapacity({ cpu: "950m", memory: "290Mi" }));
+  const allocatable = parseCpuAndMemory({ cpu: "2", memory: "3700Mi" });
+  const free = subtractCapacity(allocatable, parseCpuAndMemory({ cpu: "950m", memory: "290Mi" }));
   expect(findCapacityProblem(new Map([["only", free]]), false)).toBeUndefined();
 });
 

@@ -1,20 +1,25 @@
 import { expect, test } from "vitest";
-import { refusal, remark, type ClusterFacts, type NodeFacts } from "./checks";
+import {
+  findQuickstartBlocker,
+  describeNodeCountLimitation,
+  type KubernetesClusterInfo,
+  type KubernetesNodeInfo,
+} from "./checks";
 
-const node = (name: string, over: Partial<NodeFacts> = {}): NodeFacts => ({
+const node = (name: string, over: Partial<KubernetesNodeInfo> = {}): KubernetesNodeInfo => ({
   name,
   platform: "linux/amd64",
   takesPods: true,
   ...over,
 });
 const MINIKUBE = [{ name: "standard", isDefault: true, provisioner: "k8s.io/minikube-hostpath" }];
-const GOOD: ClusterFacts = {
+const GOOD: KubernetesClusterInfo = {
   version: "v1.30.0",
   nodes: [node("a"), node("b"), node("c")],
   storageClasses: [{ name: "standard", isDefault: true }],
 };
 
-test.each<[string, Partial<ClusterFacts>]>([
+test.each<[string, Partial<KubernetesClusterInfo>]>([
   ["the oldest version", {}],
   ["a cloud provider's version suffix", { version: "v1.31.4-gke.1256000" }],
   ["one node", { nodes: [node("a")] }],
@@ -26,10 +31,10 @@ test.each<[string, Partial<ClusterFacts>]>([
   ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
   ["a second run", { namespace: { isOurs: true } }],
 ])("the quickstart checks accept %s", (_, over) => {
-  expect(refusal({ ...GOOD, ...over })).toBeUndefined();
+  expect(findQuickstartBlocker({ ...GOOD, ...over })).toBeUndefined();
 });
 
-test.each<[string, Partial<ClusterFacts>, RegExp]>([
+test.each<[string, Partial<KubernetesClusterInfo>, RegExp]>([
   [
     "an old version",
     { version: "v1.29.15+k3s1" },
@@ -60,14 +65,16 @@ test.each<[string, Partial<ClusterFacts>, RegExp]>([
     /porpoise-quickstart was not created by the quickstart/,
   ],
 ])("the quickstart checks reject %s with a remedy", (_, over, words) => {
-  expect(refusal({ ...GOOD, ...over })).toMatch(words);
+  expect(findQuickstartBlocker({ ...GOOD, ...over })).toMatch(words);
 });
 
 test("the quickstart warns if fewer than three nodes are schedulable", () => {
   const nodes = [node("a"), node("b"), node("c")];
-  expect(remark({ nodes })).toBeUndefined();
-  expect(remark({ nodes: nodes.slice(1) })).toContain("two of the three instances share one");
-  expect(remark({ nodes: [node("a"), node("b", { takesPods: false })] })).toContain(
+  expect(describeNodeCountLimitation({ nodes })).toBeUndefined();
+  expect(describeNodeCountLimitation({ nodes: nodes.slice(1) })).toContain(
+    "two of the three instances share one",
+  );
+  expect(describeNodeCountLimitation({ nodes: [node("a"), node("b", { takesPods: false })] })).toContain(
     "all three instances share it",
   );
 });

@@ -1,11 +1,11 @@
 /** Preflight checks for the quickstart. */
-import type { Capacity } from "./capacity";
+import type { CpuAndMemory } from "./capacity";
 
 /** The state of the Kubernetes cluster before the quickstart changes anything. */
-export interface ClusterFacts {
+export interface KubernetesClusterInfo {
   /** "v1.33.1" */
   readonly version: string;
-  readonly nodes: readonly NodeFacts[];
+  readonly nodes: readonly KubernetesNodeInfo[];
   readonly storageClasses: readonly {
     readonly name: string;
     readonly isDefault: boolean;
@@ -16,53 +16,53 @@ export interface ClusterFacts {
   readonly namespace?: { readonly isOurs: boolean };
 }
 
-export interface NodeFacts {
+export interface KubernetesNodeInfo {
   readonly name: string;
   /** "linux/arm64" */
   readonly platform: string;
   /** False when it is cordoned or has a taint that keeps pods away. */
   readonly takesPods: boolean;
-  readonly allocatable: Capacity;
+  readonly allocatable: CpuAndMemory;
 }
 
 /** A dedicated namespace keeps the demo cluster apart from the user's own clusters. */
-export const NAMESPACE = "porpoise-quickstart";
+export const QUICKSTART_NAMESPACE = "porpoise-quickstart";
 
 /** Older versions reject the CRDs, whose validation rules use features of this version. */
-export const OLDEST_MINOR = 30;
+export const MIN_KUBERNETES_MINOR_VERSION = 30;
 const PLATFORMS: readonly string[] = ["linux/amd64", "linux/arm64"];
 
 /** Returns the reason why the quickstart cannot run and the remedy, or undefined if it can run. */
-export function refusal(facts: ClusterFacts): string | undefined {
+export function findQuickstartBlocker(facts: KubernetesClusterInfo): string | undefined {
   return (
-    versionTrouble(facts) ??
-    nodeTrouble(facts) ??
-    storageTrouble(facts) ??
-    minikubeTrouble(facts) ??
-    namespaceTrouble(facts)
+    checkVersion(facts) ??
+    checkNodes(facts) ??
+    checkStorage(facts) ??
+    checkMinikube(facts) ??
+    checkNamespace(facts)
   );
 }
 
-function versionTrouble({ version }: ClusterFacts): string | undefined {
+function checkVersion({ version }: KubernetesClusterInfo): string | undefined {
   const [major = 0, minor = 0] = version
     .replace(/^v/, "")
     .split(".")
     .map((part) => parseInt(part, 10));
-  if (major > 1 || minor >= OLDEST_MINOR) return undefined;
-  return `Kubernetes ${version} is not supported. Porpoise requires 1.${OLDEST_MINOR} or later: upgrade Kubernetes, or use another context.`;
+  if (major > 1 || minor >= MIN_KUBERNETES_MINOR_VERSION) return undefined;
+  return `Kubernetes ${version} is not supported. Porpoise requires 1.${MIN_KUBERNETES_MINOR_VERSION} or later: upgrade Kubernetes, or use another context.`;
 }
 
-function nodeTrouble({ nodes }: ClusterFacts): string | undefined {
-  const able = nodes.filter(({ takesPods }) => takesPods);
-  if (able.length === 0)
+function checkNodes({ nodes }: KubernetesClusterInfo): string | undefined {
+  const schedulable = nodes.filter(({ takesPods }) => takesPods);
+  if (schedulable.length === 0)
     return "No node is schedulable. Add a node, or check for cordons and taints with kubectl describe nodes.";
-  const others = able.filter(({ platform }) => !PLATFORMS.includes(platform));
+  const others = schedulable.filter(({ platform }) => !PLATFORMS.includes(platform));
   if (others.length === 0) return undefined;
   const named = others.map(({ name, platform }) => `${name} is ${platform}`).join(", ");
   return `Porpoise supports ${PLATFORMS.join(" and ")}, but ${named}: cordon the unsupported nodes, or use another context.`;
 }
 
-function storageTrouble({ storageClasses }: ClusterFacts): string | undefined {
+function checkStorage({ storageClasses }: KubernetesClusterInfo): string | undefined {
   if (storageClasses.some(({ isDefault }) => isDefault)) return undefined;
   const [first] = storageClasses;
   if (!first)
@@ -72,27 +72,29 @@ function storageTrouble({ storageClasses }: ClusterFacts): string | undefined {
 }
 
 /** minikube's default volumes have no node affinity, and only root can write to them on additional nodes. */
-function minikubeTrouble({ nodes, storageClasses }: ClusterFacts): string | undefined {
+function checkMinikube({ nodes, storageClasses }: KubernetesClusterInfo): string | undefined {
   const defaults = storageClasses.filter(({ isDefault }) => isDefault);
   if (nodes.length < 2 || defaults.some(({ provisioner }) => provisioner !== "k8s.io/minikube-hostpath"))
     return undefined;
   return "minikube's default StorageClass does not work with more than one node: MySQL could not write to its volumes. Use one node, or make local-path the default: minikube addons enable storage-provisioner-rancher";
 }
 
-function namespaceTrouble({ namespace }: ClusterFacts): string | undefined {
+function checkNamespace({ namespace }: KubernetesClusterInfo): string | undefined {
   if (namespace === undefined || namespace.isOurs) return undefined;
-  return `The namespace ${NAMESPACE} was not created by the quickstart and may contain data. Delete it, or empty it and run: kubectl label namespace ${NAMESPACE} ${OWN}=true`;
+  return `The namespace ${QUICKSTART_NAMESPACE} was not created by the quickstart and may contain data. Delete it, or empty it and run: kubectl label namespace ${QUICKSTART_NAMESPACE} ${QUICKSTART_NAMESPACE_LABEL}=true`;
 }
 
 /** Marks a namespace that the quickstart created. */
-export const OWN = "porpoise.dev/quickstart";
+export const QUICKSTART_NAMESPACE_LABEL = "porpoise.dev/quickstart";
 
 /** Returns a warning if there are fewer than three schedulable nodes. */
-export function remark({ nodes }: Pick<ClusterFacts, "nodes">): string | undefined {
-  const able = nodes.filter(({ takesPods }) => takesPods).length;
-  if (able === 1)
+export function describeNodeCountLimitation({
+  nodes,
+}: Pick<KubernetesClusterInfo, "nodes">): string | undefined {
+  const schedulable = nodes.filter(({ takesPods }) => takesPods).length;
+  if (schedulable === 1)
     return "Only one node is schedulable, so all three instances share it. Failover works, but losing the node would stop the cluster.";
-  if (able === 2)
+  if (schedulable === 2)
     return "Only two nodes are schedulable, so two of the three instances share one. Failover works, but losing that node would stop writes.";
   return undefined;
 }

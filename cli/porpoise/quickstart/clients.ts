@@ -2,25 +2,25 @@
  * The quickstart's client pods. They run `mysql` from the MySQL image that the nodes have already pulled.
  * Their results are read from their logs, so only access to the API server is needed.
  */
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import type { Pod } from "../../../kube/objects";
-import { CLIENT_REQUESTS } from "./capacity";
-import { NAMESPACE } from "./checks";
+import { QUICKSTART_CLIENT_REQUESTS } from "./capacity";
+import { QUICKSTART_NAMESPACE } from "./checks";
 
-export const CLUSTER = "shop";
-export const CONTAINER = "clients";
+export const QUICKSTART_CLUSTER_NAME = "shop";
+export const QUICKSTART_CLIENT_CONTAINER = "clients";
 const TABLE = "quickstart";
 const LOGIN = "/login";
 
 /** Defines a shell function that runs statement $2 on host $1, with an application's short timeouts. */
-const ASK = `export MYSQL_PWD="$(cat ${LOGIN}/password)"
+const QUERY_FUNCTION = `export MYSQL_PWD="$(cat ${LOGIN}/password)"
 ask() {
   timeout 2 mysql --default-character-set=utf8mb4 --connect-timeout=1 -h "$1" -u "$(cat ${LOGIN}/username)" -N -e "$2" "$(cat ${LOGIN}/database)" 2> /dev/null
 }`;
 
 /** Runs two writers. Each row is attempted once, and printed if its commit is acknowledged. */
-const WRITE = `${ASK}
-primary=${names.primaryService(CLUSTER)}
+const WRITE_SCRIPT = `${QUERY_FUNCTION}
+primary=${resourceNames.primaryService(QUICKSTART_CLUSTER_NAME)}
 until ask $primary "CREATE TABLE IF NOT EXISTS ${TABLE} (run BIGINT, seq INT, PRIMARY KEY (run, seq))"; do sleep 0.1; done
 write() {
   seq=0
@@ -35,18 +35,18 @@ write \${run}2 &
 wait`;
 
 /** Prints the rows of each host, below its name. */
-const READ = (hosts: Readonly<Record<string, string>>): string =>
+const buildReadScript = (hosts: Readonly<Record<string, string>>): string =>
   [
-    ASK,
+    QUERY_FUNCTION,
     ...Object.entries(hosts).map(
       ([name, ip]) => `echo "@${name}"; until ask ${ip} "SELECT run, seq FROM ${TABLE}"; do sleep 0.5; done`,
     ),
   ].join("\n");
 
-const podOf = (name: string, image: string, script: string): Pod => ({
+const buildClientPod = (name: string, image: string, script: string): Pod => ({
   apiVersion: "v1",
   kind: "Pod",
-  metadata: { name, namespace: NAMESPACE },
+  metadata: { name, namespace: QUICKSTART_NAMESPACE },
   spec: {
     restartPolicy: "Never",
     // Stops the pod even if the quickstart does not get to delete it.
@@ -56,10 +56,10 @@ const podOf = (name: string, image: string, script: string): Pod => ({
     securityContext: { runAsNonRoot: true, runAsUser: 999, seccompProfile: { type: "RuntimeDefault" } },
     containers: [
       {
-        name: CONTAINER,
+        name: QUICKSTART_CLIENT_CONTAINER,
         image,
         command: ["sh", "-c", script],
-        resources: { requests: CLIENT_REQUESTS, limits: { cpu: "1", memory: "256Mi" } },
+        resources: { requests: QUICKSTART_CLIENT_REQUESTS, limits: { cpu: "1", memory: "256Mi" } },
         securityContext: {
           allowPrivilegeEscalation: false,
           readOnlyRootFilesystem: true,
@@ -68,36 +68,37 @@ const podOf = (name: string, image: string, script: string): Pod => ({
         volumeMounts: [{ name: "login", mountPath: LOGIN, readOnly: true }],
       },
     ],
-    volumes: [{ name: "login", secret: { secretName: names.appSecret(CLUSTER) } }],
+    volumes: [{ name: "login", secret: { secretName: resourceNames.appSecret(QUICKSTART_CLUSTER_NAME) } }],
   },
 });
 
-export const writersPod = (image: string): Pod => podOf("quickstart-writers", image, WRITE);
+export const buildQuickstartWriterPod = (image: string): Pod =>
+  buildClientPod("quickstart-writers", image, WRITE_SCRIPT);
 
 /** @param hosts the pod IP address of each instance */
-export const readersPod = (image: string, hosts: Readonly<Record<string, string>>): Pod =>
-  podOf("quickstart-readers", image, READ(hosts));
+export const buildQuickstartReaderPod = (image: string, hosts: Readonly<Record<string, string>>): Pod =>
+  buildClientPod("quickstart-readers", image, buildReadScript(hosts));
 
-export interface Acknowledged {
+export interface AcknowledgedRow {
   /** The time according to the writer pod's clock. */
   readonly atMs: number;
   readonly row: string;
 }
 
-export const acknowledgedIn = (lines: readonly string[]): Acknowledged[] =>
+export const parseAcknowledgedRows = (lines: readonly string[]): AcknowledgedRow[] =>
   lines.flatMap((line) => {
     const [, at, row] = /^(\d+) (\d+ \d+)$/.exec(line) ?? [];
     return at === undefined || row === undefined ? [] : [{ atMs: Number(at), row }];
   });
 
 /** Returns the longest interval between acknowledgements, starting at row index `from`. */
-export function longestSilenceMs(rows: readonly Acknowledged[], from: number): number {
+export function computeWriteDowntimeMs(rows: readonly AcknowledgedRow[], from: number): number {
   const times = rows.slice(Math.max(0, from - 1)).map(({ atMs }) => atMs);
   return Math.max(0, ...times.slice(1).map((at, index) => at - (times[index] ?? at)));
 }
 
 /** Returns the number of acknowledged rows missing from each instance, for example "17 on shop-1". */
-export function lostRows(rows: readonly Acknowledged[], read: readonly string[]): string[] {
+export function describeLostRows(rows: readonly AcknowledgedRow[], read: readonly string[]): string[] {
   const copies = new Map<string, Set<string>>();
   for (const line of read) {
     if (line.startsWith("@")) copies.set(line.slice(1), new Set());

@@ -2,36 +2,43 @@
 import { formatCount } from "../../../lib/formatCount";
 import type { V1Node, V1StorageClass } from "@kubernetes/client-node";
 import type { KubeObject, Pod } from "../../../kube/objects";
-import type { Api } from "../../plugin/frame/verb";
+import type { CliKubeClient } from "../../plugin/frame/verb";
 import {
   computePodRequests,
   findCapacityProblem,
-  parseCapacity,
+  parseCpuAndMemory,
   subtractCapacity,
-  type Capacity,
+  type CpuAndMemory,
 } from "./capacity";
-import { NAMESPACE, OWN, type ClusterFacts, type NodeFacts } from "./checks";
+import {
+  QUICKSTART_NAMESPACE,
+  QUICKSTART_NAMESPACE_LABEL,
+  type KubernetesClusterInfo,
+  type KubernetesNodeInfo,
+} from "./checks";
 
 const DEFAULT_CLASS = /^storageclass\.(beta\.)?kubernetes\.io\/is-default-class$/;
 
-export async function readFacts(api: Api): Promise<ClusterFacts> {
+export async function inspectKubernetesCluster(api: CliKubeClient): Promise<KubernetesClusterInfo> {
   const [version, apis, nodes, classes, namespace] = await Promise.all([
     api.read("/version") as Promise<{ readonly gitVersion?: string }>,
     api.read("/apis") as Promise<{ readonly groups?: readonly { readonly name: string }[] }>,
     api.list<V1Node & KubeObject>({ apiVersion: "v1", kind: "Node" }),
     api.list<V1StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }),
-    api.get({ apiVersion: "v1", kind: "Namespace", name: NAMESPACE }),
+    api.get({ apiVersion: "v1", kind: "Namespace", name: QUICKSTART_NAMESPACE }),
   ]);
   return {
     version: version.gitVersion ?? "",
     isOpenShift: apis.groups?.some(({ name }) => name === "security.openshift.io") ?? false,
-    nodes: nodes.map(nodeFacts),
+    nodes: nodes.map(readNodeInfo),
     storageClasses: classes.map(({ metadata: { name, annotations = {} }, provisioner }) => ({
       name,
       provisioner,
       isDefault: Object.entries(annotations).some(([key, is]) => DEFAULT_CLASS.test(key) && is === "true"),
     })),
-    ...(namespace && { namespace: { isOurs: namespace.metadata.labels?.[OWN] === "true" } }),
+    ...(namespace && {
+      namespace: { isOurs: namespace.metadata.labels?.[QUICKSTART_NAMESPACE_LABEL] === "true" },
+    }),
   };
 }
 
@@ -39,18 +46,20 @@ export async function readFacts(api: Api): Promise<ClusterFacts> {
  * Returns why the quickstart's pods cannot be scheduled, if so. It reads one node's pods at a time and stops
  * as soon as there is room, so that a large cluster is not listed in full.
  */
-export async function checkCapacity(
-  api: Api,
-  nodes: readonly NodeFacts[],
+export async function checkNodeCapacity(
+  api: CliKubeClient,
+  nodes: readonly KubernetesNodeInfo[],
   isInstalled: boolean,
 ): Promise<string | undefined> {
-  const free = new Map<string, Capacity>();
+  const free = new Map<string, CpuAndMemory>();
   for (const { name, allocatable } of nodes.filter(({ takesPods }) => takesPods)) {
     const pods = await api.list<Pod>({ apiVersion: "v1", kind: "Pod", fields: { "spec.nodeName": name } });
     const requests = pods.flatMap(({ metadata, spec, status }) => {
       const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
       // The pods of an earlier quickstart are reused.
-      return spec && !hasEnded && metadata.namespace !== NAMESPACE ? [computePodRequests(spec)] : [];
+      return spec && !hasEnded && metadata.namespace !== QUICKSTART_NAMESPACE
+        ? [computePodRequests(spec)]
+        : [];
     });
     free.set(name, requests.reduce(subtractCapacity, allocatable));
     if (findCapacityProblem(free, isInstalled) === undefined) break;
@@ -58,20 +67,20 @@ export async function checkCapacity(
   return findCapacityProblem(free, isInstalled);
 }
 
-function nodeFacts({ metadata, spec, status }: V1Node & KubeObject): NodeFacts {
+function readNodeInfo({ metadata, spec, status }: V1Node & KubeObject): KubernetesNodeInfo {
   const { operatingSystem, architecture } = status?.nodeInfo ?? {};
-  const keepsAway = spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule") ?? false;
+  const isTainted = spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule") ?? false;
   return {
     name: metadata.name,
     platform: `${operatingSystem}/${architecture}`,
-    allocatable: parseCapacity(status?.allocatable),
-    takesPods: spec?.unschedulable !== true && !keepsAway,
+    allocatable: parseCpuAndMemory(status?.allocatable),
+    takesPods: spec?.unschedulable !== true && !isTainted,
   };
 }
 
 /** "Kubernetes v1.33.1, 3 nodes, StorageClass standard" */
-export function factsText({ version, nodes, storageClasses }: ClusterFacts): string {
-  const able = nodes.filter(({ takesPods }) => takesPods).length;
+export function describeKubernetesCluster({ version, nodes, storageClasses }: KubernetesClusterInfo): string {
+  const schedulable = nodes.filter(({ takesPods }) => takesPods).length;
   const storage = storageClasses.find(({ isDefault }) => isDefault)?.name;
-  return `Kubernetes ${version}, ${formatCount(able, "node")}, StorageClass ${storage}`;
+  return `Kubernetes ${version}, ${formatCount(schedulable, "node")}, StorageClass ${storage}`;
 }

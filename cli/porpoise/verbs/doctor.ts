@@ -1,8 +1,8 @@
-import { Failure } from "../../plugin/frame/failure";
-import { verb, type Verb } from "../../plugin/frame/verb";
-import { examine } from "../installation/doctor";
+import { CliError } from "../../plugin/frame/failure";
+import { defineCommand, type CliCommand } from "../../plugin/frame/verb";
+import { diagnoseWebhooks } from "../installation/doctor";
 
-export const doctor = verb({
+export const doctorCommand = defineCommand({
   name: "doctor",
   help: "Check that MySQLClusters can be created",
   switches: {},
@@ -14,8 +14,8 @@ export const doctor = verb({
 porpoise doctor`,
   async run({ connect, output }) {
     const { api } = await connect();
-    const obstacle = await examine(api, (line) => output.note(line));
-    if (obstacle) throw new Failure(obstacle.what);
-    output.lines(["The admission webhooks are working: a test MySQLCluster passed a dry run"]);
+    const obstacle = await diagnoseWebhooks(api, (line) => output.printNotice(line));
+    if (obstacle) throw new CliError(obstacle.what);
+    output.printLines(["The admission webhooks are working: a test MySQLCluster passed a dry run"]);
   },
-}) as Verb;
+}) as CliCommand;

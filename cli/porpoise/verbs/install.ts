@@ -1,26 +1,39 @@
-import { WATCHER, type InstallOptions, type Manifest } from "../../../scripts/install/manifest";
-import { EXIT, Failure } from "../../plugin/frame/failure";
-import { yamlOf } from "../../plugin/frame/output";
-import type { Switches } from "../../plugin/frame/switches";
-import { verb, type Call, type Verb } from "../../plugin/frame/verb";
-import { withApiPorts } from "../installation/apiPorts";
-import { deploy, keepInstalled, requireNamespaces } from "../installation/deploy";
-import { changeText, installedRelease, releaseOf } from "../installation/release";
-import { requireRights } from "../installation/rights";
-import type { Product } from "../product";
-import { SETTINGS, environmentOf, optionsOf, type Settings } from "../settings";
+import {
+  CONTROLLER_DEPLOYMENT_NAME,
+  type InstallOptions,
+  type KubernetesManifest,
+} from "../../../scripts/install/manifest";
+import { CLI_EXIT_CODES, CliError } from "../../plugin/frame/failure";
+import { formatYamlDocuments } from "../../plugin/frame/output";
+import type { FlagDefinitions } from "../../plugin/frame/switches";
+import { defineCommand, type CommandInvocation, type CliCommand } from "../../plugin/frame/verb";
+import { addDetectedApiServerPorts } from "../installation/apiPorts";
+import { deployOperator, inheritInstalledSettings, assertNamespacesExist } from "../installation/deploy";
+import {
+  describeReleaseChange,
+  fetchInstalledRelease,
+  getReleaseFromDeployment,
+} from "../installation/release";
+import { assertInstallPermissions } from "../installation/rights";
+import type { InstallableRelease } from "../product";
+import {
+  INSTALL_FLAGS,
+  overrideEnvWithFlags,
+  parseInstallSettings,
+  type InstallFlagValues,
+} from "../settings";
 
-const SWITCHES = {
+const FLAGS = {
   "dry-run": { type: "boolean", help: "Print the manifests instead of applying them." },
-  ...SETTINGS,
-} as const satisfies Switches;
+  ...INSTALL_FLAGS,
+} as const satisfies FlagDefinitions;
 
 /** `install` and `upgrade` do the same, except that `upgrade` fails if Porpoise is not installed. */
-export const install = (product: Product): Verb =>
-  verb({
+export const buildInstallCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
     name: "install",
     help: "Install or upgrade the operator",
-    switches: SWITCHES,
+    switches: FLAGS,
     description: [
       "Each setting can also be given as an environment variable, for example PORPOISE_MYSQL_IMAGE for --mysql-image.",
     ],
@@ -32,13 +45,13 @@ porpoise install --dry-run > porpoise.yaml
 # Watch only two namespaces
 porpoise install --namespaces=retail,shop`,
     run: (call) => run(call, product),
-  }) as Verb;
+  }) as CliCommand;
 
-export const upgrade = (product: Product): Verb =>
-  verb({
+export const buildOperatorUpgradeCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
     name: "upgrade",
     help: "Upgrade the installed operator to this release",
-    switches: SWITCHES,
+    switches: FLAGS,
     description: [
       "The upgrade does not restart MySQL. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.",
     ],
@@ -49,49 +62,53 @@ porpoise upgrade
 porpoise upgrade --namespaces=retail,shop`,
     run: async (call) => {
       const { api } = await call.connect();
-      if (!(await installedRelease(api)))
-        throw new Failure(
+      if (!(await fetchInstalledRelease(api)))
+        throw new CliError(
           'Porpoise is not installed in this Kubernetes cluster; run "porpoise install"',
-          EXIT.absent,
+          CLI_EXIT_CODES.absent,
         );
       return run(call, product);
     },
-  }) as Verb;
+  }) as CliCommand;
 
-async function run(call: Call<typeof SWITCHES>, product: Product): Promise<void> {
-  const { "dry-run": isTrial, ...settings } = call.switches;
-  if (!isTrial) return installHere(call, settings, product);
-  const options = optionsOf(environmentOf(settings, call.world.environment));
-  const manifests = [...product.manifestsFor(options)];
-  return call.output.show(manifests, () => yamlOf(manifests).trimEnd().split("\n"));
+async function run(call: CommandInvocation<typeof FLAGS>, product: InstallableRelease): Promise<void> {
+  const { "dry-run": isDryRun, ...settings } = call.switches;
+  if (!isDryRun) return installOperator(call, settings, product);
+  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.world.environment));
+  const manifests = [...product.buildManifests(options)];
+  return call.output.show(manifests, () => formatYamlDocuments(manifests).trimEnd().split("\n"));
 }
 
-export async function installHere(
-  { connect, output, world }: Pick<Call, "connect" | "output" | "world">,
-  settings: Settings,
-  { manifestsFor }: Product,
+export async function installOperator(
+  { connect, output, world }: Pick<CommandInvocation, "connect" | "output" | "world">,
+  settings: InstallFlagValues,
+  { buildManifests: manifestsFor }: InstallableRelease,
 ): Promise<void> {
-  const environment = environmentOf(settings, world.environment);
-  const options = optionsOf(environment);
+  const environment = overrideEnvWithFlags(settings, world.environment);
+  const options = parseInstallSettings(environment);
   const { api, context } = await connect();
-  const say = (line: string): void => output.lines([line]);
-  await requireRights(api, context);
-  const kept = await keepInstalled(api, options, environment);
-  const wanted = await withApiPorts(api, kept, environment["PORPOISE_API_SERVER_PORTS"]);
-  await requireNamespaces(api, wanted.namespaces);
-  const manifests = manifestsFor(wanted);
-  say(`context ${context}: ${changeText(await installedRelease(api), releaseOf(controllerOf(manifests)))}`);
-  await deploy(api, manifests, say);
-  say(
-    `Porpoise is installed${placesOf(wanted)}. Next, apply a MySQLCluster, for example examples/cluster.yaml`,
+  const print = (line: string): void => output.printLines([line]);
+  await assertInstallPermissions(api, context);
+  const kept = await inheritInstalledSettings(api, options, environment);
+  const desired = await addDetectedApiServerPorts(api, kept, environment["PORPOISE_API_SERVER_PORTS"]);
+  await assertNamespacesExist(api, desired.namespaces);
+  const manifests = manifestsFor(desired);
+  print(
+    `context ${context}: ${describeReleaseChange(await fetchInstalledRelease(api), getReleaseFromDeployment(findControllerDeployment(manifests)))}`,
+  );
+  await deployOperator(api, manifests, print);
+  print(
+    `Porpoise is installed${describeWatchedNamespaces(desired)}. Next, apply a MySQLCluster, for example examples/cluster.yaml`,
   );
 }
 
-const placesOf = ({ namespaces }: InstallOptions): string =>
+const describeWatchedNamespaces = ({ namespaces }: InstallOptions): string =>
   namespaces.length > 0 ? ` and watches ${namespaces.join(", ")}` : "";
 
-function controllerOf(manifests: readonly Manifest[]): Manifest {
-  const found = manifests.find(({ kind, metadata }) => kind === "Deployment" && metadata.name === WATCHER);
-  if (!found) throw new Error(`the manifest has no Deployment ${WATCHER}`);
+function findControllerDeployment(manifests: readonly KubernetesManifest[]): KubernetesManifest {
+  const found = manifests.find(
+    ({ kind, metadata }) => kind === "Deployment" && metadata.name === CONTROLLER_DEPLOYMENT_NAME,
+  );
+  if (!found) throw new Error(`the manifest has no Deployment ${CONTROLLER_DEPLOYMENT_NAME}`);
   return found;
 }

@@ -1,45 +1,66 @@
-import { table } from "../../plugin/frame/output";
+import { formatTextTable } from "../../plugin/frame/output";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { LABEL } from "../../../api/kinds/labels";
-import { API_VERSION, names } from "../../../api/kinds/names";
-import { refOf, type KubeObject, type Pod } from "../../../kube/objects";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
+import { toObjectRef, type KubeObject, type Pod } from "../../../kube/objects";
 import { buildNonRootBinding } from "../../../scripts/install/openshift";
-import { clusterProgress } from "../../plugin/acts/clusters";
-import { follow } from "../../plugin/acts/follow";
-import { bad, goesOn, good } from "../../plugin/acts/progress";
-import { EXIT, Failure } from "../../plugin/frame/failure";
-import type { Switches } from "../../plugin/frame/switches";
-import { verb, type Api, type Call, type Verb } from "../../plugin/frame/verb";
-import { installedRelease, releaseText } from "../installation/release";
-import type { Product } from "../product";
-import { INSTANCE_REQUESTS } from "../quickstart/capacity";
-import { NAMESPACE, OWN, refusal, remark } from "../quickstart/checks";
-import { acknowledgedIn, CLUSTER, CONTAINER, lostRows, readersPod, writersPod } from "../quickstart/clients";
-import { checkCapacity, factsText, readFacts } from "../quickstart/facts";
-import { failOver, mysqldKilled, podDeleted } from "../quickstart/failures";
-import { environmentOf, optionsOf, SETTINGS } from "../settings";
-import { installHere } from "./install";
+import { getClusterCreationProgress } from "../../plugin/acts/clusters";
+import { waitForCompletion } from "../../plugin/acts/follow";
+import {
+  buildFailedProgress,
+  buildRunningProgress,
+  buildSucceededProgress,
+} from "../../plugin/acts/progress";
+import { CLI_EXIT_CODES, CliError } from "../../plugin/frame/failure";
+import type { FlagDefinitions } from "../../plugin/frame/switches";
+import {
+  defineCommand,
+  type CliKubeClient,
+  type CommandInvocation,
+  type CliCommand,
+} from "../../plugin/frame/verb";
+import { fetchInstalledRelease, formatOperatorRelease } from "../installation/release";
+import type { InstallableRelease } from "../product";
+import { QUICKSTART_INSTANCE_REQUESTS } from "../quickstart/capacity";
+import {
+  QUICKSTART_NAMESPACE,
+  QUICKSTART_NAMESPACE_LABEL,
+  findQuickstartBlocker,
+  describeNodeCountLimitation,
+} from "../quickstart/checks";
+import {
+  parseAcknowledgedRows,
+  QUICKSTART_CLUSTER_NAME,
+  QUICKSTART_CLIENT_CONTAINER,
+  describeLostRows,
+  buildQuickstartReaderPod,
+  buildQuickstartWriterPod,
+} from "../quickstart/clients";
+import { checkNodeCapacity, describeKubernetesCluster, inspectKubernetesCluster } from "../quickstart/facts";
+import { measureFailover, killMysqldInPod, deletePrimaryPod } from "../quickstart/failures";
+import { overrideEnvWithFlags, parseInstallSettings, INSTALL_FLAGS } from "../settings";
+import { installOperator } from "./install";
 
-const SWITCHES = {
+const FLAGS = {
   "skip-capacity-check": {
     type: "boolean",
     help: "Continue even if the current nodes have too little free capacity for the pods.",
   },
-  ...SETTINGS,
-} as const satisfies Switches;
-type QuickstartCall = Call<typeof SWITCHES>;
+  ...INSTALL_FLAGS,
+} as const satisfies FlagDefinitions;
+type QuickstartCall = CommandInvocation<typeof FLAGS>;
 
 /** Allows time for pulling images and provisioning volumes. */
-const READY_MS = 600_000;
+const READY_TIMEOUT_MS = 600_000;
 
-export const quickstart = (product: Product): Verb =>
-  verb({
+export const buildQuickstartCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
     name: "quickstart",
     help: "Install Porpoise, create a demo cluster and test its failover",
-    switches: SWITCHES,
+    switches: FLAGS,
     description: [
-      `Creates the cluster in the namespace ${NAMESPACE}, forces two failovers and checks that no acknowledged write was lost. If Porpoise is already installed, it is left unchanged and the installation flags are not applied.`,
+      `Creates the cluster in the namespace ${QUICKSTART_NAMESPACE}, forces two failovers and checks that no acknowledged write was lost. If Porpoise is already installed, it is left unchanged and the installation flags are not applied.`,
     ],
     examples: `
 # Run the demo in the current context
@@ -47,162 +68,187 @@ porpoise quickstart
 # Run it where an autoscaler adds nodes on demand
 porpoise quickstart --skip-capacity-check`,
     run: (call) => run(call, product),
-  }) as Verb;
+  }) as CliCommand;
 
-async function run(call: QuickstartCall, product: Product): Promise<number> {
+async function run(call: QuickstartCall, product: InstallableRelease): Promise<number> {
   const { connect, output, world } = call;
-  const say = (line: string): void => output.lines([line]);
+  const print = (line: string): void => output.printLines([line]);
   const sinceMs = world.nowMs();
   const seconds = (): string => `${((world.nowMs() - sinceMs) / 1_000).toFixed(0)} s`;
   const { api } = await connect();
   await prepareKubernetes(call, product);
-  const wanted: MySQLCluster = {
+  const desired: MySQLCluster = {
     apiVersion: API_VERSION,
     kind: MYSQLCLUSTER_KIND,
-    metadata: { name: CLUSTER, namespace: NAMESPACE },
-    spec: { resources: { requests: INSTANCE_REQUESTS } },
+    metadata: { name: QUICKSTART_CLUSTER_NAME, namespace: QUICKSTART_NAMESPACE },
+    spec: { resources: { requests: QUICKSTART_INSTANCE_REQUESTS } },
   };
   // The cluster of an earlier run keeps its size.
-  if (!(await api.get(refOf(wanted)))) await api.apply(wanted);
-  const cancel = `kubectl delete namespace ${NAMESPACE}`;
-  const made = await follow(call, wanted, { progressOf: clusterProgress, limitMs: READY_MS, cancel });
-  if (!made) return EXIT.interrupted;
-  say(made.result);
-  const image = await imageOf(api);
-  const writers = writersPod(image);
+  if (!(await api.get(toObjectRef(desired)))) await api.apply(desired);
+  const cancel = `kubectl delete namespace ${QUICKSTART_NAMESPACE}`;
+  const created = await waitForCompletion(call, desired, {
+    getProgress: getClusterCreationProgress,
+    limitMs: READY_TIMEOUT_MS,
+    cancel,
+  });
+  if (!created) return CLI_EXIT_CODES.interrupted;
+  print(created.result);
+  const image = await getMysqlImage(api);
+  const writers = buildQuickstartWriterPod(image);
   try {
-    await start(api, writers);
-    await firstWrite(call, writers);
-    say(`The first write was acknowledged ${seconds()} after the start`);
-    await demonstrate(call, api, writers);
+    await recreatePod(api, writers);
+    await waitForFirstWrite(call, writers);
+    print(`The first write was acknowledged ${seconds()} after the start`);
+    await demonstrateFailovers(call, api, writers);
   } finally {
-    await api.delete(refOf(writers));
+    await api.delete(toObjectRef(writers));
   }
-  next().forEach(say);
-  return EXIT.done;
+  formatNextSteps().forEach(print);
+  return CLI_EXIT_CODES.done;
 }
 
 /** Checks the Kubernetes cluster, installs Porpoise unless it is installed, and creates the namespace. */
-async function prepareKubernetes(call: QuickstartCall, product: Product): Promise<void> {
-  const say = (line: string): void => call.output.lines([line]);
+async function prepareKubernetes(call: QuickstartCall, product: InstallableRelease): Promise<void> {
+  const print = (line: string): void => call.output.printLines([line]);
   const { "skip-capacity-check": skipsCapacityCheck, ...settings } = call.switches;
-  const options = optionsOf(environmentOf(settings, call.world.environment));
+  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.world.environment));
   const { api, context } = await call.connect();
-  const [facts, installed] = await Promise.all([readFacts(api), installedRelease(api)]);
+  const [facts, installed] = await Promise.all([inspectKubernetesCluster(api), fetchInstalledRelease(api)]);
   const reason =
-    refusal(facts) ??
-    (skipsCapacityCheck ? undefined : await checkCapacity(api, facts.nodes, Boolean(installed)));
-  if (reason !== undefined) throw new Failure(reason);
-  say(
-    `context ${context}: ${factsText(facts)}. Using namespace pepr-system for the operator and ${NAMESPACE} for the demo cluster`,
+    findQuickstartBlocker(facts) ??
+    (skipsCapacityCheck ? undefined : await checkNodeCapacity(api, facts.nodes, Boolean(installed)));
+  if (reason !== undefined) throw new CliError(reason);
+  print(
+    `context ${context}: ${describeKubernetesCluster(facts)}. Using namespace pepr-system for the operator and ${QUICKSTART_NAMESPACE} for the demo cluster`,
   );
-  const limits = remark(facts);
-  if (limits !== undefined) say(limits);
+  const limits = describeNodeCountLimitation(facts);
+  if (limits !== undefined) print(limits);
   const openshift = facts.isOpenShift || options.openshift;
-  if (installed) say(`Porpoise ${releaseText(installed)} is already installed and is left unchanged.`);
-  else await installHere(call, { ...settings, openshift }, product);
-  const labels = { [OWN]: "true" };
-  await api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels } });
-  if (openshift) await api.apply(buildNonRootBinding(NAMESPACE));
+  if (installed)
+    print(`Porpoise ${formatOperatorRelease(installed)} is already installed and is left unchanged.`);
+  else await installOperator(call, { ...settings, openshift }, product);
+  const labels = { [QUICKSTART_NAMESPACE_LABEL]: "true" };
+  await api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: QUICKSTART_NAMESPACE, labels } });
+  if (openshift) await api.apply(buildNonRootBinding(QUICKSTART_NAMESPACE));
 }
 
 /** Returns the image of the MySQL container, which the nodes have already pulled. */
-async function imageOf(api: Api): Promise<string> {
-  const name = names.pod(names.instance(CLUSTER, 0));
-  const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, name });
+async function getMysqlImage(api: CliKubeClient): Promise<string> {
+  const name = resourceNames.pod(resourceNames.instance(QUICKSTART_CLUSTER_NAME, 0));
+  const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: QUICKSTART_NAMESPACE, name });
   const image = pod?.spec?.containers.find((one) => one.name === "mysql")?.image;
-  if (image === undefined) throw new Failure(`pod ${name} not found in namespace ${NAMESPACE}`);
+  if (image === undefined) throw new CliError(`pod ${name} not found in namespace ${QUICKSTART_NAMESPACE}`);
   return image;
 }
 
 /** Replaces any pod left over from an earlier run. */
-async function start(api: Api, pod: Pod): Promise<void> {
-  await api.delete(refOf(pod));
+async function recreatePod(api: CliKubeClient, pod: Pod): Promise<void> {
+  await api.delete(toObjectRef(pod));
   for (let tries = 0; !(await api.create(pod)); tries++) {
     if (tries > 60)
-      throw new Failure(
+      throw new CliError(
         `pod ${pod.metadata.name} from an earlier run is still terminating; try again when it is gone`,
       );
     await new Promise((wake) => setTimeout(wake, 500));
   }
 }
 
-async function linesOf(api: Api, pod: KubeObject): Promise<string[]> {
+async function readPodLog(api: CliKubeClient, pod: KubeObject): Promise<string[]> {
   const lines: string[] = [];
-  await api.log(refOf(pod), { container: CONTAINER }, { line: (line) => void lines.push(line) });
+  await api.log(
+    toObjectRef(pod),
+    { container: QUICKSTART_CLIENT_CONTAINER },
+    { line: (line) => void lines.push(line) },
+  );
   return lines;
 }
 
-async function firstWrite(call: QuickstartCall, pod: Pod): Promise<void> {
+async function waitForFirstWrite(call: QuickstartCall, pod: Pod): Promise<void> {
   const { api } = await call.connect();
   const untilMs = call.world.nowMs() + 120_000;
-  while (acknowledgedIn(await linesOf(api, pod).catch(() => [])).length === 0) {
+  while (parseAcknowledgedRows(await readPodLog(api, pod).catch(() => [])).length === 0) {
     if (call.world.signal.aborted || call.world.nowMs() > untilMs)
-      throw new Failure(`no write was acknowledged: see kubectl -n ${NAMESPACE} describe pods`);
+      throw new CliError(`no write was acknowledged: see kubectl -n ${QUICKSTART_NAMESPACE} describe pods`);
     await call.world.pause(250);
   }
 }
 
-async function demonstrate(call: QuickstartCall, api: Api, writers: Pod): Promise<void> {
-  const say = (line: string): void => call.output.lines([line]);
-  const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace: NAMESPACE, name: CLUSTER };
+async function demonstrateFailovers(call: QuickstartCall, api: CliKubeClient, writers: Pod): Promise<void> {
+  const print = (line: string): void => call.output.printLines([line]);
+  const ref = {
+    apiVersion: API_VERSION,
+    kind: MYSQLCLUSTER_KIND,
+    namespace: QUICKSTART_NAMESPACE,
+    name: QUICKSTART_CLUSTER_NAME,
+  };
   const watched = {
-    cluster: async () => {
+    getCluster: async () => {
       const found = await api.get<MySQLCluster>(ref);
-      if (!found) throw new Failure(`MySQLCluster ${NAMESPACE}/${CLUSTER} was deleted during the quickstart`);
+      if (!found)
+        throw new CliError(
+          `MySQLCluster ${QUICKSTART_NAMESPACE}/${QUICKSTART_CLUSTER_NAME} was deleted during the quickstart`,
+        );
       return found;
     },
-    written: () => linesOf(api, writers),
+    readWriterLog: () => readPodLog(api, writers),
   };
-  const plain = { ...call, switches: {} } as Call;
+  const plain = { ...call, switches: {} } as CommandInvocation;
   for (const [title, fault] of [
-    ["Killed mysqld on the primary", mysqldKilled],
-    ["Deleted the primary's pod", podDeleted],
+    ["Killed mysqld on the primary", killMysqldInPod],
+    ["Deleted the primary's pod", deletePrimaryPod],
   ] as const) {
-    const { from, to, downtimeMs, recoveryMs } = await failOver(plain, fault, watched);
-    const whole = (recoveryMs / 1_000).toFixed(0);
-    say(`${title}: ${from} -> ${to}, ${downtimeMs} ms of write downtime, fully recovered after ${whole} s`);
+    const { from, to, downtimeMs, recoveryMs } = await measureFailover(plain, fault, watched);
+    const recoverySeconds = (recoveryMs / 1_000).toFixed(0);
+    print(
+      `${title}: ${from} -> ${to}, ${downtimeMs} ms of write downtime, fully recovered after ${recoverySeconds} s`,
+    );
   }
-  await count(call, api, writers);
+  await verifyRows(call, api, writers);
 }
 
 /** @throws CliError unless every instance has every acknowledged row */
-async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void> {
-  const rows = acknowledgedIn(await linesOf(api, writers));
-  const labels = { [LABEL.cluster]: CLUSTER, [LABEL.component]: "instance" };
-  const pods = await api.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, labels });
-  if (pods.length === 0) throw new Failure(`cannot verify the data: cluster ${CLUSTER} has no instance pods`);
+async function verifyRows(call: QuickstartCall, api: CliKubeClient, writers: Pod): Promise<void> {
+  const rows = parseAcknowledgedRows(await readPodLog(api, writers));
+  const labels = { [LABEL.cluster]: QUICKSTART_CLUSTER_NAME, [LABEL.component]: "instance" };
+  const pods = await api.list<Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace: QUICKSTART_NAMESPACE,
+    labels,
+  });
+  if (pods.length === 0)
+    throw new CliError(`cannot verify the data: cluster ${QUICKSTART_CLUSTER_NAME} has no instance pods`);
   const hosts = Object.fromEntries(
     pods.map(({ metadata, status }) => [metadata.name.replace(/-0$/, ""), status?.podIP ?? ""]),
   );
-  const readers = readersPod(await imageOf(api), hosts);
-  await start(api, readers);
+  const readers = buildQuickstartReaderPod(await getMysqlImage(api), hosts);
+  await recreatePod(api, readers);
   try {
     const progressOf = ({ status }: Pod) => {
-      if (status?.phase === "Succeeded") return good("read");
+      if (status?.phase === "Succeeded") return buildSucceededProgress("read");
       return status?.phase === "Failed"
-        ? bad("failed to read the rows from the instances")
-        : goesOn("Verifying the rows on all instances");
+        ? buildFailedProgress("failed to read the rows from the instances")
+        : buildRunningProgress("Verifying the rows on all instances");
     };
-    await follow(call, readers, { progressOf, limitMs: 120_000 });
-    const lost = lostRows(rows, await linesOf(api, readers));
-    if (lost.length > 0) throw new Failure(`acknowledged rows are missing: ${lost.join(", ")}`);
-    call.output.lines([
+    await waitForCompletion(call, readers, { getProgress: progressOf, limitMs: 120_000 });
+    const lost = describeLostRows(rows, await readPodLog(api, readers));
+    if (lost.length > 0) throw new CliError(`acknowledged rows are missing: ${lost.join(", ")}`);
+    call.output.printLines([
       `No data was lost: all ${rows.length} acknowledged rows were found on ${pods.length} of ${pods.length} instances`,
     ]);
   } finally {
-    await api.delete(refOf(readers));
+    await api.delete(toObjectRef(readers));
   }
 }
 
-const next = (): string[] => [
+const formatNextSteps = (): string[] => [
   "",
   "The demo cluster is still running. Next steps:",
-  ...table(
+  ...formatTextTable(
     [
-      [`kubectl porpoise status ${CLUSTER} -n ${NAMESPACE}`, "# show its status"],
-      [`kubectl porpoise sql ${CLUSTER} -n ${NAMESPACE}`, "# open a MySQL client"],
-      [`kubectl delete namespace ${NAMESPACE}`, "# delete the cluster and its data"],
+      [`kubectl porpoise status ${QUICKSTART_CLUSTER_NAME} -n ${QUICKSTART_NAMESPACE}`, "# show its status"],
+      [`kubectl porpoise sql ${QUICKSTART_CLUSTER_NAME} -n ${QUICKSTART_NAMESPACE}`, "# open a MySQL client"],
+      [`kubectl delete namespace ${QUICKSTART_NAMESPACE}`, "# delete the cluster and its data"],
       ["porpoise uninstall", "# then remove the operator"],
     ],
     "  ",

@@ -1,9 +1,14 @@
-import { confirm, isInteractive, YES } from "../../plugin/acts/confirm";
-import { EXIT } from "../../plugin/frame/failure";
-import { verb, type Verb } from "../../plugin/frame/verb";
-import { look, refusal, report, uninstall as remove } from "../installation/uninstall";
+import { confirmByTypingName, isInteractiveTerminal, YES_FLAG } from "../../plugin/acts/confirm";
+import { CLI_EXIT_CODES } from "../../plugin/frame/failure";
+import { defineCommand, type CliCommand } from "../../plugin/frame/verb";
+import {
+  readInstallationInventory,
+  findUninstallBlocker,
+  formatUninstallPlan,
+  uninstallOperator as remove,
+} from "../installation/uninstall";
 
-export const uninstall = verb({
+export const uninstallCommand = defineCommand({
   name: "uninstall",
   help: "Remove the operator, keeping clusters, data and CRDs",
   switches: {
@@ -12,7 +17,7 @@ export const uninstall = verb({
       help: "Proceed even if clusters exist. They keep running without an operator.",
     },
     "dry-run": { type: "boolean", help: "Only list what would be removed and what would be kept." },
-    ...YES,
+    ...YES_FLAG,
   },
   examples: `
 # Preview what would be removed
@@ -22,19 +27,22 @@ porpoise uninstall --keep-clusters`,
   async run(call) {
     const { connect, output, switches, world } = call;
     const { api, context } = await connect();
-    const found = await look(api);
-    output.lines([`context ${context}`, ...report(found)]);
-    if (switches["dry-run"]) return EXIT.done;
-    const refused = refusal(found, switches["keep-clusters"] ? "keep" : world.environment["CLUSTERS"]);
+    const found = await readInstallationInventory(api);
+    output.printLines([`context ${context}`, ...formatUninstallPlan(found)]);
+    if (switches["dry-run"]) return CLI_EXIT_CODES.done;
+    const refused = findUninstallBlocker(
+      found,
+      switches["keep-clusters"] ? "keep" : world.environment["CLUSTERS"],
+    );
     if (refused !== undefined) {
-      output.note(refused);
-      return EXIT.failed;
+      output.printNotice(refused);
+      return CLI_EXIT_CODES.failed;
     }
-    if (isInteractive(world)) await confirm(call, "uninstall");
-    await remove(api, found, (line) => output.lines([line]));
-    output.lines([
+    if (isInteractiveTerminal(world)) await confirmByTypingName(call, "uninstall");
+    await remove(api, found, (line) => output.printLines([line]));
+    output.printLines([
       "Porpoise was uninstalled. If you reinstall it, it resumes managing the resources that were kept",
     ]);
-    return EXIT.done;
+    return CLI_EXIT_CODES.done;
   },
-}) as Verb;
+}) as CliCommand;

@@ -1,10 +1,10 @@
-import { table, UNKNOWN } from "../../plugin/frame/output";
-import { verb, type Verb } from "../../plugin/frame/verb";
-import { installedRelease, releaseText } from "../installation/release";
-import type { Product } from "../product";
+import { formatTextTable, UNKNOWN_PLACEHOLDER } from "../../plugin/frame/output";
+import { defineCommand, type CliCommand } from "../../plugin/frame/verb";
+import { fetchInstalledRelease, formatOperatorRelease } from "../installation/release";
+import type { InstallableRelease } from "../product";
 
-export const version = (product: Product): Verb =>
-  verb({
+export const buildInstallerVersionCommand = (product: InstallableRelease): CliCommand =>
+  defineCommand({
     name: "version",
     help: "Show the versions of this command and the installed operator",
     switches: {
@@ -20,13 +20,13 @@ porpoise version`,
       const own = { command: product.version };
       if (switches.client) return output.show(own, () => [product.version]);
       const installed = await connect()
-        .then(({ api }) => installedRelease(api))
-        .then((found) => (found ? releaseText(found) : "none"))
-        .catch((error: unknown) => `${UNKNOWN}: ${(error as Error).message}`);
+        .then(({ api }) => fetchInstalledRelease(api))
+        .then((found) => (found ? formatOperatorRelease(found) : "none"))
+        .catch((error: unknown) => `${UNKNOWN_PLACEHOLDER}: ${(error as Error).message}`);
       const rows = [
         ["porpoise", product.version],
         ["installed", installed],
       ];
-      return output.show({ ...own, installed }, () => table(rows));
+      return output.show({ ...own, installed }, () => formatTextTable(rows));
     },
-  }) as Verb;
+  }) as CliCommand;

@@ -3,47 +3,54 @@
  * volume without losing an acknowledged row.
  */
 import { expect } from "vitest";
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import { readCluster } from "../../../testkit/cluster/read";
 import { waitFor } from "../../../testkit/waits";
 import { kubectl } from "../../../sandbox/kube";
-import { NAMESPACE, SHOP, scenario, underWriters, UNHURRIED, wholeShop } from "../shop";
+import {
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  LIGHT_WRITE_LOAD,
+  ensureHealthyCluster,
+} from "../shop";
 
-const CLAIMS = [0, 1, 2].map((ordinal) => names.dataVolume(names.instance("shop", ordinal)));
+const CLAIMS = [0, 1, 2].map((ordinal) => resourceNames.dataVolume(resourceNames.instance("shop", ordinal)));
 const REPLACED_MS = 600_000;
 
-const storage = async () =>
-  (await readCluster(SHOP))?.status?.conditions?.find(({ type }) => type === "StorageHealthy");
+const readStorageCondition = async () =>
+  (await readCluster(SHOP_CLUSTER))?.status?.conditions?.find(({ type }) => type === "StorageHealthy");
 
 /** Returns the UIDs of the claims that are not being deleted. */
-async function volumes(): Promise<readonly string[]> {
+async function listLiveClaimUids(): Promise<readonly string[]> {
   const path = '{range .items[*]}{.metadata.uid} {.metadata.deletionTimestamp}{"\\n"}{end}';
-  const found = await kubectl(["-n", NAMESPACE, "get", "pvc", ...CLAIMS, "-o", `jsonpath=${path}`]);
+  const found = await kubectl(["-n", E2E_NAMESPACE, "get", "pvc", ...CLAIMS, "-o", `jsonpath=${path}`]);
   return found.split("\n").flatMap((line) => {
     const [uid = "", deletedAt] = line.trim().split(" ");
     return uid !== "" && deletedAt === undefined ? [uid] : [];
   });
 }
 
-scenario("replaces all volumes without data loss when their claims are deleted under load", () =>
-  underWriters(UNHURRIED, async () => {
-    const former = await volumes();
+clusterTest("replaces all volumes without data loss when their claims are deleted under load", () =>
+  runUnderWriteLoad(LIGHT_WRITE_LOAD, async () => {
+    const former = await listLiveClaimUids();
     expect(former).toHaveLength(3);
-    await kubectl(["-n", NAMESPACE, "delete", "pvc", ...CLAIMS, "--wait=false"]);
+    await kubectl(["-n", E2E_NAMESPACE, "delete", "pvc", ...CLAIMS, "--wait=false"]);
     await waitFor("StorageHealthy to report the deletion", { deadlineMs: 30_000, everyMs: 300 }, async () => {
-      const found = await storage();
+      const found = await readStorageCondition();
       return found?.reason === "Deleted" ? { value: found } : (found?.message ?? "no condition");
     });
     const stop = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", '{"spec":{"stopped":true}}'];
-    await expect(kubectl(["-n", NAMESPACE, ...stop])).rejects.toThrow(
+    await expect(kubectl(["-n", E2E_NAMESPACE, ...stop])).rejects.toThrow(
       "deleted while in use would be lost with their pods",
     );
     await waitFor("three new volumes", { deadlineMs: REPLACED_MS, everyMs: 2_000 }, async () => {
-      const [found, now] = [await storage(), await volumes().catch(() => [])];
+      const [found, now] = [await readStorageCondition(), await listLiveClaimUids().catch(() => [])];
       const isDone =
         now.length === 3 && now.every((uid) => !former.includes(uid)) && found?.status === "True";
       return isDone ? { value: now } : `${now.length} of 3 claims exist; ${found?.message ?? ""}`;
     });
-    await wholeShop();
+    await ensureHealthyCluster();
   }),
 );

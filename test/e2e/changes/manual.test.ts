@@ -7,15 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { loadAll } from "js-yaml";
-import { CHECKOUT } from "../../../scripts/lib/directories";
+import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { kubectl } from "../../../sandbox/kube";
-import { applyExample, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, type ClusterRef } from "../../../testkit/cluster/read";
+import { applyExampleCluster, ensureNamespace } from "../../../testkit/cluster/create";
+import { waitForHealthyCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { waitFor } from "../../../testkit/waits";
-import { blocksOf, typedIn, type Block } from "../../samples/page";
-import { query } from "../backups";
-import { scenario, WHOLE_MS } from "../shop";
-import { typed } from "./user";
+import { readDocCodeBlocks, extractShellCommands, type DocCodeBlock } from "../../samples/page";
+import { queryPrimary } from "../backups";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../shop";
+import { runInUserShell } from "./user";
 
 /** The namespace that the manual uses. */
 const NAMESPACE = "retail";
@@ -60,10 +60,10 @@ let directory: string;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-manual-"));
-  symlinkSync(join(CHECKOUT, "examples"), join(directory, "examples"));
+  symlinkSync(join(CHECKOUT_ROOT, "examples"), join(directory, "examples"));
   await ensureNamespace(NAMESPACE);
-  await applyExample(NAMESPACE);
-  await awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
+  await applyExampleCluster(NAMESPACE);
+  await waitForHealthyCluster(SHOP, { deadlineMs: HEALTHY_TIMEOUT_MS });
 }, 600_000);
 
 afterAll(async () => {
@@ -72,12 +72,12 @@ afterAll(async () => {
 });
 
 const terminal = (): { namespace: string; directory: string } => ({ namespace: NAMESPACE, directory });
-const filledIn = (text: string): string => text.replaceAll("…", "a-Blue-whale-of-42");
+const fillPlaceholders = (text: string): string => text.replaceAll("…", "a-Blue-whale-of-42");
 
 /** Returns the commands for a block, or undefined if there is nothing to run. */
-function linesOf(block: Block, about: string): string | undefined {
-  if (block.language !== "yaml") return typedIn(block);
-  const manifests = loadAll(filledIn(block.text)) as { kind?: string; spec?: object }[];
+function buildCommands(block: DocCodeBlock, about: string): string | undefined {
+  if (block.language !== "yaml") return extractShellCommands(block);
+  const manifests = loadAll(fillPlaceholders(block.text)) as { kind?: string; spec?: object }[];
   if (manifests.every(({ kind }) => kind !== undefined))
     return `kubectl apply -f - <<'END'\n${block.text}END`;
   // Partial manifests only get a dry run, because many need more memory than the sandbox has.
@@ -88,18 +88,18 @@ function linesOf(block: Block, about: string): string | undefined {
 }
 
 /** Returns one error per failed block instead of throwing, so that later pages are still checked. */
-async function follow({ page, about = CLUSTER, elsewhere, first = [] }: Page): Promise<string[]> {
-  const wrong: string[] = [];
-  await typed(first, terminal());
-  for (const block of blocksOf(page)) {
-    const lines = elsewhere?.test(block.text) ? undefined : linesOf(block, about);
+async function runPage({ page, about = CLUSTER, elsewhere, first = [] }: Page): Promise<string[]> {
+  const errors: string[] = [];
+  await runInUserShell(first, terminal());
+  for (const block of readDocCodeBlocks(page)) {
+    const lines = elsewhere?.test(block.text) ? undefined : buildCommands(block, about);
     if (lines === undefined || lines === "") continue;
-    const printed = await typed(["exec 2>&1", filledIn(lines)], terminal()).catch(
+    const printed = await runInUserShell(["exec 2>&1", fillPlaceholders(lines)], terminal()).catch(
       (cause: unknown) => `error: ${String(cause)}`,
     );
-    if (/\berror\b/i.test(printed)) wrong.push(`${page}:\n${lines}\n${printed}`);
+    if (/\berror\b/i.test(printed)) errors.push(`${page}:\n${lines}\n${printed}`);
   }
-  return wrong;
+  return errors;
 }
 
 /** Shows the privileges of the manual's application account, as root inside a pod. */
@@ -108,31 +108,31 @@ const GRANTS = String.raw`kubectl exec shop-0-0 -c mysql -- sh -c '
   exec mysql -S /run/mysqld/mysqld.sock -u "$(cat username)" -N -e "SHOW GRANTS FOR \"orders-api\""'`;
 
 /** Checks that the application can log in with its Secret and has the privileges that the manual granted. */
-async function expectServed(hasOrders: boolean): Promise<void> {
+async function expectApplicationAccess(hasOrders: boolean): Promise<void> {
   // The manual promises that an edited password takes effect within two minutes.
   await waitFor("the application to log in", { deadlineMs: 150_000 }, async () => ({
-    value: await query(SHOP, "SELECT 1"),
+    value: await queryPrimary(SHOP, "SELECT 1"),
   }));
   if (!hasOrders) return;
   const { conditions } = JSON.parse(
     await kubectl(["-n", NAMESPACE, "get", "mysqluser", "orders-api", "-o", "jsonpath={.status}"]),
   ) as { conditions: readonly { type: string; status: string; message: string }[] };
   expect(conditions).toContainEqual(expect.objectContaining({ type: "Ready", status: "True" }));
-  expect(await typed([GRANTS], terminal())).toMatch(/GRANT .*INSERT.* ON `orders`\.\*/);
+  expect(await runInUserShell([GRANTS], terminal())).toMatch(/GRANT .*INSERT.* ON `orders`\.\*/);
 }
 
 describe("the commands in the manual", () => {
-  scenario(
+  clusterTest(
     "succeed when run page by page on one cluster",
     async () => {
-      const [read, wrong]: [string[], string[]] = [[], []];
+      const [read, errors]: [string[], string[]] = [[], []];
       for (const page of PAGES) {
-        wrong.push(...(await follow(page)));
+        errors.push(...(await runPage(page)));
         read.push(page.page);
-        await awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
-        await expectServed(read.includes("accounts.md"));
+        await waitForHealthyCluster(SHOP, { deadlineMs: HEALTHY_TIMEOUT_MS });
+        await expectApplicationAccess(read.includes("accounts.md"));
       }
-      expect(wrong.join("\n\n")).toBe("");
+      expect(errors.join("\n\n")).toBe("");
     },
     SHOP,
   );

@@ -1,14 +1,27 @@
 /** Applies the MySQLOperations in examples/operations/ as documented. */
 import { describe, expect } from "vitest";
-import { readCluster, readEvents, readPods } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { readCluster, readClusterEvents, readInstancePods } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
-import { applyOperation, runOperation, awaitSuccess, operationManifest, readOperation } from "../operations";
-import { switchTo } from "../members";
-import { NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
+import {
+  applyExampleOperation,
+  runExampleOperation,
+  waitForOperationSuccess,
+  buildOperationManifest,
+  readOperation,
+} from "../operations";
+import { switchPrimaryTo } from "../members";
+import {
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../shop";
 
-async function refusal(manifest: string): Promise<string> {
+async function captureRejection(manifest: string): Promise<string> {
   return applyManifests(manifest).then(
     () => "accepted",
     (error: unknown) => String(error),
@@ -16,67 +29,76 @@ async function refusal(manifest: string): Promise<string> {
 }
 
 describe("MySQLOperations under load", () => {
-  scenario("switchover, rebuild, queued operations, stop and start lose no acknowledged row", () =>
-    underWriters({}, async () => {
-      await wholeShop();
-      await switchTo(SHOP, "shop-1");
-      await wholeShop();
+  clusterTest("switchover, rebuild, queued operations, stop and start lose no acknowledged row", () =>
+    runUnderWriteLoad({}, async () => {
+      await ensureHealthyCluster();
+      await switchPrimaryTo(SHOP_CLUSTER, "shop-1");
+      await ensureHealthyCluster();
       const at = Date.now();
 
-      await runOperation("switchover");
-      await wholeShop();
-      await switchTo(SHOP, "shop-0");
+      await runExampleOperation("switchover");
+      await ensureHealthyCluster();
+      await switchPrimaryTo(SHOP_CLUSTER, "shop-0");
       expect(
-        await refusal(operationManifest("no", { type: "rebuild", rebuild: { instances: ["shop-0"] } })),
+        await captureRejection(
+          buildOperationManifest("no", { type: "rebuild", rebuild: { instances: ["shop-0"] } }),
+        ),
       ).toContain("spec.rebuild.instances: is the primary; got shop-0. Switch over first.");
-      await wholeShop();
-      const nobody = operationManifest("no", { type: "switchover", switchover: { to: "shop-7" } });
+      await ensureHealthyCluster();
+      const unknownTarget = buildOperationManifest("no", {
+        type: "switchover",
+        switchover: { to: "shop-7" },
+      });
       const named = /spec\.switchover\.to: is not a healthy voting replica; got shop-7\. Choose shop-\d/;
       // Admission uses the cluster status, which lags behind the agents by a poll or two.
       await waitFor(
         "the error to list the healthy voters",
-        { deadlineMs: WHOLE_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
         async () => {
-          const text = await refusal(nobody);
+          const text = await captureRejection(unknownTarget);
           return named.test(text) ? { value: text } : text;
         },
       );
       const volume = async (): Promise<string> =>
-        kubectl(["-n", NAMESPACE, "get", "pvc", "data-shop-2-0", "-o", "jsonpath={.metadata.uid}"]);
+        kubectl(["-n", E2E_NAMESPACE, "get", "pvc", "data-shop-2-0", "-o", "jsonpath={.metadata.uid}"]);
       const old = await volume();
-      await runOperation("rebuild");
+      await runExampleOperation("rebuild");
       expect(await volume(), "the volume was replaced").not.toBe(old);
 
-      await wholeShop();
-      const before = new Set((await readPods(SHOP)).map(({ uid }) => uid));
-      await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", "second", "--ignore-not-found"]);
-      await applyOperation("restart");
-      await applyManifests(operationManifest("second", { type: "switchover" }));
-      await waitFor("the second operation to be queued", { deadlineMs: WHOLE_MS, everyMs: 300 }, async () => {
-        const { phase, conditions } = (await readOperation("second")).status ?? {};
-        const why = conditions?.[0]?.message ?? "";
-        return phase === "Queued" && why.includes("shop-restart to finish")
-          ? { value: why }
-          : `${phase ?? ""}: ${why}`;
-      });
-      const restarted = await awaitSuccess("shop-restart");
+      await ensureHealthyCluster();
+      const before = new Set((await readInstancePods(SHOP_CLUSTER)).map(({ uid }) => uid));
+      await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", "second", "--ignore-not-found"]);
+      await applyExampleOperation("restart");
+      await applyManifests(buildOperationManifest("second", { type: "switchover" }));
+      await waitFor(
+        "the second operation to be queued",
+        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 300 },
+        async () => {
+          const { phase, conditions } = (await readOperation("second")).status ?? {};
+          const why = conditions?.[0]?.message ?? "";
+          return phase === "Queued" && why.includes("shop-restart to finish")
+            ? { value: why }
+            : `${phase ?? ""}: ${why}`;
+        },
+      );
+      const restarted = await waitForOperationSuccess("shop-restart");
       expect(restarted.status?.progress).toBe("4/4");
-      const left = (await readPods(SHOP)).filter(({ uid }) => before.has(uid));
+      const left = (await readInstancePods(SHOP_CLUSTER)).filter(({ uid }) => before.has(uid));
       expect(left, "every pod was recreated").toEqual([]);
-      await awaitSuccess("second");
+      await waitForOperationSuccess("second");
 
-      const { term } = leadershipOf(await wholeShop());
-      await runOperation("stop");
-      const cluster = await readCluster(SHOP);
+      const { term } = getPrimaryAndTerm(await ensureHealthyCluster());
+      await runExampleOperation("stop");
+      const cluster = await readCluster(SHOP_CLUSTER);
       expect(cluster?.status).toMatchObject({ phase: "Stopped" });
-      expect(await readPods(SHOP)).toEqual([]);
-      expect(await kubectl(["-n", NAMESPACE, "get", "endpointslices", "-o", "name"])).not.toContain(
+      expect(await readInstancePods(SHOP_CLUSTER)).toEqual([]);
+      expect(await kubectl(["-n", E2E_NAMESPACE, "get", "endpointslices", "-o", "name"])).not.toContain(
         "shop-primary",
       );
-      await runOperation("start");
-      expect(leadershipOf(await wholeShop()).term).toBeGreaterThan(term);
-      const told = (await readEvents(SHOP, at - 1_000)).map(({ reason }) => reason);
-      expect(told).toEqual(expect.arrayContaining(["SwitchedOver", "Restarted", "Stopped", "Started"]));
+      await runExampleOperation("start");
+      expect(getPrimaryAndTerm(await ensureHealthyCluster()).term).toBeGreaterThan(term);
+      const reasons = (await readClusterEvents(SHOP_CLUSTER, at - 1_000)).map(({ reason }) => reason);
+      expect(reasons).toEqual(expect.arrayContaining(["SwitchedOver", "Restarted", "Stopped", "Started"]));
     }),
   );
 });

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:https";
 import type { AddressInfo } from "node:net";
-import { API_SERVER, paths } from "../../../sandbox/config";
-import { pki } from "../../../sandbox/pki";
+import { SANDBOX_API_SERVER_URL, getSandboxPaths } from "../../../sandbox/config";
+import { SANDBOX_PKI_FILES } from "../../../sandbox/pki";
 
 /**
  * Imitates Rancher's API proxy: the cluster is served under a path prefix, and clients use the proxy's token.
  * Other paths return 404.
  */
-export interface PathProxy {
+export interface PathPrefixProxy {
   /** The path of a kubeconfig file that points at the proxy. */
   readonly kubeconfig: string;
   /** Requests that lacked the path prefix or the token. */
@@ -19,34 +19,40 @@ export interface PathProxy {
 const PREFIX = "/k8s/clusters/c-m-1";
 const TOKEN = "token-of-the-proxy";
 
-export async function startPathProxy(): Promise<PathProxy> {
+export async function startPathPrefixProxy(): Promise<PathPrefixProxy> {
   const astray: string[] = [];
-  const client = { cert: readFileSync(pki.cert("admin")), key: readFileSync(pki.key("admin")) };
-  const ca = readFileSync(pki.cert("ca"));
-  const own = { cert: readFileSync(pki.cert("apiserver")), key: readFileSync(pki.key("apiserver")) };
-  const server = createServer(own, (incoming, answer) => {
+  const client = {
+    cert: readFileSync(SANDBOX_PKI_FILES.cert("admin")),
+    key: readFileSync(SANDBOX_PKI_FILES.key("admin")),
+  };
+  const ca = readFileSync(SANDBOX_PKI_FILES.cert("ca"));
+  const own = {
+    cert: readFileSync(SANDBOX_PKI_FILES.cert("apiserver")),
+    key: readFileSync(SANDBOX_PKI_FILES.key("apiserver")),
+  };
+  const server = createServer(own, (incoming, response) => {
     const path = incoming.url ?? "";
     const isKnown = incoming.headers.authorization === `Bearer ${TOKEN}`;
     if (!path.startsWith(`${PREFIX}/`) || !isKnown) {
       astray.push(`${incoming.method} ${path}`);
-      answer.writeHead(isKnown ? 404 : 401).end();
+      response.writeHead(isKnown ? 404 : 401).end();
       return;
     }
     const headers = { ...incoming.headers };
     delete headers.authorization;
-    const url = `${API_SERVER}${path.slice(PREFIX.length)}`;
+    const url = `${SANDBOX_API_SERVER_URL}${path.slice(PREFIX.length)}`;
     const onward = request(url, { ...client, ca, method: incoming.method, headers }, (found) => {
-      answer.writeHead(found.statusCode ?? 502, found.headers);
-      found.pipe(answer);
+      response.writeHead(found.statusCode ?? 502, found.headers);
+      found.pipe(response);
     });
-    onward.on("error", () => answer.destroy());
-    answer.on("close", () => onward.destroy());
+    onward.on("error", () => response.destroy());
+    response.on("close", () => onward.destroy());
     incoming.pipe(onward);
   });
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   const { port } = server.address() as AddressInfo;
-  const kubeconfig = `${paths().state}/path-proxy.kubeconfig`;
-  writeFileSync(kubeconfig, kubeconfigOf(`https://127.0.0.1:${port}${PREFIX}`, ca), { mode: 0o600 });
+  const kubeconfig = `${getSandboxPaths().state}/path-proxy.kubeconfig`;
+  writeFileSync(kubeconfig, buildKubeconfig(`https://127.0.0.1:${port}${PREFIX}`, ca), { mode: 0o600 });
   return {
     kubeconfig,
     astray,
@@ -57,7 +63,7 @@ export async function startPathProxy(): Promise<PathProxy> {
   };
 }
 
-function kubeconfigOf(server: string, ca: Buffer): string {
+function buildKubeconfig(server: string, ca: Buffer): string {
   return JSON.stringify({
     apiVersion: "v1",
     kind: "Config",

@@ -4,36 +4,41 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../kube/objects";
-import { TABLE } from "../../../testkit/clients/member";
-import { Writers } from "../../../testkit/clients/writers";
+import { WRITE_LOAD_TABLE } from "../../../testkit/clients/member";
+import { WriteLoadGenerator } from "../../../testkit/clients/writers";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, kube, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
-import { FAULTS, incident } from "../../../testkit/faults/incident";
+import {
+  waitForHealthyCluster,
+  getSandboxKubeClient,
+  readCluster,
+  type ClusterRef,
+} from "../../../testkit/cluster/read";
+import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { backUp, countOf, deleteBackup, makeClaim } from "../backups";
-import { patchSpec } from "../members";
-import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS } from "../shop";
+import { createBackupAndWait, countTableRows, deleteBackup, createBackupClaim } from "../backups";
+import { patchClusterSpec } from "../members";
+import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS } from "../shop";
 
-const JOURNAL: ClusterRef = { namespace: NAMESPACE, name: "journal" };
+const JOURNAL: ClusterRef = { namespace: E2E_NAMESPACE, name: "journal" };
 const CLAIM = "journal-logs";
 const FOLDER = "mysql";
 /** Covers one archive interval and two controller polls. */
-const TOLD_MS = 60_000;
+const STATUS_TIMEOUT_MS = 60_000;
 /** An unavailable store is reported after five minutes or ten intervals, whichever is longer. */
-const LATE_MS = 300_000;
+const ARCHIVE_BEHIND_MS = 300_000;
 
 const store = { name: "disk", pvc: { claimName: CLAIM, path: FOLDER } };
-let writers: Writers;
+let writers: WriteLoadGenerator;
 
 beforeAll(async () => {
-  await ensureNamespace(NAMESPACE);
-  await makeClaim(CLAIM);
+  await ensureNamespace(E2E_NAMESPACE);
+  await createBackupClaim(CLAIM);
   await applyCluster(JOURNAL, {
     deletion: { volumes: "delete" },
     backup: { stores: [store], archive: { interval: "5s" } },
   });
-  await awaitHealthy(JOURNAL, { deadlineMs: WHOLE_MS });
-  writers = await Writers.start(JOURNAL, { ...UNHURRIED, writers: 1 });
+  await waitForHealthyCluster(JOURNAL, { deadlineMs: HEALTHY_TIMEOUT_MS });
+  writers = await WriteLoadGenerator.start(JOURNAL, { ...LIGHT_WRITE_LOAD, writers: 1 });
 }, 600_000);
 
 afterAll(async () => {
@@ -45,25 +50,27 @@ afterAll(async () => {
 type BackupStatus = NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>;
 
 /** Waits until what was committed by now can be restored. */
-async function restorableNow(deadlineMs = TOLD_MS): Promise<BackupStatus> {
+async function waitUntilRestorable(deadlineMs = STATUS_TIMEOUT_MS): Promise<BackupStatus> {
   const now = Date.now();
   return waitFor(`a restore to ${new Date(now).toISOString()}`, { deadlineMs, everyMs: 1_000 }, async () => {
     const { backup = {}, conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
     const reached = Date.parse(backup.restorableTo ?? "");
-    const told = conditions.find(({ type }) => type === "Recoverable")?.message ?? "";
-    return reached >= now - 1_000 ? { value: backup } : `${JSON.stringify(backup)} ${told}`;
+    const message = conditions.find(({ type }) => type === "Recoverable")?.message ?? "";
+    return reached >= now - 1_000 ? { value: backup } : `${JSON.stringify(backup)} ${message}`;
   });
 }
 
 /** Returns the host directory that backs the store's volume. */
-async function folderOfStore(): Promise<string> {
-  const claim = await kube().get<KubeObject & { readonly spec: { readonly volumeName: string } }>({
+async function findStoreDirectory(): Promise<string> {
+  const claim = await getSandboxKubeClient().get<
+    KubeObject & { readonly spec: { readonly volumeName: string } }
+  >({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    namespace: NAMESPACE,
+    namespace: E2E_NAMESPACE,
     name: CLAIM,
   });
-  const volume = await kube().get<
+  const volume = await getSandboxKubeClient().get<
     KubeObject & { readonly spec: Readonly<Record<string, { path?: string }>> }
   >({
     apiVersion: "v1",
@@ -76,39 +83,39 @@ async function folderOfStore(): Promise<string> {
   return folder;
 }
 
-scenario(
+clusterTest(
   "after the first backup, the recovery window reaches to within a minute of now",
   async () => {
-    await backUp("journal-first", { cluster: JOURNAL.name });
-    const { restorableFrom = "", archiveLag } = await restorableNow();
+    await createBackupAndWait("journal-first", { cluster: JOURNAL.name });
+    const { restorableFrom = "", archiveLag } = await waitUntilRestorable();
     expect(Date.parse(restorableFrom)).toBeLessThan(Date.now());
     expect(archiveLag).toMatch(/^\d+s$/);
   },
   JOURNAL,
 );
 
-scenario(
+clusterTest(
   "the archive has no gap after a failover",
   async () => {
-    const from = (await restorableNow()).restorableFrom;
-    await incident(JOURNAL, writers, FAULTS["mysqld-sigkill"]);
-    const rows = await countOf(JOURNAL, TABLE);
+    const from = (await waitUntilRestorable()).restorableFrom;
+    await measureFaultImpact(JOURNAL, writers, PRIMARY_FAULT_INJECTORS["mysqld-sigkill"]);
+    const rows = await countTableRows(JOURNAL, WRITE_LOAD_TABLE);
     expect(rows).toBeGreaterThan(0);
-    expect((await restorableNow()).restorableFrom).toBe(from);
+    expect((await waitUntilRestorable()).restorableFrom).toBe(from);
   },
   JOURNAL,
 );
 
-scenario(
+clusterTest(
   "a store outage is reported after five minutes, and archiving resumes without a gap",
   async () => {
-    const before = await restorableNow();
-    const folder = await folderOfStore();
+    const before = await waitUntilRestorable();
+    const folder = await findStoreDirectory();
     chmodSync(folder, 0);
     try {
       const { message } = await waitFor(
         "ArchiveBehind",
-        { deadlineMs: LATE_MS + 2 * TOLD_MS, everyMs: 2_000 },
+        { deadlineMs: ARCHIVE_BEHIND_MS + 2 * STATUS_TIMEOUT_MS, everyMs: 2_000 },
         async () => {
           const { conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
           const found = conditions.find(({ reason }) => reason === "ArchiveBehind");
@@ -119,22 +126,27 @@ scenario(
     } finally {
       chmodSync(folder, 0o755);
     }
-    const after = await restorableNow(2 * TOLD_MS);
+    const after = await waitUntilRestorable(2 * STATUS_TIMEOUT_MS);
     expect(after.restorableFrom).toBe(before.restorableFrom);
   },
   JOURNAL,
 );
 
-scenario(
+clusterTest(
   "disabling the archive removes its Deployment and restarts no MySQL pod",
   async () => {
     const uids = async () =>
-      (await awaitHealthy(JOURNAL, { deadlineMs: WHOLE_MS })).pods.map(({ uid }) => uid);
+      (await waitForHealthyCluster(JOURNAL, { deadlineMs: HEALTHY_TIMEOUT_MS })).pods.map(({ uid }) => uid);
     const before = await uids();
-    await patchSpec(JOURNAL, { backup: { archive: { enabled: false } } });
-    const ref = { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE, name: "journal-archive" };
-    await waitFor("the Deployment to be deleted", { deadlineMs: TOLD_MS, everyMs: 500 }, async () =>
-      (await kube().get(ref)) ? "it still exists" : { value: undefined },
+    await patchClusterSpec(JOURNAL, { backup: { archive: { enabled: false } } });
+    const ref = {
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      namespace: E2E_NAMESPACE,
+      name: "journal-archive",
+    };
+    await waitFor("the Deployment to be deleted", { deadlineMs: STATUS_TIMEOUT_MS, everyMs: 500 }, async () =>
+      (await getSandboxKubeClient().get(ref)) ? "it still exists" : { value: undefined },
     );
     expect(await uids()).toEqual(before);
   },

@@ -4,24 +4,35 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { buildTool } from "../../../sandbox/build";
-import { NETWORK } from "../../../sandbox/config";
+import { buildGoTestTool } from "../../../sandbox/build";
+import { SANDBOX_NETWORK } from "../../../sandbox/config";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
-import { freePorts, startChild, type Child } from "../../../testkit/apiserver/children";
-import { TABLE } from "../../../testkit/clients/member";
-import { Writers } from "../../../testkit/clients/writers";
+import {
+  findFreePorts,
+  startBackgroundProcess,
+  type BackgroundProcess,
+} from "../../../testkit/apiserver/children";
+import { WRITE_LOAD_TABLE } from "../../../testkit/clients/member";
+import { WriteLoadGenerator } from "../../../testkit/clients/writers";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
-import { backUp, countOf, deleteBackup, makeClaim, query, RESTORE_MS } from "../backups";
-import { awaitMembers, instancesOf, leaderOf, patchSpec } from "../members";
-import { awaitSuccess, operationManifest } from "../operations";
-import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS } from "../shop";
+import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import {
+  createBackupAndWait,
+  countTableRows,
+  deleteBackup,
+  createBackupClaim,
+  queryPrimary,
+  RESTORE_TIMEOUT_MS,
+} from "../backups";
+import { waitForClusterMembers, listInstanceNames, readPrimaryStatus, patchClusterSpec } from "../members";
+import { waitForOperationSuccess, buildOperationManifest } from "../operations";
+import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS } from "../shop";
 
-const LEDGER: ClusterRef = { namespace: NAMESPACE, name: "ledger" };
+const LEDGER: ClusterRef = { namespace: E2E_NAMESPACE, name: "ledger" };
 const ROWS = 2_000;
 const KEYS = { AWS_ACCESS_KEY_ID: "porpoise-e2e", AWS_SECRET_ACCESS_KEY: "a-secret-of-this-test" };
 
-let s3: Child;
+let s3: BackgroundProcess;
 let directory: string;
 let port: number;
 
@@ -30,71 +41,81 @@ const stores = () => [
   {
     name: "away",
     secretName: "ledger-s3",
-    s3: { bucket: "backups", prefix: "e2e", endpoint: `http://${NETWORK.host}:${port}`, pathStyle: true },
+    s3: {
+      bucket: "backups",
+      prefix: "e2e",
+      endpoint: `http://${SANDBOX_NETWORK.host}:${port}`,
+      pathStyle: true,
+    },
   },
 ];
 
 const backUpTo = (store: string): Promise<MySQLBackup> =>
-  backUp(`ledger-${store}`, { cluster: LEDGER.name, store });
+  createBackupAndWait(`ledger-${store}`, { cluster: LEDGER.name, store });
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-backups-"));
   mkdirSync(join(directory, "data", "backups"), { recursive: true });
-  [port = 0] = await freePorts(1);
-  const command = [await buildTool("versitygw"), "--quiet", "--port", `${NETWORK.host}:${port}`];
+  [port = 0] = await findFreePorts(1);
+  const command = [
+    await buildGoTestTool("versitygw"),
+    "--quiet",
+    "--port",
+    `${SANDBOX_NETWORK.host}:${port}`,
+  ];
   const env = { ROOT_ACCESS_KEY: KEYS.AWS_ACCESS_KEY_ID, ROOT_SECRET_KEY: KEYS.AWS_SECRET_ACCESS_KEY };
-  s3 = startChild({
+  s3 = startBackgroundProcess({
     name: "versitygw",
     directory,
     env,
     command: [...command, "posix", join(directory, "data")],
   });
-  await ensureNamespace(NAMESPACE);
-  await makeClaim("ledger-backups");
+  await ensureNamespace(E2E_NAMESPACE);
+  await createBackupClaim("ledger-backups");
   await applyManifests([
     {
       apiVersion: "v1",
       kind: "Secret",
       stringData: KEYS,
-      metadata: { name: "ledger-s3", namespace: NAMESPACE },
+      metadata: { name: "ledger-s3", namespace: E2E_NAMESPACE },
     },
   ]);
   await applyCluster(LEDGER, { backup: { stores: stores() } });
-  await awaitHealthy(LEDGER, { deadlineMs: WHOLE_MS });
+  await waitForHealthyCluster(LEDGER, { deadlineMs: HEALTHY_TIMEOUT_MS });
 }, 600_000);
 
 afterAll(async () => {
   for (const name of ["ledger-disk", "ledger-away"]) await deleteBackup(name);
   for (const name of ["from-disk", "from-away", "from-final", LEDGER.name])
-    await deleteCluster({ namespace: NAMESPACE, name });
+    await deleteCluster({ namespace: E2E_NAMESPACE, name });
   await s3?.stop();
   rmSync(directory, { recursive: true, force: true });
 }, 600_000);
 
 describe("physical backups", () => {
-  const made: Record<string, MySQLBackup> = {};
+  const backupsByStore: Record<string, MySQLBackup> = {};
   /** The row count when each backup started. The backup must contain at least these rows. */
   const before: Record<string, number> = {};
 
-  scenario(
+  clusterTest(
     "backups to a volume and to S3 do not block commits",
     async () => {
-      await query(LEDGER, "CREATE TABLE entries (id INT PRIMARY KEY, note VARCHAR(40))");
+      await queryPrimary(LEDGER, "CREATE TABLE entries (id INT PRIMARY KEY, note VARCHAR(40))");
       const numbers = Array.from({ length: ROWS }, (_, id) => `(${id}, 'entry ${id}')`);
-      await query(LEDGER, `INSERT INTO entries VALUES ${numbers.join()}`);
-      const writers = await Writers.start(LEDGER, { ...UNHURRIED, writers: 1 });
+      await queryPrimary(LEDGER, `INSERT INTO entries VALUES ${numbers.join()}`);
+      const writers = await WriteLoadGenerator.start(LEDGER, { ...LIGHT_WRITE_LOAD, writers: 1 });
       try {
         for (const store of ["disk", "away"]) {
-          before[store] = await countOf(LEDGER, TABLE);
-          made[store] = await backUpTo(store);
-          expect(await countOf(LEDGER, TABLE)).toBeGreaterThan(before[store]);
+          before[store] = await countTableRows(LEDGER, WRITE_LOAD_TABLE);
+          backupsByStore[store] = await backUpTo(store);
+          expect(await countTableRows(LEDGER, WRITE_LOAD_TABLE)).toBeGreaterThan(before[store]);
         }
       } finally {
         await writers.stop();
       }
       const { members = [] } = (await readCluster(LEDGER))?.status ?? {};
       const replicas = members.filter(({ role }) => role === "replica").map(({ name }) => name);
-      for (const { status } of Object.values(made)) {
+      for (const { status } of Object.values(backupsByStore)) {
         expect(status).toMatchObject({ verified: true });
         expect(replicas).toContain(status?.source);
       }
@@ -102,63 +123,65 @@ describe("physical backups", () => {
     LEDGER,
   );
 
-  scenario(
+  clusterTest(
     "a replica is rebuilt from the latest backup and catches up from the primary",
     async () => {
-      const { name: primary } = await leaderOf(LEDGER);
-      const replica = instancesOf(LEDGER, 3).find((name) => name !== primary) ?? "";
+      const { name: primary } = await readPrimaryStatus(LEDGER);
+      const replica = listInstanceNames(LEDGER, 3).find((name) => name !== primary) ?? "";
       const rebuild = { instances: [replica], from: "backup" };
       const spec = { cluster: LEDGER.name, type: "rebuild", rebuild, timeout: "20m" };
-      await applyManifests(operationManifest("refill", spec));
-      const { status } = await awaitSuccess("refill", RESTORE_MS);
+      await applyManifests(buildOperationManifest("refill", spec));
+      const { status } = await waitForOperationSuccess("refill", RESTORE_TIMEOUT_MS);
       expect(status?.result).toBe(
         `Rebuilt ${replica} from backup ledger-away and the primary's binary logs.`,
       );
-      await awaitHealthy(LEDGER, { deadlineMs: WHOLE_MS });
-      expect(await countOf(LEDGER, "entries")).toBe(ROWS);
+      await waitForHealthyCluster(LEDGER, { deadlineMs: HEALTHY_TIMEOUT_MS });
+      expect(await countTableRows(LEDGER, "entries")).toBe(ROWS);
     },
     LEDGER,
   );
 
-  scenario(
+  clusterTest(
     "the final backup of a deleted cluster contains its last rows",
     async () => {
-      await patchSpec(LEDGER, { deletion: { finalBackup: true, volumes: "delete" } });
-      await query(LEDGER, "INSERT INTO entries VALUES (-2, 'the last one')");
-      await deleteCluster(LEDGER, RESTORE_MS);
+      await patchClusterSpec(LEDGER, { deletion: { finalBackup: true, volumes: "delete" } });
+      await queryPrimary(LEDGER, "INSERT INTO entries VALUES (-2, 'the last one')");
+      await deleteCluster(LEDGER, RESTORE_TIMEOUT_MS);
       const final = "porpoise.dev/final-backup-of";
-      const left = await kubectl(["-n", NAMESPACE, "get", "mysqlbackup", "-l", final, "-o", "name"]);
+      const left = await kubectl(["-n", E2E_NAMESPACE, "get", "mysqlbackup", "-l", final, "-o", "name"]);
       const backup = left.trim().split("/")[1] ?? "";
       expect(backup).toMatch(/^ledger-final-\d{12}$/);
-      const ref = { namespace: NAMESPACE, name: "from-final" };
+      const ref = { namespace: E2E_NAMESPACE, name: "from-final" };
       await applyCluster(ref, { instances: 1, bootstrap: { restore: { backup } } });
-      await awaitMembers(ref, { members: instancesOf(ref, 1) }, RESTORE_MS);
-      expect(await countOf(ref, "entries")).toBe(ROWS + 1);
+      await waitForClusterMembers(ref, { members: listInstanceNames(ref, 1) }, RESTORE_TIMEOUT_MS);
+      expect(await countTableRows(ref, "entries")).toBe(ROWS + 1);
       await deleteBackup(backup);
     },
     LEDGER,
   );
 
   // The source cluster has been deleted by the time these tests run.
-  const restored = (name: string, spec: () => object) =>
-    scenario(
+  const testRestore = (name: string, spec: () => object) =>
+    clusterTest(
       `the restored cluster ${name} has every row`,
       async () => {
-        const ref = { namespace: NAMESPACE, name };
+        const ref = { namespace: E2E_NAMESPACE, name };
         await applyCluster(ref, spec());
-        await awaitHealthy(ref, { deadlineMs: RESTORE_MS });
-        expect(await countOf(ref, "entries")).toBe(ROWS);
-        expect(await countOf(ref, TABLE)).toBeGreaterThanOrEqual(before[name.slice(5)] ?? Infinity);
+        await waitForHealthyCluster(ref, { deadlineMs: RESTORE_TIMEOUT_MS });
+        expect(await countTableRows(ref, "entries")).toBe(ROWS);
+        expect(await countTableRows(ref, WRITE_LOAD_TABLE)).toBeGreaterThanOrEqual(
+          before[name.slice(5)] ?? Infinity,
+        );
         // The cluster accepts writes with the credentials from its own Secrets.
-        await query(ref, "INSERT INTO entries VALUES (-1, 'after the restore')");
-        expect(await countOf(ref, "entries")).toBe(ROWS + 1);
+        await queryPrimary(ref, "INSERT INTO entries VALUES (-1, 'after the restore')");
+        expect(await countTableRows(ref, "entries")).toBe(ROWS + 1);
       },
-      { namespace: NAMESPACE, name },
+      { namespace: E2E_NAMESPACE, name },
     );
 
-  restored("from-disk", () => ({ bootstrap: { restore: { backup: "ledger-disk" } } }));
-  restored("from-away", () => ({
+  testRestore("from-disk", () => ({ bootstrap: { restore: { backup: "ledger-disk" } } }));
+  testRestore("from-away", () => ({
     backup: { stores: stores() },
-    bootstrap: { restore: { store: "away", path: made["away"]?.status?.path ?? "" } },
+    bootstrap: { restore: { store: "away", path: backupsByStore["away"]?.status?.path ?? "" } },
   }));
 });

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { createConnection } from "mysql2/promise";
 import { sleep } from "../../../testkit/waits";
 
-export interface Door {
+export interface ClientEndpoint {
   readonly name: string;
   readonly host: string;
   readonly port: number;
@@ -16,15 +16,15 @@ export interface Door {
   readonly writes: boolean;
 }
 
-export interface DoorsSettings {
-  readonly doors: readonly Door[];
+export interface ReconnectingClientSettings {
+  readonly doors: readonly ClientEndpoint[];
   readonly user: string;
   readonly password: string;
   readonly database: string;
   readonly ca: string;
 }
 
-export interface Seen {
+export interface EndpointStatistics {
   /** The number of connections that logged in and ran a query. */
   connections: number;
   written: number;
@@ -36,32 +36,37 @@ export interface Seen {
   readonly errors: Record<string, number>;
 }
 
-const READ_ONLY = [
+const READ_ONLY_ERRORS = [
   "ER_OPTION_PREVENTS_STATEMENT",
   "ER_READ_ONLY_MODE",
   "ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION",
 ];
 const PAUSE_MS = 20;
 
-async function enter(door: Door, settings: DoorsSettings, seen: Seen): Promise<void> {
+async function probeEndpoint(
+  endpoint: ClientEndpoint,
+  settings: ReconnectingClientSettings,
+  statistics: EndpointStatistics,
+): Promise<void> {
   const { user, password, database, ca } = settings;
-  const { host, port, name } = door;
+  const { host, port, name } = endpoint;
   const account = { user, password, database, ssl: { ca }, connectTimeout: 2_000 };
   const connection = await createConnection({ host, port, ...account });
   connection.on("error", () => undefined);
-  const ask = async (sql: string) => (await connection.query({ sql, timeout: 5_000 }))[0];
+  const query = async (sql: string) => (await connection.query({ sql, timeout: 5_000 }))[0];
   try {
-    const [{ pod }] = (await ask("SELECT @@hostname pod")) as [{ pod: string }];
-    seen.connections += 1;
-    seen.pods[pod] = (seen.pods[pod] ?? 0) + 1;
-    if (!door.writes) return;
-    await ask(`INSERT INTO doors (door, pod) VALUES ('${name}', @@hostname)`).catch(
+    const [{ pod }] = (await query("SELECT @@hostname pod")) as [{ pod: string }];
+    statistics.connections += 1;
+    statistics.pods[pod] = (statistics.pods[pod] ?? 0) + 1;
+    if (!endpoint.writes) return;
+    await query(`INSERT INTO doors (door, pod) VALUES ('${name}', @@hostname)`).catch(
       (error: { code?: string }) => {
-        if (READ_ONLY.includes(error.code ?? "")) seen.wrong.push(`${new Date().toISOString()} ${pod}`);
+        if (READ_ONLY_ERRORS.includes(error.code ?? ""))
+          statistics.wrong.push(`${new Date().toISOString()} ${pod}`);
         throw error;
       },
     );
-    seen.written += 1;
+    statistics.written += 1;
   } finally {
     connection.destroy();
   }
@@ -70,19 +75,19 @@ async function enter(door: Door, settings: DoorsSettings, seen: Seen): Promise<v
 async function main(): Promise<void> {
   const input = createInterface({ input: process.stdin });
   const [line] = (await once(input, "line")) as [string];
-  const settings = JSON.parse(line) as DoorsSettings;
+  const settings = JSON.parse(line) as ReconnectingClientSettings;
   let isOver = false;
   const over = once(input, "close").then(() => (isOver = true));
-  const all = settings.doors.map(async (door): Promise<[string, Seen]> => {
-    const seen: Seen = { connections: 0, written: 0, pods: {}, wrong: [], errors: {} };
+  const all = settings.doors.map(async (endpoint): Promise<[string, EndpointStatistics]> => {
+    const statistics: EndpointStatistics = { connections: 0, written: 0, pods: {}, wrong: [], errors: {} };
     while (!isOver) {
-      await enter(door, settings, seen).catch((error: { code?: string }) => {
+      await probeEndpoint(endpoint, settings, statistics).catch((error: { code?: string }) => {
         const code = error.code ?? String(error);
-        seen.errors[code] = (seen.errors[code] ?? 0) + 1;
+        statistics.errors[code] = (statistics.errors[code] ?? 0) + 1;
       });
       await sleep(PAUSE_MS);
     }
-    return [door.name, seen];
+    return [endpoint.name, statistics];
   });
   await over;
   process.stdout.write(`${JSON.stringify(Object.fromEntries(await Promise.all(all)))}\n`);

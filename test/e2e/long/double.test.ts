@@ -4,49 +4,67 @@
  */
 import { describe } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { readMembers } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
-import type { PodView, View } from "../../../testkit/cluster/view";
+import { readMemberStatuses } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
+import type { InstancePodSnapshot, ClusterStateSnapshot } from "../../../testkit/cluster/view";
 import { waitFor } from "../../../testkit/waits";
-import { killInPod, freezeInPod } from "../../../sandbox/faults";
+import { killPodProcess, freezePodProcess } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
-import { NAMESPACE, podOf, scenario, underWriters, wholeAgain, wholeShop } from "../shop";
-import { noteGap } from "../silence";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  clusterTest,
+  runUnderWriteLoad,
+  waitForClusterRecovery,
+  ensureHealthyCluster,
+} from "../shop";
+import { checkWriteGap } from "../silence";
 
 /** Covers two elections and the return of a member, without which no commit is acknowledged. */
-const TWICE_MS = 60_000;
+const MAX_DOUBLE_OUTAGE_MS = 60_000;
 /**
  * The initial timeout for polling an agent, doubled on each attempt. It is short so that one busy agent does
  * not hide the state of the others.
  */
-const LOOK_MS = 200;
+const POLL_TIMEOUT_MS = 200;
 
-interface Double {
+interface DoubleFault {
   readonly name: string;
   /** Injects the first fault and returns its time (epoch ms). */
-  readonly first: (start: View) => Promise<number>;
+  readonly first: (start: ClusterStateSnapshot) => Promise<number>;
   /** Matches the member state that triggers the second fault. */
   readonly moment: (status: MemberStatus) => boolean;
   /** Whose mysqld the second fault kills: the matching member's or the primary's. */
   readonly then: "itself" | "the primary";
 }
 
-const killPrimary = async (start: View): Promise<number> =>
-  (await killInPod(podOf(leadershipOf(start).primary), "mysqld")).at;
+const killPrimary = async (start: ClusterStateSnapshot): Promise<number> =>
+  (await killPodProcess(getNamespacedPodName(getPrimaryAndTerm(start).primary), "mysqld")).at;
 
 /** Deletes a replica's data directory but not its agent's state, which forces a clone. */
-async function emptyReplica(start: View): Promise<number> {
-  const { primary } = leadershipOf(start);
+async function emptyReplica(start: ClusterStateSnapshot): Promise<number> {
+  const { primary } = getPrimaryAndTerm(start);
   const replica = start.pods.find(({ instance }) => instance !== primary)?.name ?? "";
   const at = Date.now();
   // Freeze mysqld, which would otherwise create new files or exit during the deletion.
-  await freezeInPod(`${NAMESPACE}/${replica}`, "mysqld");
-  await kubectl(["-n", NAMESPACE, "exec", replica, "-c", "mysql", "--", "sh", "-c", "rm -rf /data/mysql/*"]);
-  await killInPod(`${NAMESPACE}/${replica}`, "mysqld");
+  await freezePodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
+  await kubectl([
+    "-n",
+    E2E_NAMESPACE,
+    "exec",
+    replica,
+    "-c",
+    "mysql",
+    "--",
+    "sh",
+    "-c",
+    "rm -rf /data/mysql/*",
+  ]);
+  await killPodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
   return at;
 }
 
-const DOUBLES: readonly Double[] = [
+const DOUBLE_FAULTS: readonly DoubleFault[] = [
   {
     name: "the candidate's mysqld dies during its election or promotion",
     first: killPrimary,
@@ -71,14 +89,14 @@ const DOUBLES: readonly Double[] = [
  * Returns the member in the trigger state, or undefined if that state passed between two polls. It polls the
  * agents directly because the cluster status lags too much.
  */
-function awaitMoment(
-  start: View,
-  { name, moment }: Double,
-  lookMs: number,
+function waitForTriggerState(
+  start: ClusterStateSnapshot,
+  { name, moment }: DoubleFault,
+  pollTimeoutMs: number,
 ): Promise<MemberStatus | undefined> {
-  const { term } = leadershipOf(start);
+  const { term } = getPrimaryAndTerm(start);
   return waitFor(name, { deadlineMs: 60_000, everyMs: 5 }, async () => {
-    const members = [...(await readMembers(start.pods, lookMs)).values()];
+    const members = [...(await readMemberStatuses(start.pods, pollTimeoutMs)).values()];
     const found = members.find(moment);
     // Every recovery ends in a later term or with cloned data.
     const isNew = ({ name: of, ...one }: MemberStatus): boolean =>
@@ -90,36 +108,36 @@ function awaitMoment(
 }
 
 /** Injects the first fault, and repeats it if the trigger state was missed. */
-async function strikeFirst(
-  double: Double,
-): Promise<{ readonly start: View; readonly at: number; readonly there: MemberStatus }> {
+async function injectFirstFault(
+  double: DoubleFault,
+): Promise<{ readonly start: ClusterStateSnapshot; readonly at: number; readonly there: MemberStatus }> {
   for (let tries = 0; tries < 5; tries += 1) {
-    const start = await wholeShop();
+    const start = await ensureHealthyCluster();
     const at = await double.first(start);
-    const there = await awaitMoment(start, double, LOOK_MS * 2 ** tries);
+    const there = await waitForTriggerState(start, double, POLL_TIMEOUT_MS * 2 ** tries);
     if (there) return { start, at, there };
   }
   throw new Error(`${double.name}: the trigger state was not observed in 5 attempts`);
 }
 
 /** Returns the member with the primary role, even if its promotion is not complete. */
-const leaderNow = (pods: readonly PodView[]): Promise<string> =>
+const waitForElectedPrimary = (pods: readonly InstancePodSnapshot[]): Promise<string> =>
   waitFor("a leader", { deadlineMs: 30_000, everyMs: 5 }, async () => {
-    const members = [...(await readMembers(pods)).values()];
+    const members = [...(await readMemberStatuses(pods)).values()];
     const leader = members.find(({ role }) => role === "primary");
     return leader ? { value: leader.name } : "there is no primary";
   });
 
 describe("all members recover without losing an acknowledged row when", () => {
-  for (const double of DOUBLES)
-    scenario(double.name, () =>
-      underWriters({}, async (writers) => {
-        const { start, at, there } = await strikeFirst(double);
-        const victim = double.then === "itself" ? there.name : await leaderNow(start.pods);
-        await killInPod(podOf(victim), "mysqld");
-        await writers.awaitOk(Date.now(), 60_000);
-        await wholeAgain(start, { sameTerm: false });
-        noteGap(double.name, writers, at, TWICE_MS);
+  for (const double of DOUBLE_FAULTS)
+    clusterTest(double.name, () =>
+      runUnderWriteLoad({}, async (writers) => {
+        const { start, at, there } = await injectFirstFault(double);
+        const victim = double.then === "itself" ? there.name : await waitForElectedPrimary(start.pods);
+        await killPodProcess(getNamespacedPodName(victim), "mysqld");
+        await writers.waitForCommit(Date.now(), 60_000);
+        await waitForClusterRecovery(start, { sameTerm: false });
+        checkWriteGap(double.name, writers, at, MAX_DOUBLE_OUTAGE_MS);
       }),
     );
 });

@@ -1,16 +1,22 @@
 /** Initialises a cluster with SQL from a ConfigMap, dumps it to a volume and restores it to a new cluster. */
 import { afterAll, expect } from "vitest";
 import { applyManifests } from "../../../sandbox/kube";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { readCluster, readPods, type ClusterRef } from "../../../testkit/cluster/read";
+import { readCluster, readInstancePods, type ClusterRef } from "../../../testkit/cluster/read";
 import { waitFor } from "../../../testkit/waits";
-import { backUp, deleteBackup, makeClaim, query, RESTORE_MS } from "../backups";
-import { awaitMembers, leaderOf } from "../members";
-import { NAMESPACE, scenario } from "../shop";
+import {
+  createBackupAndWait,
+  deleteBackup,
+  createBackupClaim,
+  queryPrimary,
+  RESTORE_TIMEOUT_MS,
+} from "../backups";
+import { waitForClusterMembers, readPrimaryStatus } from "../members";
+import { E2E_NAMESPACE, clusterTest } from "../shop";
 
-const ORDERS: ClusterRef = { namespace: NAMESPACE, name: "orders" };
-const COPY: ClusterRef = { namespace: NAMESPACE, name: "orders-copy" };
+const ORDERS: ClusterRef = { namespace: E2E_NAMESPACE, name: "orders" };
+const COPY: ClusterRef = { namespace: E2E_NAMESPACE, name: "orders-copy" };
 const DUMP = "orders-dump";
 
 const SCHEMA = `CREATE TABLE items (id INT PRIMARY KEY, article VARCHAR(40));
@@ -23,10 +29,10 @@ const schema = (text: string) => ({
   apiVersion: "v1",
   kind: "ConfigMap",
   data: { "schema.sql": text },
-  metadata: { name: "orders-schema", namespace: NAMESPACE },
+  metadata: { name: "orders-schema", namespace: E2E_NAMESPACE },
 });
 
-const stalled = async (): Promise<string> => {
+const readStalledMessage = async (): Promise<string> => {
   const { conditions = [] } = (await readCluster(ORDERS))?.status ?? {};
   return conditions.find(({ type, status }) => type === "Stalled" && status === "True")?.message ?? "";
 };
@@ -36,43 +42,50 @@ afterAll(async () => {
   await deleteBackup(DUMP);
 }, 300_000);
 
-scenario(
+clusterTest(
   "an error in the init SQL is reported and can be fixed, and a dump restores data and accounts",
   async () => {
-    await ensureNamespace(NAMESPACE);
-    await makeClaim("orders-dumps");
+    await ensureNamespace(E2E_NAMESPACE);
+    await createBackupClaim("orders-dumps");
     await applyManifests([schema(SCHEMA.replace("CREATE VIEW", "CREATE VEIW"))]);
     const own = { instances: 2, deletion: { volumes: "delete" } } as const;
     const init = { database: "orders", owner: "web", sqlFrom: [{ configMap: "orders-schema" }] };
     const stores = [{ name: "disk", pvc: { claimName: "orders-dumps" } }];
     await applyCluster(ORDERS, { ...own, backup: { stores }, bootstrap: { init } });
-    const told = await waitFor(
+    const stalledMessage = await waitFor(
       "MySQL's error in the Stalled condition",
-      { deadlineMs: RESTORE_MS, everyMs: 1_000 },
+      { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 },
       async () => {
-        const message = await stalled();
+        const message = await readStalledMessage();
         return message.includes("ERROR") ? { value: message } : message;
       },
     );
-    expect(told).toMatch(/ConfigMap orders-schema, schema\.sql, line 3: ERROR 1064/);
+    expect(stalledMessage).toMatch(/ConfigMap orders-schema, schema\.sql, line 3: ERROR 1064/);
     await applyManifests([schema(SCHEMA)]);
-    await awaitMembers(ORDERS, { members: ["orders-0", "orders-1"] }, RESTORE_MS);
-    expect(await query(ORDERS, "SELECT article FROM articles ORDER BY 1")).toEqual([
+    await waitForClusterMembers(ORDERS, { members: ["orders-0", "orders-1"] }, RESTORE_TIMEOUT_MS);
+    expect(await queryPrimary(ORDERS, "SELECT article FROM articles ORDER BY 1")).toEqual([
       { article: "größe" },
       { article: "two" },
     ]);
-    const { status } = await backUp(DUMP, { cluster: ORDERS.name, method: "dump", databases: ["orders"] });
+    const { status } = await createBackupAndWait(DUMP, {
+      cluster: ORDERS.name,
+      method: "dump",
+      databases: ["orders"],
+    });
     expect(status?.path).toMatch(/\/dump\//);
     await applyCluster(COPY, {
       ...own,
       bootstrap: { restore: { backup: DUMP } },
     });
-    await awaitMembers(COPY, { members: ["orders-copy-0", "orders-copy-1"] }, RESTORE_MS);
+    await waitForClusterMembers(COPY, { members: ["orders-copy-0", "orders-copy-1"] }, RESTORE_TIMEOUT_MS);
     // The source's application account was restored with its password and privileges.
-    const [former, { ca }] = [await appAccess(ORDERS), await appAccess(COPY)];
-    const { name } = await leaderOf(COPY);
-    const pod = (await readPods(COPY)).find(({ instance }) => instance === name);
-    const web = await connectTo({ ...former, ca }, pod?.ip ?? "", 5_000);
+    const [former, { ca }] = [
+      await readApplicationCredentials(ORDERS),
+      await readApplicationCredentials(COPY),
+    ];
+    const { name } = await readPrimaryStatus(COPY);
+    const pod = (await readInstancePods(COPY)).find(({ instance }) => instance === name);
+    const web = await connectWithCredentials({ ...former, ca }, pod?.ip ?? "", 5_000);
     const [rows] = await web.query("SELECT article FROM articles ORDER BY 1");
     web.destroy();
     expect(rows).toEqual([{ article: "größe" }, { article: "two" }]);

@@ -3,51 +3,51 @@ import { expect } from "vitest";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
 import { API_VERSION } from "../../../api/kinds/names";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, readPods, type ClusterRef } from "../../../testkit/cluster/read";
-import { countOf, query } from "../backups";
-import { leaderOf } from "../members";
-import { awaitSuccess } from "../operations";
-import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
+import { waitForHealthyCluster, readInstancePods, type ClusterRef } from "../../../testkit/cluster/read";
+import { countTableRows, queryPrimary } from "../backups";
+import { readPrimaryStatus } from "../members";
+import { waitForOperationSuccess } from "../operations";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../shop";
 
-const VAULT: ClusterRef = { namespace: NAMESPACE, name: "vault" };
+const VAULT: ClusterRef = { namespace: E2E_NAMESPACE, name: "vault" };
 const TEXT = "known-text-0123456789";
-const LONG_MS = 2 * WHOLE_MS;
+const LONG_MS = 2 * HEALTHY_TIMEOUT_MS;
 
-async function readable(): Promise<string> {
-  const pods = await readPods(VAULT);
+async function findPlaintextFiles(): Promise<string> {
+  const pods = await readInstancePods(VAULT);
   const search = ["sh", "-c", `grep -rl ${TEXT} /data || true`];
   const found = pods.map(({ name }) =>
-    kubectl(["-n", NAMESPACE, "exec", name, "-c", "mysql", "--", ...search], { timeoutMs: 60_000 }),
+    kubectl(["-n", E2E_NAMESPACE, "exec", name, "-c", "mysql", "--", ...search], { timeoutMs: 60_000 }),
   );
   return (await Promise.all(found)).join("");
 }
 
-scenario(
+clusterTest(
   "an encrypted cluster survives a pod restart and key rotation, with no plaintext on its volumes",
   async () => {
-    await ensureNamespace(NAMESPACE);
+    await ensureNamespace(E2E_NAMESPACE);
     const secret = {
       apiVersion: "v1",
       kind: "Secret",
-      metadata: { name: "vault-keyring", namespace: NAMESPACE },
+      metadata: { name: "vault-keyring", namespace: E2E_NAMESPACE },
     };
     await applyManifests([{ ...secret, stringData: { key: "a key that nobody guesses\n" } }]);
     const spec = { encryption: { keyring: { secretName: "vault-keyring" } } };
     await applyCluster(VAULT, { ...spec, deletion: { volumes: "delete" } });
-    await awaitHealthy(VAULT, { deadlineMs: LONG_MS });
-    await query(VAULT, "CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(60))");
-    await query(VAULT, `INSERT INTO notes (note) VALUES ('${TEXT}'), ('${TEXT}')`);
-    expect(await readable()).toBe("");
-    const { name } = await leaderOf(VAULT);
-    await kubectl(["-n", NAMESPACE, "delete", "pod", `${name}-0`], { timeoutMs: 90_000 });
-    await awaitHealthy(VAULT, { deadlineMs: LONG_MS });
+    await waitForHealthyCluster(VAULT, { deadlineMs: LONG_MS });
+    await queryPrimary(VAULT, "CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(60))");
+    await queryPrimary(VAULT, `INSERT INTO notes (note) VALUES ('${TEXT}'), ('${TEXT}')`);
+    expect(await findPlaintextFiles()).toBe("");
+    const { name } = await readPrimaryStatus(VAULT);
+    await kubectl(["-n", E2E_NAMESPACE, "delete", "pod", `${name}-0`], { timeoutMs: 90_000 });
+    await waitForHealthyCluster(VAULT, { deadlineMs: LONG_MS });
     const operation = { cluster: "vault", type: "rotate", rotate: { what: "keyring" } };
-    const metadata = { name: "new-keys", namespace: NAMESPACE };
+    const metadata = { name: "new-keys", namespace: E2E_NAMESPACE };
     await applyManifests([{ apiVersion: API_VERSION, kind: "MySQLOperation", metadata, spec: operation }]);
-    const { status } = await awaitSuccess("new-keys", LONG_MS);
+    const { status } = await waitForOperationSuccess("new-keys", LONG_MS);
     expect(status?.result).toBe("Rotated the master keys on vault-0, vault-1, vault-2.");
-    expect(await countOf(VAULT, "notes")).toBe(2);
-    expect(await readable()).toBe("");
+    expect(await countTableRows(VAULT, "notes")).toBe(2);
+    expect(await findPlaintextFiles()).toBe("");
     await deleteCluster(VAULT);
   },
   VAULT,

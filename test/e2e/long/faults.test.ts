@@ -4,133 +4,140 @@
  * folder.
  */
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
 import {
-  awaitNewTerm,
-  FAULTS,
-  incident,
-  primaryPod,
-  leadershipOf,
-  type Fault,
+  waitForPrimaryInNewTerm,
+  PRIMARY_FAULT_INJECTORS,
+  measureFaultImpact,
+  readPrimaryPodKey,
+  getPrimaryAndTerm,
+  type PrimaryFaultInjector,
 } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { emptyVolume, fillVolume, killInPod } from "../../../sandbox/faults";
-import { HANG_MAX_MS, noteGap } from "../silence";
+import { removeVolumeFiller, fillVolume, killPodProcess } from "../../../sandbox/faults";
+import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../silence";
 import {
   expectFailover,
-  NAMESPACE,
-  podOf,
-  SHOP,
-  scenario,
-  underWriters,
-  WHOLE_MS,
-  wholeAgain,
-  wholeShop,
-  writingTo,
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  HEALTHY_TIMEOUT_MS,
+  waitForClusterRecovery,
+  ensureHealthyCluster,
+  runWithWriters,
 } from "../shop";
-import { cut, flapping, frozen, signalled } from "./podFaults";
+import { createPartitionFault, injectFlappingLink, createFreezeFault, createSignalFault } from "./podFaults";
 
-const STRUCK: readonly (readonly [what: string, fault: Fault, maxMs?: number])[] = [
-  ["its mysqld receives an external SIGTERM", signalled("mysqld", "SIGTERM")],
-  ["its agent receives an external SIGTERM", signalled("agent", "SIGTERM")],
-  ["its supervisor is killed, and the container with it", signalled("supervisor", "SIGKILL")],
-  ["its agent and mysqld freeze and later resume", frozen("agent", "mysqld")],
-  ["its mysqld alone freezes", frozen("mysqld"), HANG_MAX_MS],
-  ["its agent alone freezes", frozen("agent")],
-  ["it is partitioned from its peers but not from its clients", cut("both")],
-  ["traffic from its peers is dropped", cut("in")],
-  ["traffic to its peers is dropped", cut("out")],
-  ["its network link flaps", flapping],
+const PRIMARY_FAULTS: readonly (readonly [what: string, fault: PrimaryFaultInjector, maxMs?: number])[] = [
+  ["its mysqld receives an external SIGTERM", createSignalFault("mysqld", "SIGTERM")],
+  ["its agent receives an external SIGTERM", createSignalFault("agent", "SIGTERM")],
+  ["its supervisor is killed, and the container with it", createSignalFault("supervisor", "SIGKILL")],
+  ["its agent and mysqld freeze and later resume", createFreezeFault("agent", "mysqld")],
+  ["its mysqld alone freezes", createFreezeFault("mysqld"), MAX_HANG_OUTAGE_MS],
+  ["its agent alone freezes", createFreezeFault("agent")],
+  ["it is partitioned from its peers but not from its clients", createPartitionFault("both")],
+  ["traffic from its peers is dropped", createPartitionFault("in")],
+  ["traffic to its peers is dropped", createPartitionFault("out")],
+  ["its network link flaps", injectFlappingLink],
 ];
 
 describe("the primary is replaced and rejoins automatically, without data loss, when", () => {
-  scenario("its mysqld is killed", () =>
-    underWriters({}, async (writers) => {
-      await expectFailover("mysqld-sigkill", await incident(SHOP, writers, FAULTS["mysqld-sigkill"]));
+  clusterTest("its mysqld is killed", () =>
+    runUnderWriteLoad({}, async (writers) => {
+      await expectFailover(
+        "mysqld-sigkill",
+        await measureFaultImpact(SHOP_CLUSTER, writers, PRIMARY_FAULT_INJECTORS["mysqld-sigkill"]),
+      );
     }),
   );
 
-  scenario("its pod is deleted, which triggers a switchover first", () =>
-    underWriters({}, async (writers) => {
-      const one = await incident(SHOP, writers, FAULTS["pod-deleted"]);
-      await expectFailover("pod-deleted", one);
-      expect(one.after.primary).not.toBe(one.before.primary);
+  clusterTest("its pod is deleted, which triggers a switchover first", () =>
+    runUnderWriteLoad({}, async (writers) => {
+      const result = await measureFaultImpact(SHOP_CLUSTER, writers, PRIMARY_FAULT_INJECTORS["pod-deleted"]);
+      await expectFailover("pod-deleted", result);
+      expect(result.after.primary).not.toBe(result.before.primary);
       // Writes were blocked first, so there were no unacknowledged transactions to discard.
-      expect(one.comeback.how).toBe("kept");
+      expect(result.comeback.how).toBe("kept");
     }),
   );
 
-  for (const [what, fault, maxMs] of STRUCK)
-    scenario(what, () =>
-      underWriters({}, async (writers) => {
+  for (const [what, fault, maxMs] of PRIMARY_FAULTS)
+    clusterTest(what, () =>
+      runUnderWriteLoad({}, async (writers) => {
         const at = Date.now();
-        const { before, after } = await incident(SHOP, writers, fault);
+        const { before, after } = await measureFaultImpact(SHOP_CLUSTER, writers, fault);
         expect(after.term).toBeGreaterThan(before.term);
-        noteGap(what, writers, at, maxMs);
+        checkWriteGap(what, writers, at, maxMs);
       }),
     );
 
-  scenario("its mysqld dies and the next primary's mysqld dies immediately after promotion", () =>
-    underWriters({}, async (writers) => {
-      const start = await wholeShop();
-      const { at } = await killInPod(podOf(leadershipOf(start).primary), "mysqld");
-      const next = await awaitNewTerm(start);
-      await killInPod(podOf(next.primary), "mysqld");
-      await writers.awaitOk(Date.now(), 60_000);
-      await wholeAgain(start, { sameTerm: false });
-      noteGap("two primaries in a row", writers, at);
+  clusterTest("its mysqld dies and the next primary's mysqld dies immediately after promotion", () =>
+    runUnderWriteLoad({}, async (writers) => {
+      const start = await ensureHealthyCluster();
+      const { at } = await killPodProcess(getNamespacedPodName(getPrimaryAndTerm(start).primary), "mysqld");
+      const next = await waitForPrimaryInNewTerm(start);
+      await killPodProcess(getNamespacedPodName(next.primary), "mysqld");
+      await writers.waitForCommit(Date.now(), 60_000);
+      await waitForClusterRecovery(start, { sameTerm: false });
+      checkWriteGap("two primaries in a row", writers, at);
     }),
   );
 });
 
-scenario("freezing the primary's supervisor loses no row, with or without a failover", () =>
-  underWriters({}, async (writers) => {
-    const start = await wholeShop();
-    const pod = start.pods.find(({ instance }) => instance === leadershipOf(start).primary);
+clusterTest("freezing the primary's supervisor loses no row, with or without a failover", () =>
+  runUnderWriteLoad({}, async (writers) => {
+    const start = await ensureHealthyCluster();
+    const pod = start.pods.find(({ instance }) => instance === getPrimaryAndTerm(start).primary);
     if (!pod) throw new Error("the primary has no pod");
-    const { at, undo } = await frozen("supervisor")(pod, SHOP);
+    const { at, undo } = await createFreezeFault("supervisor")(pod, SHOP_CLUSTER);
     await undo?.();
-    await wholeAgain(start, { sameTerm: true });
-    await writers.awaitOk(Date.now(), 30_000);
-    noteGap("supervisor frozen", writers, at);
+    await waitForClusterRecovery(start, { sameTerm: true });
+    await writers.waitForCommit(Date.now(), 30_000);
+    checkWriteGap("supervisor frozen", writers, at);
   }),
 );
 
-const TIGHT: ClusterRef = { namespace: NAMESPACE, name: "tight" };
+const TIGHT: ClusterRef = { namespace: E2E_NAMESPACE, name: "tight" };
 
 describe("the primary's disk is full", () => {
   beforeAll(async () => {
     await applyCluster(TIGHT, { instances: 3, storage: { size: "2Gi", storageClass: "limited" } });
-    await awaitHealthy(TIGHT, { deadlineMs: WHOLE_MS });
-  }, WHOLE_MS);
+    await waitForHealthyCluster(TIGHT, { deadlineMs: HEALTHY_TIMEOUT_MS });
+  }, HEALTHY_TIMEOUT_MS);
   afterAll(() => deleteCluster(TIGHT), 150_000);
 
-  const storageOf = async (): Promise<string> => {
+  const readStorageReason = async (): Promise<string> => {
     const conditions = (await readCluster(TIGHT))?.status?.conditions ?? [];
     return conditions.find(({ type }) => type === "StorageHealthy")?.reason ?? "unknown";
   };
 
-  scenario(
+  clusterTest(
     "the cluster fails over and reports the full volume, and the member rejoins once space is freed",
     () =>
-      writingTo({ ref: TIGHT, copies: 3 }, async (writers) => {
-        const start = await awaitHealthy(TIGHT, { deadlineMs: WHOLE_MS });
-        const full = await primaryPod(TIGHT);
+      runWithWriters({ ref: TIGHT, copies: 3 }, async (writers) => {
+        const start = await waitForHealthyCluster(TIGHT, { deadlineMs: HEALTHY_TIMEOUT_MS });
+        const full = await readPrimaryPodKey(TIGHT);
         const at = Date.now();
         try {
           await fillVolume(full, "/data");
-          await awaitNewTerm(start);
-          await writers.awaitOk(Date.now(), 30_000);
-          await waitFor("the condition StorageHealthy", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-            const reason = await storageOf();
-            return reason === "Full" ? { value: undefined } : `its reason is ${reason}`;
-          });
+          await waitForPrimaryInNewTerm(start);
+          await writers.waitForCommit(Date.now(), 30_000);
+          await waitFor(
+            "the condition StorageHealthy",
+            { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+            async () => {
+              const reason = await readStorageReason();
+              return reason === "Full" ? { value: undefined } : `its reason is ${reason}`;
+            },
+          );
         } finally {
-          await emptyVolume(full, "/data");
+          await removeVolumeFiller(full, "/data");
         }
-        await awaitHealthy(TIGHT, { deadlineMs: WHOLE_MS });
-        noteGap("disk full", writers, at);
+        await waitForHealthyCluster(TIGHT, { deadlineMs: HEALTHY_TIMEOUT_MS });
+        checkWriteGap("disk full", writers, at);
       }),
     TIGHT,
   );

@@ -4,15 +4,15 @@
  */
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, expect } from "vitest";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
 import { applyCluster, deleteCluster, deleteNamespace } from "../../../testkit/cluster/create";
-import { kube, readPods, type ClusterRef } from "../../../testkit/cluster/read";
+import { getSandboxKubeClient, readInstancePods, type ClusterRef } from "../../../testkit/cluster/read";
 import { waitFor } from "../../../testkit/waits";
 import { API_VERSION } from "../../../api/kinds/names";
 import { applyManifests } from "../../../sandbox/kube";
-import { awaitMembers } from "../members";
-import { countOf, query } from "../backups";
-import { scenario } from "../shop";
+import { waitForClusterMembers } from "../members";
+import { countTableRows, queryPrimary } from "../backups";
+import { clusterTest } from "../shop";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { KubeObject } from "../../../kube/objects";
 
@@ -29,9 +29,10 @@ const BATCH_ROWS = (64 * MIB) / ROW_BYTES;
 const ROWS = (GIB * 1_024 * MIB) / ROW_BYTES;
 
 async function fill(): Promise<void> {
-  await query(OLD, "CREATE TABLE bulk (id INT AUTO_INCREMENT PRIMARY KEY, data MEDIUMBLOB NOT NULL)");
+  await queryPrimary(OLD, "CREATE TABLE bulk (id INT AUTO_INCREMENT PRIMARY KEY, data MEDIUMBLOB NOT NULL)");
   const one = `SELECT REPEAT(RANDOM_BYTES(1024), ${ROW_BYTES / 1_024}) FROM JSON_TABLE(CONCAT('[0', REPEAT(',0', ${BATCH_ROWS - 1}), ']'), '$[*]' COLUMNS (n INT PATH '$')) numbers`;
-  for (let rows = 0; rows < ROWS; rows += BATCH_ROWS) await query(OLD, `INSERT INTO bulk (data) ${one}`);
+  for (let rows = 0; rows < ROWS; rows += BATCH_ROWS)
+    await queryPrimary(OLD, `INSERT INTO bulk (data) ${one}`);
 }
 
 async function backUp(): Promise<void> {
@@ -41,7 +42,7 @@ async function backUp(): Promise<void> {
   ]);
   await waitFor("the backup", { deadlineMs: HOUR_MS, everyMs: 2_000 }, async () => {
     const ref = { apiVersion: API_VERSION, kind: "MySQLBackup", ...metadata };
-    const { status } = (await kube().get<MySQLBackup & KubeObject>(ref)) ?? {};
+    const { status } = (await getSandboxKubeClient().get<MySQLBackup & KubeObject>(ref)) ?? {};
     if (status?.phase === "Failed") throw new Error(JSON.stringify(status.conditions));
     return status?.phase === "Succeeded" ? { value: status } : (status?.phase ?? "");
   });
@@ -52,7 +53,7 @@ afterAll(async () => {
   await deleteNamespace(NAMESPACE, 300_000);
 }, 900_000);
 
-scenario(
+clusterTest(
   `every member has every row after restoring ${GIB} GiB and scaling from 1 to 3 instances`,
   async () => {
     const size = { size: `${Math.ceil(3 * GIB + 2)}Gi` };
@@ -69,20 +70,20 @@ scenario(
     ]);
     const backup = { stores, archive: { enabled: false } };
     await applyCluster(OLD, { ...own, backup });
-    await awaitMembers(OLD, { members: ["old-0"] }, 600_000);
+    await waitForClusterMembers(OLD, { members: ["old-0"] }, 600_000);
     await fill();
-    expect(await countOf(OLD, "bulk")).toBe(ROWS);
+    expect(await countTableRows(OLD, "bulk")).toBe(ROWS);
     await backUp();
     await deleteCluster(OLD);
     await applyCluster(NEW, { ...own, backup, bootstrap: { restore: { backup: "whole" } } });
-    await awaitMembers(NEW, { members: ["new-0"] }, HOUR_MS);
+    await waitForClusterMembers(NEW, { members: ["new-0"] }, HOUR_MS);
     await applyCluster(NEW, { ...own, instances: 3, backup, bootstrap: { restore: { backup: "whole" } } });
-    await awaitMembers(NEW, { members: ["new-0", "new-1", "new-2"] }, HOUR_MS);
-    const access = await appAccess(NEW);
-    const pods = await readPods(NEW);
+    await waitForClusterMembers(NEW, { members: ["new-0", "new-1", "new-2"] }, HOUR_MS);
+    const access = await readApplicationCredentials(NEW);
+    const pods = await readInstancePods(NEW);
     expect(pods).toHaveLength(3);
     for (const { ip = "" } of pods) {
-      const connection = await connectTo(access, ip, 5_000);
+      const connection = await connectWithCredentials(access, ip, 5_000);
       const [[row]] = await connection.query<RowDataPacket[]>("SELECT COUNT(*) found FROM bulk");
       connection.destroy();
       expect(Number(row?.["found"])).toBe(ROWS);

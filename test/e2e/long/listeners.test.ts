@@ -5,27 +5,27 @@
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
-import { CONTROLLER } from "../../../api/kinds/names";
-import { ADMIN_PORT } from "../../../api/wire/agent";
+import { CONTROLLER_PODS } from "../../../api/kinds/names";
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
 import type { Pod } from "../../../kube/objects";
-import { appAccess } from "../../../testkit/clients/access";
-import { HANDSHAKE_FAILED, probeTransports } from "../../../testkit/clients/transports";
+import { readApplicationCredentials } from "../../../testkit/clients/access";
+import { TLS_HANDSHAKE_ERROR_CODE, probeLoginTransports } from "../../../testkit/clients/transports";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
-import { kube, type ClusterRef } from "../../../testkit/cluster/read";
-import { loadExporter } from "../../../testkit/monitoring/image";
-import { loadHaproxy, loadProxysql, loadRouter } from "../../../testkit/proxy/image";
-import { PROXYSQL } from "../../../testkit/proxy/proxysql";
+import { getSandboxKubeClient, type ClusterRef } from "../../../testkit/cluster/read";
+import { loadMysqldExporterImage } from "../../../testkit/monitoring/image";
+import { loadHaproxyImage, loadProxysqlImage, loadMysqlRouterImage } from "../../../testkit/proxy/image";
+import { PROXYSQL_BINARY_PATH } from "../../../testkit/proxy/proxysql";
 import { sleep, waitFor } from "../../../testkit/waits";
-import { backUp, makeClaim } from "../backups";
-import { listSockets, readDocumentedListeners } from "../listeners";
-import { awaitMembers, patchSpec } from "../members";
-import { NAMESPACE, WHOLE_MS } from "../shop";
-import { awaitFollowing, replicaOf } from "../sites";
+import { createBackupAndWait, createBackupClaim } from "../backups";
+import { listListeningSockets, readDocumentedListeners } from "../listeners";
+import { waitForClusterMembers, patchClusterSpec } from "../members";
+import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../shop";
+import { waitUntilReplicating, buildSourceReference } from "../sites";
 
-const SOURCE: ClusterRef = { namespace: NAMESPACE, name: "ports" };
+const SOURCE: ClusterRef = { namespace: E2E_NAMESPACE, name: "ports" };
 /** A group, because a group always has the admin port. */
-const REPLICA: ClusterRef = { namespace: NAMESPACE, name: "ports-copy" };
+const REPLICA: ClusterRef = { namespace: E2E_NAMESPACE, name: "ports-copy" };
 const COMMON = { tls: { required: true, minVersion: "1.3" }, deletion: { volumes: "delete" } };
 const DOCUMENTED = readDocumentedListeners();
 const POLLING = { timeout: 30_000, interval: 2_000 };
@@ -38,13 +38,13 @@ const ERROR = {
 };
 
 beforeAll(async () => {
-  await makeClaim("ports-backups");
+  await createBackupClaim("ports-backups");
   await applyCluster(SOURCE, { ...COMMON, topology: "raft", instances: 2, witness: {} });
-  await loadHaproxy();
-  await loadRouter();
-  await loadExporter();
-  await awaitMembers(SOURCE, { members: ["ports-0", "ports-1", "ports-witness"] });
-  await patchSpec(SOURCE, {
+  await loadHaproxyImage();
+  await loadMysqlRouterImage();
+  await loadMysqldExporterImage();
+  await waitForClusterMembers(SOURCE, { members: ["ports-0", "ports-1", "ports-witness"] });
+  await patchClusterSpec(SOURCE, {
     proxy: { type: "router", instances: 1 },
     monitoring: {},
     backup: { stores: [{ name: "disk", pvc: { claimName: "ports-backups" } }], archive: {} },
@@ -53,7 +53,7 @@ beforeAll(async () => {
     ...COMMON,
     topology: "group",
     instances: 1,
-    replicaOf: replicaOf(SOURCE),
+    replicaOf: buildSourceReference(SOURCE),
     proxy: { type: "haproxy", instances: 1 },
   });
 }, 900_000);
@@ -64,10 +64,10 @@ afterAll(async () => {
 }, 300_000);
 
 /** Returns the kind of pod, as named in the first column of the documented table. */
-function kindOf({ metadata, spec }: Pod): string {
+function classifyPod({ metadata, spec }: Pod): string {
   const { labels = {}, namespace, ownerReferences = [] } = metadata;
-  if (namespace === CONTROLLER.namespace)
-    return labels["app"] === CONTROLLER.app ? "controller" : "admission";
+  if (namespace === CONTROLLER_PODS.namespace)
+    return labels["app"] === CONTROLLER_PODS.app ? "controller" : "admission";
   if (ownerReferences.some(({ kind }) => kind === "Job")) return "Job";
   const component = labels[LABEL.component];
   if (component === "instance") return labels[LABEL.member].includes("witness") ? "witness" : "MySQL";
@@ -78,23 +78,23 @@ function kindOf({ metadata, spec }: Pod): string {
 
 async function listPods(): Promise<Pod[]> {
   const list = (namespace: string, labels: Record<string, string> = {}) =>
-    kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
-  const ofClusters = [SOURCE, REPLICA].map(({ name }) => list(NAMESPACE, { [LABEL.cluster]: name }));
-  const pods = (await Promise.all([list(CONTROLLER.namespace), ...ofClusters])).flat();
+    getSandboxKubeClient().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const ofClusters = [SOURCE, REPLICA].map(({ name }) => list(E2E_NAMESPACE, { [LABEL.cluster]: name }));
+  const pods = (await Promise.all([list(CONTROLLER_PODS.namespace), ...ofClusters])).flat();
   return pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && status?.phase === "Running");
 }
 
-const socketsOf = ({ metadata }: Pod) => listSockets(`${metadata.namespace}/${metadata.name}`);
+const listPodSockets = ({ metadata }: Pod) => listListeningSockets(`${metadata.namespace}/${metadata.name}`);
 
 const awaitPods = (kind: string): Promise<Pod[]> =>
-  waitFor(`a ${kind} pod`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
-    const pods = (await listPods()).filter((pod) => kindOf(pod) === kind);
+  waitFor(`a ${kind} pod`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    const pods = (await listPods()).filter((pod) => classifyPod(pod) === kind);
     const areReady = pods.every(({ status }) => status.containerStatuses.every(({ ready }) => ready));
     return pods.length > 0 && areReady ? { value: pods } : `${pods.length} running, not all of them ready`;
   });
 
 function expectedTransports(kind: string, port: number) {
-  const enforced = { plainText: ERROR.insecureTransport, tls12: HANDSHAKE_FAILED, tls13: "accepted" };
+  const enforced = { plainText: ERROR.insecureTransport, tls12: TLS_HANDSHAKE_ERROR_CODE, tls13: "accepted" };
   // The link requires a client certificate of its own cluster, whatever the TLS version.
   if (kind === "link") {
     const disconnected = expect.stringMatching(/SSL|ECONNRESET|EPIPE|CONNECTION_LOST/);
@@ -102,17 +102,20 @@ function expectedTransports(kind: string, port: number) {
   }
   if (kind === "ProxySQL") return { ...enforced, plainText: ERROR.accessDenied };
   if (port === PROXY_PORTS.split) return { ...enforced, plainText: ERROR.routerRequiresTls };
-  return port === ADMIN_PORT ? { ...enforced, tls13: ERROR.privilegeMissing } : enforced;
+  return port === MYSQL_ADMIN_PORT ? { ...enforced, tls13: ERROR.privilegeMissing } : enforced;
 }
 
 async function probe({ metadata, status }: Pod, port: number) {
-  const { user, password } = await appAccess({ namespace: NAMESPACE, name: metadata.labels[LABEL.cluster] });
+  const { user, password } = await readApplicationCredentials({
+    namespace: E2E_NAMESPACE,
+    name: metadata.labels[LABEL.cluster],
+  });
   const stream = () => {
     const socket = connect(port, status.podIP);
     if (port === PROXY_PORTS.announced) socket.write("PROXY UNKNOWN\r\n");
     return socket;
   };
-  return probeTransports({ stream, user, password });
+  return probeLoginTransports({ stream, user, password });
 }
 
 async function checkListeners(kind: string): Promise<void> {
@@ -120,10 +123,10 @@ async function checkListeners(kind: string): Promise<void> {
     const { name, labels } = pod.metadata;
     const listeners = DOCUMENTED.filter(
       ({ pods, port }) =>
-        pods.includes(kind) && (port !== ADMIN_PORT || labels[LABEL.cluster] === REPLICA.name),
+        pods.includes(kind) && (port !== MYSQL_ADMIN_PORT || labels[LABEL.cluster] === REPLICA.name),
     );
     await expect
-      .poll(() => socketsOf(pod), { ...POLLING, message: name })
+      .poll(() => listPodSockets(pod), { ...POLLING, message: name })
       .toEqual(listeners.map(({ socket }) => socket).sort());
     for (const { port } of listeners.filter(({ protocol }) => protocol === "MySQL"))
       await expect
@@ -136,13 +139,13 @@ test("clone, backup and verification Jobs listen on no port", async () => {
   const sockets = new Set<string>();
   const components = new Set<string>();
   const finished = Promise.all([
-    backUp("ports", { cluster: SOURCE.name }),
-    awaitFollowing(REPLICA, 2 * WHOLE_MS),
+    createBackupAndWait("ports", { cluster: SOURCE.name }),
+    waitUntilReplicating(REPLICA, 2 * HEALTHY_TIMEOUT_MS),
   ]);
   while ((await Promise.race([finished, sleep(500)])) === undefined)
-    for (const pod of (await listPods()).filter((one) => kindOf(one) === "Job")) {
+    for (const pod of (await listPods()).filter((one) => classifyPod(one) === "Job")) {
       // The Job may have ended since it was listed.
-      const found = await socketsOf(pod).catch(() => undefined);
+      const found = await listPodSockets(pod).catch(() => undefined);
       if (found) components.add(pod.metadata.labels[LABEL.component]);
       for (const socket of found ?? []) sockets.add(socket);
     }
@@ -165,12 +168,15 @@ const KINDS = [
 test.each(KINDS)("%s pods listen on the documented ports and enforce the TLS rules", checkListeners);
 
 test("every kind of pod that runs or is documented has been checked", async () => {
-  const kinds = [...(await listPods()).map(kindOf), ...DOCUMENTED.flatMap(({ pods }) => pods)];
+  const kinds = [...(await listPods()).map(classifyPod), ...DOCUMENTED.flatMap(({ pods }) => pods)];
   expect(kinds.filter((kind) => ![...KINDS, "Job", "ProxySQL"].includes(kind))).toEqual([]);
 });
 
-test.runIf(PROXYSQL)("ProxySQL pods listen on the documented ports and enforce the TLS rules", async () => {
-  await loadProxysql(PROXYSQL);
-  await patchSpec(SOURCE, { proxy: { type: "proxysql" } });
-  await checkListeners("ProxySQL");
-});
+test.runIf(PROXYSQL_BINARY_PATH)(
+  "ProxySQL pods listen on the documented ports and enforce the TLS rules",
+  async () => {
+    await loadProxysqlImage(PROXYSQL_BINARY_PATH);
+    await patchClusterSpec(SOURCE, { proxy: { type: "proxysql" } });
+    await checkListeners("ProxySQL");
+  },
+);

@@ -4,99 +4,111 @@
  */
 import { execFile, type ChildProcess } from "node:child_process";
 import { afterAll, expect } from "vitest";
-import type { LogLine } from "../../../agent/logs/describe";
-import type { Dearest, Live } from "../../../cli/console/model/wire";
-import { names } from "../../../api/kinds/names";
-import { admin, kubectl } from "../../../sandbox/kube";
-import { readCluster, readPods } from "../../../testkit/cluster/read";
-import { buildPlugin, pluginOf } from "../../../testkit/plugin/program";
+import type { QueryLogLine } from "../../../agent/logs/describe";
+import type { TopQueriesResponse, LiveClusterMetrics } from "../../../cli/console/model/wire";
+import { resourceNames } from "../../../api/kinds/names";
+import { getKubectlTarget, kubectl } from "../../../sandbox/kube";
+import { readCluster, readInstancePods } from "../../../testkit/cluster/read";
+import { buildKubectlPlugin, createPluginCommandRunner } from "../../../testkit/plugin/program";
 import { waitFor } from "../../../testkit/waits";
-import { patchSpec } from "../members";
-import { NAMESPACE, scenario, SHOP, underWriters, UNHURRIED, wholeShop } from "../shop";
+import { patchClusterSpec } from "../members";
+import {
+  E2E_NAMESPACE,
+  clusterTest,
+  SHOP_CLUSTER,
+  runUnderWriteLoad,
+  LIGHT_WRITE_LOAD,
+  ensureHealthyCluster,
+} from "../shop";
 
 const LIMIT = { deadlineMs: 60_000, everyMs: 1_000 };
-const primary = async (): Promise<string> => (await readCluster(SHOP))?.status?.primary ?? "";
-let console: ChildProcess | undefined;
-afterAll(() => void console?.kill());
+const primary = async (): Promise<string> => (await readCluster(SHOP_CLUSTER))?.status?.primary ?? "";
+let consoleProcess: ChildProcess | undefined;
+afterAll(() => void consoleProcess?.kill());
 
 /** Returns the MySQL log entries in the primary's pod log. */
-async function printed(): Promise<LogLine[]> {
+async function readMysqlLogs(): Promise<QueryLogLine[]> {
   const text = await kubectl([
     "-n",
-    NAMESPACE,
+    E2E_NAMESPACE,
     "logs",
-    names.pod(await primary()),
+    resourceNames.pod(await primary()),
     "-c",
     "mysql",
     "--tail=2000",
   ]);
   return text
     .split("\n")
-    .flatMap((line) => (line.startsWith('{"log":') ? [JSON.parse(line) as LogLine] : []));
+    .flatMap((line) => (line.startsWith('{"log":') ? [JSON.parse(line) as QueryLogLine] : []));
 }
 
-scenario("the slow query and audit logs are enabled without a restart and omit literal values", async () => {
-  await wholeShop();
-  const uids = async () => (await readPods(SHOP)).map(({ uid }) => uid).sort();
-  const before = await uids();
-  const type = await pluginOf(admin());
-  await underWriters(UNHURRIED, async () => {
-    await patchSpec(SHOP, { logs: { slow: { over: "200ms" }, audit: true } });
-    const sql = "SELECT SLEEP(0.5), 'geheim'; CREATE TABLE IF NOT EXISTS audited (id INT PRIMARY KEY)";
-    await waitFor("both logs", { ...LIMIT, everyMs: 3_000 }, async () => {
-      await type("sql", "shop", "-n", NAMESPACE, "--", "-e", sql);
-      const all = await printed();
-      const slow = all.find(({ log, statement = "" }) => log === "slow" && statement.includes("SLEEP"));
-      const audit = all.find(({ log, statement = "" }) => log === "audit" && statement.includes("`audited`"));
-      return slow && audit ? { value: undefined } : `${all.length} lines, not both`;
+clusterTest(
+  "the slow query and audit logs are enabled without a restart and omit literal values",
+  async () => {
+    await ensureHealthyCluster();
+    const uids = async () => (await readInstancePods(SHOP_CLUSTER)).map(({ uid }) => uid).sort();
+    const before = await uids();
+    const invokePlugin = await createPluginCommandRunner(getKubectlTarget());
+    await runUnderWriteLoad(LIGHT_WRITE_LOAD, async () => {
+      await patchClusterSpec(SHOP_CLUSTER, { logs: { slow: { over: "200ms" }, audit: true } });
+      const sql = "SELECT SLEEP(0.5), 'geheim'; CREATE TABLE IF NOT EXISTS audited (id INT PRIMARY KEY)";
+      await waitFor("both logs", { ...LIMIT, everyMs: 3_000 }, async () => {
+        await invokePlugin("sql", "shop", "-n", E2E_NAMESPACE, "--", "-e", sql);
+        const all = await readMysqlLogs();
+        const slow = all.find(({ log, statement = "" }) => log === "slow" && statement.includes("SLEEP"));
+        const audit = all.find(
+          ({ log, statement = "" }) => log === "audit" && statement.includes("`audited`"),
+        );
+        return slow && audit ? { value: undefined } : `${all.length} lines, not both`;
+      });
+      const lines = await readMysqlLogs();
+      expect(JSON.stringify(lines)).not.toContain("geheim");
+      // Only the agent logs in as root, and its sessions must not be logged.
+      expect(lines.filter(({ user }) => user === "root")).toEqual([]);
+      const { out, err } = await invokePlugin("top", "shop", "-n", E2E_NAMESPACE);
+      expect(err).toBe("");
+      expect(out).toMatch(/INSERT INTO/);
     });
-    const lines = await printed();
-    expect(JSON.stringify(lines)).not.toContain("geheim");
-    // Only the agent logs in as root, and its sessions must not be logged.
-    expect(lines.filter(({ user }) => user === "root")).toEqual([]);
-    const { out, err } = await type("top", "shop", "-n", NAMESPACE);
-    expect(err).toBe("");
-    expect(out).toMatch(/INSERT INTO/);
-  });
-  expect(await uids()).toEqual(before);
-  await patchSpec(SHOP, { logs: null });
-});
+    expect(await uids()).toEqual(before);
+    await patchClusterSpec(SHOP_CLUSTER, { logs: null });
+  },
+);
 
 interface Page {
-  ask<T>(path: string): Promise<T>;
+  fetchJson<T>(path: string): Promise<T>;
 }
 
 /** Logs in as a browser does: the printed URL sets a session cookie. */
 async function openConsole(): Promise<Page> {
-  const { kubectl: program, kubeconfig } = admin();
-  const PATH = `${await buildPlugin()}:${process.env["PATH"]}`;
-  const words = ["porpoise", "console", "--no-open", "-n", NAMESPACE];
-  const child = execFile(program, words, { env: { ...process.env, KUBECONFIG: kubeconfig, PATH } });
-  console = child;
-  const address = await new Promise<string>((told, failed) => {
-    child.stdout?.once("data", (text: string) => told(text.trim()));
-    child.once("exit", () => failed(new Error("the console exited")));
+  const { kubectl: program, kubeconfig } = getKubectlTarget();
+  const PATH = `${await buildKubectlPlugin()}:${process.env["PATH"]}`;
+  const args = ["porpoise", "console", "--no-open", "-n", E2E_NAMESPACE];
+  const child = execFile(program, args, { env: { ...process.env, KUBECONFIG: kubeconfig, PATH } });
+  consoleProcess = child;
+  const address = await new Promise<string>((resolve, reject) => {
+    child.stdout?.once("data", (text: string) => resolve(text.trim()));
+    child.once("exit", () => reject(new Error("the console exited")));
   });
   const entered = await fetch(address, { redirect: "manual" });
   const [cookie = ""] = (entered.headers.get("set-cookie") ?? "").split(";");
-  const room = new URL(entered.headers.get("location") ?? "", address);
+  const baseUrl = new URL(entered.headers.get("location") ?? "", address);
   return {
-    async ask<T>(path: string): Promise<T> {
-      const response = await fetch(new URL(path, room), { headers: { cookie } });
+    async fetchJson<T>(path: string): Promise<T> {
+      const response = await fetch(new URL(path, baseUrl), { headers: { cookie } });
       if (!response.ok) throw new Error(await response.text());
       return (await response.json()) as T;
     },
   };
 }
 
-scenario("the console queries the agents through the API server", async () => {
-  await wholeShop();
+clusterTest("the console queries the agents through the API server", async () => {
+  await ensureHealthyCluster();
   const page = await openConsole();
-  const query = `namespace=${NAMESPACE}&name=shop`;
-  const live = await page.ask<Live>(`api/live?${query}`);
+  const query = `namespace=${E2E_NAMESPACE}&name=shop`;
+  const live = await page.fetchJson<LiveClusterMetrics>(`api/live?${query}`);
   expect(live.narrowed).toBeUndefined();
   expect(live.members.map(({ role }) => role).sort()).toEqual(["primary", "replica", "replica"]);
   expect(live.members.every(({ commits = 0, disk }) => commits > 0 && disk !== undefined)).toBe(true);
-  const { statements } = await page.ask<Dearest>(`api/statements?${query}`);
+  const { statements } = await page.fetchJson<TopQueriesResponse>(`api/statements?${query}`);
   expect(statements.length).toBeGreaterThan(0);
 });

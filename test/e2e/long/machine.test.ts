@@ -7,27 +7,39 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, expect } from "vitest";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
-import { awaitHealthy, type ClusterRef } from "../../../testkit/cluster/read";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
+import { waitForHealthyCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
-import { incident, leadershipOf } from "../../../testkit/faults/incident";
-import type { View } from "../../../testkit/cluster/view";
+import { measureFaultImpact, getPrimaryAndTerm } from "../../../testkit/faults/incident";
+import type { ClusterStateSnapshot } from "../../../testkit/cluster/view";
 import { sleep, waitFor } from "../../../testkit/waits";
-import { insidePod, isProcess, killInPod, podProcesses } from "../../../sandbox/faults";
-import { buildShim, Shim } from "../../faults/shim";
-import { HANG_MAX_MS, noteGap } from "../silence";
-import { NAMESPACE, podOf, scenario, WHOLE_MS, writingTo } from "../shop";
+import {
+  resolvePodPathOnHost,
+  matchesProcessName,
+  killPodProcess,
+  listPodProcesses,
+} from "../../../sandbox/faults";
+import { buildPreloadShim, PreloadShimControl } from "../../faults/shim";
+import { MAX_HANG_OUTAGE_MS, checkWriteGap } from "../silence";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  clusterTest,
+  HEALTHY_TIMEOUT_MS,
+  runWithWriters,
+} from "../shop";
 
-const SHAKY: ClusterRef = { namespace: NAMESPACE, name: "shaky" };
+const SHAKY: ClusterRef = { namespace: E2E_NAMESPACE, name: "shaky" };
 const [LIBRARY, CONTROL] = ["shim.so", "shim.control"];
 const env = [
   { name: "LD_PRELOAD", value: `/data/${LIBRARY}` },
   { name: "SHIM_CONTROL", value: `/data/${CONTROL}` },
 ];
 
-const shims = new Map<string, Shim>();
-const whole = (): Promise<View> => awaitHealthy(SHAKY, { deadlineMs: WHOLE_MS });
-const shimOf = (instance: string): Shim => {
+const shims = new Map<string, PreloadShimControl>();
+const waitUntilUp = (): Promise<ClusterStateSnapshot> =>
+  waitForHealthyCluster(SHAKY, { deadlineMs: HEALTHY_TIMEOUT_MS });
+const getShim = (instance: string): PreloadShimControl => {
   const shim = shims.get(instance);
   if (shim === undefined) throw new Error(`${instance} has no shim`);
   return shim;
@@ -35,80 +47,80 @@ const shimOf = (instance: string): Shim => {
 
 beforeAll(async () => {
   await applyCluster(SHAKY, { instances: 3, pod: { env } });
-  const { pods } = await whole();
+  const { pods } = await waitUntilUp();
   const directory = mkdtempSync(join(tmpdir(), "shim-"));
-  const library = await buildShim(directory);
+  const library = await buildPreloadShim(directory);
   for (const { instance } of pods) {
-    const pod = podOf(instance, SHAKY);
-    const data = await insidePod(pod, "/data");
+    const pod = getNamespacedPodName(instance, SHAKY);
+    const data = await resolvePodPathOnHost(pod, "/data");
     copyFileSync(library, join(data, LIBRARY));
-    shims.set(instance, new Shim(library, join(data, CONTROL)));
+    shims.set(instance, new PreloadShimControl(library, join(data, CONTROL)));
     // Restart the container so that it loads the library.
-    const { pids } = await killInPod(pod, "supervisor");
+    const { pids } = await killPodProcess(pod, "supervisor");
     await waitFor("the old processes to exit", { deadlineMs: 60_000 }, () =>
       pids.some((pid) => existsSync(`/proc/${pid}`)) ? "a process is still running" : { value: undefined },
     );
-    await whole();
-    const mysqld = (await podProcesses(pod)).find((process) => isProcess(process, "mysqld"));
+    await waitUntilUp();
+    const mysqld = (await listPodProcesses(pod)).find((process) => matchesProcessName(process, "mysqld"));
     expect(readFileSync(`/proc/${mysqld?.pid}/maps`, "utf8")).toContain(LIBRARY);
   }
   rmSync(directory, { recursive: true });
-}, 3 * WHOLE_MS);
+}, 3 * HEALTHY_TIMEOUT_MS);
 
 afterAll(async () => {
   for (const shim of shims.values()) shim.close();
   await deleteCluster(SHAKY);
 }, 150_000);
 
-scenario(
+clusterTest(
   "a slow disk on the primary loses no row, with or without a failover",
   () =>
-    writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
-      const shim = shimOf(leadershipOf(await whole()).primary);
+    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
+      const shim = getShim(getPrimaryAndTerm(await waitUntilUp()).primary);
       const at = Date.now();
       shim.slowFsync(300);
       await sleep(5_000);
       shim.slowFsync(0);
-      await writers.awaitOk(Date.now(), 30_000);
-      await whole();
-      noteGap("slow disk", writers, at);
+      await writers.waitForCommit(Date.now(), 30_000);
+      await waitUntilUp();
+      checkWriteGap("slow disk", writers, at);
     }),
   SHAKY,
 );
 
-scenario(
+clusterTest(
   "a hung disk on the primary causes a failover",
   () =>
-    writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
+    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
       const at = Date.now();
-      const { before, after } = await incident(SHAKY, writers, ({ instance }) => {
-        shimOf(instance).slowFsync(20_000);
-        return Promise.resolve({ at, undo: () => Promise.resolve(shimOf(instance).slowFsync(0)) });
+      const { before, after } = await measureFaultImpact(SHAKY, writers, ({ instance }) => {
+        getShim(instance).slowFsync(20_000);
+        return Promise.resolve({ at, undo: () => Promise.resolve(getShim(instance).slowFsync(0)) });
       });
       expect(after.primary).not.toBe(before.primary);
-      noteGap("disk hangs", writers, at, HANG_MAX_MS);
+      checkWriteGap("disk hangs", writers, at, MAX_HANG_OUTAGE_MS);
     }),
   SHAKY,
 );
 
-scenario(
+clusterTest(
   "moving the primary's clock an hour forward and a day back causes no failover",
   () =>
-    writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
-      const start = await whole();
-      const { primary, term } = leadershipOf(start);
-      const shim = shimOf(primary);
+    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
+      const start = await waitUntilUp();
+      const { primary, term } = getPrimaryAndTerm(start);
+      const shim = getShim(primary);
       const ip = start.pods.find(({ instance }) => instance === primary)?.ip ?? "";
       for (const hours of [1, -23, 0]) {
         shim.moveClock(hours * 3_600_000);
-        const session = await connectTo(await appAccess(SHAKY), ip, 5_000);
+        const session = await connectWithCredentials(await readApplicationCredentials(SHAKY), ip, 5_000);
         const [[row]] = await session.query<RowDataPacket[]>("SELECT UNIX_TIMESTAMP() seconds");
         session.destroy();
         expect((Number(row?.["seconds"]) - Date.now() / 1_000) / 3_600).toBeCloseTo(hours, 1);
         await sleep(2_000);
-        await writers.awaitOk(Date.now(), 10_000);
+        await writers.waitForCommit(Date.now(), 10_000);
       }
-      expect(leadershipOf(await whole())).toEqual({ primary, term });
+      expect(getPrimaryAndTerm(await waitUntilUp())).toEqual({ primary, term });
     }),
   SHAKY,
 );

@@ -1,41 +1,48 @@
 /** Tests the reconfigure, fence, unfence and verify operations. */
 import { describe, expect } from "vitest";
 import { readCluster } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
-import { awaitSuccess, operationManifest, readOperation } from "../operations";
-import { switchTo } from "../members";
-import { NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
-import { noteGap } from "../silence";
+import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../operations";
+import { switchPrimaryTo } from "../members";
+import {
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../shop";
+import { checkWriteGap } from "../silence";
 
-async function ask(name: string, spec: object): Promise<void> {
-  await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", name, "--ignore-not-found"]);
-  await applyManifests(operationManifest(name, spec));
+async function submitOperation(name: string, spec: object): Promise<void> {
+  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", name, "--ignore-not-found"]);
+  await applyManifests(buildOperationManifest(name, spec));
 }
 
-async function carryOut(name: string, spec: object): Promise<string> {
-  await ask(name, spec);
-  return (await awaitSuccess(name, 2 * WHOLE_MS)).status?.result ?? "";
+async function executeOperation(name: string, spec: object): Promise<string> {
+  await submitOperation(name, spec);
+  return (await waitForOperationSuccess(name, 2 * HEALTHY_TIMEOUT_MS)).status?.result ?? "";
 }
 
-const config = async () => (await readCluster(SHOP))?.spec.config ?? {};
-const setting = (options: object) => ({ type: "reconfigure", reconfigure: { config: options } });
+const config = async () => (await readCluster(SHOP_CLUSTER))?.spec.config ?? {};
+const buildReconfigureSpec = (options: object) => ({ type: "reconfigure", reconfigure: { config: options } });
 
 describe("MySQLOperations under load", () => {
-  scenario("reconfigure, fence, unfence and verify lose no acknowledged row", () =>
-    underWriters({ writers: 8 }, async (writers) => {
-      const first = leadershipOf(await wholeShop()).primary;
+  clusterTest("reconfigure, fence, unfence and verify lose no acknowledged row", () =>
+    runUnderWriteLoad({ writers: 8 }, async (writers) => {
+      const first = getPrimaryAndTerm(await ensureHealthyCluster()).primary;
       const planned = Date.now();
-      await switchTo(SHOP, first === "shop-0" ? "shop-1" : "shop-0");
-      await wholeShop();
-      noteGap("baseline switchover for operations", writers, planned);
+      await switchPrimaryTo(SHOP_CLUSTER, first === "shop-0" ? "shop-1" : "shop-0");
+      await ensureHealthyCluster();
+      checkWriteGap("baseline switchover for operations", writers, planned);
 
       const former = await config();
-      await ask("tune", setting({ innodb_ft_server_stopword_table: "app/none" }));
+      await submitOperation("tune", buildReconfigureSpec({ innodb_ft_server_stopword_table: "app/none" }));
       const refused = await waitFor(
         "the operation to fail",
-        { deadlineMs: WHOLE_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
         async () => {
           const { phase = "", result = "" } = (await readOperation("tune")).status ?? {};
           return phase === "Failed" ? { value: result } : phase;
@@ -45,20 +52,23 @@ describe("MySQLOperations under load", () => {
       expect(await config()).toEqual(former);
 
       const restarted = Date.now();
-      const result = await carryOut("tune", setting({ innodb_ft_min_token_size: 2, wait_timeout: 3_600 }));
+      const result = await executeOperation(
+        "tune",
+        buildReconfigureSpec({ innodb_ft_min_token_size: 2, wait_timeout: 3_600 }),
+      );
       expect(result).toContain("Applied with a rolling restart");
-      await wholeShop();
-      noteGap("reconfigure with a rolling restart", writers, restarted);
+      await ensureHealthyCluster();
+      checkWriteGap("reconfigure with a rolling restart", writers, restarted);
 
-      const { primary } = leadershipOf(await wholeShop());
+      const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
       const replica = ["shop-2", "shop-1"].find((name) => name !== primary) ?? "";
       const off = Date.now();
-      await carryOut("off", { type: "fence", fence: { instances: [replica] } });
-      const member = (await readCluster(SHOP))?.status?.members?.find(({ name }) => name === replica);
+      await executeOperation("off", { type: "fence", fence: { instances: [replica] } });
+      const member = (await readCluster(SHOP_CLUSTER))?.status?.members?.find(({ name }) => name === replica);
       expect(member?.phase).toMatch(/^fenced by .+ since /);
       await kubectl([
         "-n",
-        NAMESPACE,
+        E2E_NAMESPACE,
         "exec",
         `${replica}-0`,
         "-c",
@@ -67,15 +77,15 @@ describe("MySQLOperations under load", () => {
         "ls",
         "/data/mysql/mysql.ibd",
       ]);
-      await carryOut("on", { type: "unfence", unfence: { instances: [replica] } });
-      await wholeShop();
-      noteGap("fence and unfence a replica", writers, off);
+      await executeOperation("on", { type: "unfence", unfence: { instances: [replica] } });
+      await ensureHealthyCluster();
+      checkWriteGap("fence and unfence a replica", writers, off);
 
       const compared = Date.now();
-      expect(await carryOut("same", { type: "verify" })).toMatch(
+      expect(await executeOperation("same", { type: "verify" })).toMatch(
         /^The data is identical on shop-\d, shop-\d, shop-\d: /,
       );
-      noteGap("verify", writers, compared);
+      checkWriteGap("verify", writers, compared);
     }),
   );
 });

@@ -5,18 +5,22 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { names } from "../../../api/kinds/names";
-import { appAccess, connectTo, type Access } from "../../../testkit/clients/access";
-import { serviceIp, type ClusterRef } from "../../../testkit/cluster/read";
-import { random } from "../../../testkit/random";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  readApplicationCredentials,
+  connectWithCredentials,
+  type ApplicationCredentials,
+} from "../../../testkit/clients/access";
+import { readServiceIp, type ClusterRef } from "../../../testkit/cluster/read";
+import { createSeededRandom } from "../../../testkit/random";
 import { waitFor } from "../../../testkit/waits";
-import { CONTROL_PLANE } from "../../../sandbox/config";
-import { inNamespace } from "../../../sandbox/kube";
-import { lastReads, recorders, TABLES } from "../../faults/clients";
-import type { Connect } from "../../faults/endpoint";
-import type { Operation } from "../../faults/history";
+import { SANDBOX_CONTROL_PLANE } from "../../../sandbox/config";
+import { spawnInNetns } from "../../../sandbox/kube";
+import { appendFinalReads, startHistoryClients, CLIENT_SCHEMA_SQL } from "../../faults/clients";
+import type { PrimaryConnector } from "../../faults/endpoint";
+import type { HistoryOperation } from "../../faults/history";
 
-interface Order extends Access {
+interface RecorderSettings extends ApplicationCredentials {
   /** The address of the primary Service, which is the only one that the clients use. */
   readonly host: string;
   /** Makes the keys unique to this run. */
@@ -32,36 +36,36 @@ const PRIMARY_MS = 60_000;
 const READY = "ready";
 
 async function main(): Promise<void> {
-  const [first, ended] = order();
+  const [first, ended] = readStdin();
   const { host, incident, seed, ...access } = await first;
-  const connect: Connect = () => connectTo(access, host, CONNECT_MS);
-  const ask = (statement: string): Promise<Record<string, unknown>[]> =>
+  const connect: PrimaryConnector = () => connectWithCredentials(access, host, CONNECT_MS);
+  const queryWithRetry = (statement: string): Promise<Record<string, unknown>[]> =>
     waitFor(`a response to ${statement.slice(0, 40)}`, { deadlineMs: PRIMARY_MS, everyMs: 200 }, async () => {
       const connection = await connect();
       const [rows] = await connection.query(statement).finally(() => connection.destroy());
       return { value: rows as Record<string, unknown>[] };
     });
-  for (const statement of TABLES) await ask(statement);
-  const history: Operation[] = [];
-  const clients = recorders({ incident, random: random(seed), history }, () => connect);
+  for (const statement of CLIENT_SCHEMA_SQL) await queryWithRetry(statement);
+  const history: HistoryOperation[] = [];
+  const clients = startHistoryClients({ incident, random: createSeededRandom(seed), history }, () => connect);
   console.log(READY);
   await ended;
   await Promise.all(clients.map((client) => client.stop()));
-  await lastReads(history, incident, { sql: ask });
+  await appendFinalReads(history, incident, { sql: queryWithRetry });
   for (const operation of history) console.log(JSON.stringify(operation));
 }
 
 /** Returns promises for the settings and for the end of stdin. */
-function order(): readonly [Promise<Order>, Promise<void>] {
+function readStdin(): readonly [Promise<RecorderSettings>, Promise<void>] {
   const { stdin } = process;
-  const first = new Promise<Order>((done) =>
-    stdin.once("data", (line) => done(JSON.parse(String(line)) as Order)),
+  const first = new Promise<RecorderSettings>((done) =>
+    stdin.once("data", (line) => done(JSON.parse(String(line)) as RecorderSettings)),
   );
   return [first, new Promise((done) => stdin.once("end", done))];
 }
 
 /** Runs this file as a child process. */
-export class Recorders {
+export class HistoryRecorderProcess {
   private output = "";
   private errors = "";
   private readonly exit: Promise<number | null>;
@@ -72,14 +76,23 @@ export class Recorders {
     this.exit = new Promise((done) => child.once("close", done));
   }
 
-  static async start(ref: ClusterRef, incident: number): Promise<Recorders> {
-    const host = await serviceIp(ref.namespace, names.primaryService(ref.name));
-    const sent: Order = { ...(await appAccess(ref)), host, incident, seed: incident };
-    const child = inNamespace(CONTROL_PLANE.netns, [process.execPath, "--import", "tsx", __filename], {
-      cwd: join(__dirname, "..", "..", ".."),
-    });
+  static async start(ref: ClusterRef, incident: number): Promise<HistoryRecorderProcess> {
+    const host = await readServiceIp(ref.namespace, resourceNames.primaryService(ref.name));
+    const sent: RecorderSettings = {
+      ...(await readApplicationCredentials(ref)),
+      host,
+      incident,
+      seed: incident,
+    };
+    const child = spawnInNetns(
+      SANDBOX_CONTROL_PLANE.netns,
+      [process.execPath, "--import", "tsx", __filename],
+      {
+        cwd: join(__dirname, "..", "..", ".."),
+      },
+    );
     child.stdin?.write(`${JSON.stringify(sent)}\n`);
-    const started = new Recorders(child);
+    const started = new HistoryRecorderProcess(child);
     await waitFor("the recording clients", { deadlineMs: 2 * PRIMARY_MS }, () => {
       if (child.exitCode !== null)
         throw new Error(`the recording clients exited: ${started.errors.slice(0, 500)}`);
@@ -89,7 +102,7 @@ export class Recorders {
   }
 
   /** Stops the clients and returns their history. Throws if they hit an unexpected error. */
-  async stop(): Promise<Operation[]> {
+  async stop(): Promise<HistoryOperation[]> {
     this.child.stdin?.end();
     if ((await this.exit) !== 0)
       throw new Error(`the recording clients failed: ${this.errors.slice(0, 500)}`);
@@ -97,7 +110,7 @@ export class Recorders {
       .trim()
       .split("\n")
       .slice(1)
-      .map((line) => JSON.parse(line) as Operation);
+      .map((line) => JSON.parse(line) as HistoryOperation);
   }
 }
 

@@ -5,28 +5,40 @@ import type { MySQLRestore, MySQLRestoreSpec } from "../../../api/kinds/mysqlres
 import { API_VERSION } from "../../../api/kinds/names";
 import type { KubeObject } from "../../../kube/objects";
 import { applyManifests } from "../../../sandbox/kube";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, kube, readCluster, readPods, type ClusterRef } from "../../../testkit/cluster/read";
-import { errorText } from "../../../testkit/errors";
+import {
+  waitForHealthyCluster,
+  getSandboxKubeClient,
+  readCluster,
+  readInstancePods,
+  type ClusterRef,
+} from "../../../testkit/cluster/read";
+import { formatThrownValue } from "../../../testkit/errors";
 import { waitFor } from "../../../testkit/waits";
-import { backUp, deleteBackup, makeClaim, query, RESTORE_MS } from "../backups";
-import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
+import {
+  createBackupAndWait,
+  deleteBackup,
+  createBackupClaim,
+  queryPrimary,
+  RESTORE_TIMEOUT_MS,
+} from "../backups";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../shop";
 
-const TILL: ClusterRef = { namespace: NAMESPACE, name: "till" };
+const TILL: ClusterRef = { namespace: E2E_NAMESPACE, name: "till" };
 const ROWS = 500;
 
-const refOf = (name: string) => ({
+const buildRestoreRef = (name: string) => ({
   apiVersion: API_VERSION,
   kind: "MySQLRestore",
   name,
-  namespace: NAMESPACE,
+  namespace: E2E_NAMESPACE,
 });
 
-async function countAll(): Promise<number[]> {
-  const access = await appAccess(TILL);
-  const counts = (await readPods(TILL)).map(async ({ ip = "" }) => {
-    const connection = await connectTo(access, ip, 5_000);
+async function countRowsPerMember(): Promise<number[]> {
+  const access = await readApplicationCredentials(TILL);
+  const counts = (await readInstancePods(TILL)).map(async ({ ip = "" }) => {
+    const connection = await connectWithCredentials(access, ip, 5_000);
     const [rows] = await connection.query<RowDataPacket[]>("SELECT COUNT(*) found FROM sales");
     connection.destroy();
     return Number(rows[0]?.["found"]);
@@ -35,26 +47,26 @@ async function countAll(): Promise<number[]> {
 }
 
 /** Waits until the replicas have caught up and every member has this many rows. */
-const allHave = (rows: number): Promise<unknown> =>
-  waitFor(`${rows} rows on every member`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
-    const counts = await countAll();
+const waitForRowCount = (rows: number): Promise<unknown> =>
+  waitFor(`${rows} rows on every member`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    const counts = await countRowsPerMember();
     return counts.length === 3 && counts.every((count) => count === rows)
       ? { value: counts }
       : counts.join(", ");
   });
 
 /** Waits for the restore to reach a phase. Throws if it fails. */
-const reaches = (name: string, wanted: string): Promise<MySQLRestore> =>
-  waitFor(`${name} to be ${wanted}`, { deadlineMs: RESTORE_MS, everyMs: 1_000 }, async () => {
-    const restore = await kube().get<MySQLRestore & KubeObject>(refOf(name));
+const waitForRestorePhase = (name: string, expected: string): Promise<MySQLRestore> =>
+  waitFor(`${name} to be ${expected}`, { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    const restore = await getSandboxKubeClient().get<MySQLRestore & KubeObject>(buildRestoreRef(name));
     const { phase = "", conditions = [] } = restore?.status ?? {};
-    const told = conditions.map(({ message }) => message).join(" ");
-    if (phase === "Failed") throw new Error(`${name} has failed: ${told}`);
-    return restore && phase === wanted ? { value: restore } : `${phase}: ${told}`;
+    const messages = conditions.map(({ message }) => message).join(" ");
+    if (phase === "Failed") throw new Error(`${name} has failed: ${messages}`);
+    return restore && phase === expected ? { value: restore } : `${phase}: ${messages}`;
   });
 
 async function restore(name: string, more: Partial<MySQLRestoreSpec> = {}): Promise<void> {
-  const { apiVersion, kind, ...metadata } = refOf(name);
+  const { apiVersion, kind, ...metadata } = buildRestoreRef(name);
   const spec: MySQLRestoreSpec = {
     cluster: TILL.name,
     backup: "till-monday",
@@ -62,78 +74,79 @@ async function restore(name: string, more: Partial<MySQLRestoreSpec> = {}): Prom
     ...more,
   };
   await applyManifests([{ apiVersion, kind, metadata, spec }]);
-  await reaches(name, "AwaitingConclusion");
-  await awaitHealthy(TILL, { deadlineMs: RESTORE_MS });
+  await waitForRestorePhase(name, "AwaitingConclusion");
+  await waitForHealthyCluster(TILL, { deadlineMs: RESTORE_TIMEOUT_MS });
 }
 
-const conclude = (name: string, word: "accept" | "revert"): Promise<unknown> =>
-  kube().patch(refOf(name), { spec: { conclude: word } });
+const conclude = (name: string, decision: "accept" | "revert"): Promise<unknown> =>
+  getSandboxKubeClient().patch(buildRestoreRef(name), { spec: { conclude: decision } });
 
 beforeAll(async () => {
-  await ensureNamespace(NAMESPACE);
-  await makeClaim("till-backups");
+  await ensureNamespace(E2E_NAMESPACE);
+  await createBackupClaim("till-backups");
   await applyCluster(TILL, { backup: { stores: [{ name: "disk", pvc: { claimName: "till-backups" } }] } });
-  await awaitHealthy(TILL, { deadlineMs: WHOLE_MS });
+  await waitForHealthyCluster(TILL, { deadlineMs: HEALTHY_TIMEOUT_MS });
   // The primary creates the application account only after it becomes writable.
-  await waitFor("the application's table", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, () =>
-    query(TILL, "CREATE TABLE IF NOT EXISTS sales (id INT PRIMARY KEY)").then(
+  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, () =>
+    queryPrimary(TILL, "CREATE TABLE IF NOT EXISTS sales (id INT PRIMARY KEY)").then(
       () => ({ value: true }),
-      errorText,
+      formatThrownValue,
     ),
   );
   const numbers = Array.from({ length: ROWS }, (_, id) => `(${id})`);
-  await query(TILL, `INSERT INTO sales VALUES ${numbers.join()}`);
-  await backUp("till-monday", { cluster: TILL.name });
+  await queryPrimary(TILL, `INSERT INTO sales VALUES ${numbers.join()}`);
+  await createBackupAndWait("till-monday", { cluster: TILL.name });
 }, 900_000);
 
 afterAll(async () => {
-  for (const name of ["single", "first", "second"]) await kube().delete(refOf(name));
+  for (const name of ["single", "first", "second"])
+    await getSandboxKubeClient().delete(buildRestoreRef(name));
   await deleteBackup("till-monday");
   await deleteCluster(TILL);
 }, 300_000);
 
-scenario(
+clusterTest(
   "a single database is restored online on every member, and the restore can be reverted",
   async () => {
-    await query(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
+    await queryPrimary(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
     const { clusterId } = (await readCluster(TILL))?.status ?? {};
     await restore("single", { databases: ["app"] });
-    await allHave(ROWS);
+    await waitForRowCount(ROWS);
     await conclude("single", "revert");
-    await reaches("single", "Reverted");
-    await allHave(ROWS / 2);
+    await waitForRestorePhase("single", "Reverted");
+    await waitForRowCount(ROWS / 2);
     expect((await readCluster(TILL))?.status?.clusterId).toBe(clusterId);
-    await query(TILL, `INSERT INTO sales SELECT id + ${ROWS / 2} FROM sales`);
+    await queryPrimary(TILL, `INSERT INTO sales SELECT id + ${ROWS / 2} FROM sales`);
   },
   TILL,
 );
 
-scenario(
+clusterTest(
   "an in-place restore brings back deleted rows on every member and can be reverted",
   async () => {
-    await query(TILL, "INSERT INTO sales VALUES (-1), (-2)");
-    await query(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
-    const pods = (await readPods(TILL)).map(({ uid }) => uid).sort();
+    await queryPrimary(TILL, "INSERT INTO sales VALUES (-1), (-2)");
+    await queryPrimary(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
+    const pods = (await readInstancePods(TILL)).map(({ uid }) => uid).sort();
     await restore("first");
-    expect(await countAll()).toEqual([ROWS, ROWS, ROWS]);
+    expect(await countRowsPerMember()).toEqual([ROWS, ROWS, ROWS]);
     await conclude("first", "revert");
-    await reaches("first", "Reverted");
-    await awaitHealthy(TILL, { deadlineMs: RESTORE_MS });
+    await waitForRestorePhase("first", "Reverted");
+    await waitForHealthyCluster(TILL, { deadlineMs: RESTORE_TIMEOUT_MS });
     const before = ROWS / 2 + 2;
-    expect(await countAll()).toEqual([before, before, before]);
-    expect((await readPods(TILL)).map(({ uid }) => uid).sort()).toEqual(pods);
+    expect(await countRowsPerMember()).toEqual([before, before, before]);
+    expect((await readInstancePods(TILL)).map(({ uid }) => uid).sort()).toEqual(pods);
   },
   TILL,
 );
 
-scenario(
+clusterTest(
   "accepting an in-place restore keeps the restored data and later writes",
   async () => {
     await restore("second");
-    await query(TILL, "INSERT INTO sales VALUES (-3)");
+    await queryPrimary(TILL, "INSERT INTO sales VALUES (-3)");
     await conclude("second", "accept");
-    await reaches("second", "Accepted");
-    expect(await countAll()).toEqual([ROWS + 1, ROWS + 1, ROWS + 1]);
+    await waitForRestorePhase("second", "Accepted");
+    expect(await countRowsPerMember()).toEqual([ROWS + 1, ROWS + 1, ROWS + 1]);
   },
   TILL,
 );

@@ -6,22 +6,34 @@ import { createConnection, type Connection, type RowDataPacket } from "mysql2/pr
 import { afterAll, beforeAll, expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { killInPod } from "../../../sandbox/faults";
+import { killPodProcess } from "../../../sandbox/faults";
 import { kubectlJson } from "../../../sandbox/kube";
 import { readCluster } from "../../../testkit/cluster/read";
-import { appAccess } from "../../../testkit/clients/access";
-import { leadershipOf } from "../../../testkit/faults/incident";
-import { loadHaproxy, loadRouter } from "../../../testkit/proxy/image";
+import { readApplicationCredentials } from "../../../testkit/clients/access";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
+import { loadHaproxyImage, loadMysqlRouterImage } from "../../../testkit/proxy/image";
 import { waitFor } from "../../../testkit/waits";
-import { patchSpec, switchTo } from "../members";
-import { awaitFront, awaitProxies, PROXY, through } from "../proxied";
-import { NAMESPACE, podOf, scenario, SHOP, underWriters, wholeShop } from "../shop";
+import { patchClusterSpec, switchPrimaryTo } from "../members";
+import {
+  waitForServiceTarget,
+  waitForReadyProxies,
+  SHOP_PROXY_NAME,
+  buildProxyWriterOptions,
+} from "../proxied";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  clusterTest,
+  SHOP_CLUSTER,
+  runUnderWriteLoad,
+  ensureHealthyCluster,
+} from "../shop";
 
 beforeAll(async () => {
-  await loadHaproxy();
-  await loadRouter();
+  await loadHaproxyImage();
+  await loadMysqlRouterImage();
 }, 600_000);
-afterAll(() => patchSpec(SHOP, { proxy: null }).catch(() => undefined), 120_000);
+afterAll(() => patchClusterSpec(SHOP_CLUSTER, { proxy: null }).catch(() => undefined), 120_000);
 
 interface Pods {
   readonly items: readonly {
@@ -32,67 +44,69 @@ interface Pods {
 }
 
 function readProxies(): Promise<Pods> {
-  const labels = `${LABEL.cluster}=${SHOP.name},${LABEL.component}=proxy`;
-  return kubectlJson<Pods>(["-n", NAMESPACE, "get", "pods", "-l", labels]);
+  const labels = `${LABEL.cluster}=${SHOP_CLUSTER.name},${LABEL.component}=proxy`;
+  return kubectlJson<Pods>(["-n", E2E_NAMESPACE, "get", "pods", "-l", labels]);
 }
 
 /**
  * Connects to port 3308 with TLS, verified against the cluster's CA. It uses a pod IP because the test
  * process cannot reach Services.
  */
-async function atSplit(): Promise<Connection> {
-  const { user, password, database, ca } = await appAccess(SHOP);
+async function connectToSplitPort(): Promise<Connection> {
+  const { user, password, database, ca } = await readApplicationCredentials(SHOP_CLUSTER);
   const pods = await readProxies();
-  const stays = pods.items.find(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const host = stays?.status.podIP ?? "";
+  const livePod = pods.items.find(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const host = livePod?.status.podIP ?? "";
   const login = { host, port: PROXY_PORTS.split, user, password, database };
   return createConnection({ ...login, connectTimeout: 15_000, ssl: { ca } });
 }
 
 /** Returns the name of the instance that serves the query, such as "shop-1". */
-async function whoIs(connection: Connection, begin = ""): Promise<string> {
+async function queryInstanceName(connection: Connection, begin = ""): Promise<string> {
   if (begin !== "") await connection.query(begin);
   const [[row]] = await connection.query<RowDataPacket[]>("SELECT @@report_host AS host");
   if (begin !== "") await connection.query("COMMIT");
   return String(row?.["host"]).split(".")[0]?.replace(/-0$/, "") ?? "";
 }
 
-scenario("Router sends reads to a replica and transactions to the primary", () =>
-  underWriters({}, async (writers) => {
-    await patchSpec(SHOP, { proxy: { type: "router" } });
-    await awaitFront(PROXY);
-    await awaitProxies(2);
-    await writers.awaitOk(Date.now(), 30_000);
-    const connection = await atSplit();
-    const { primary } = leadershipOf(await wholeShop());
-    expect(await whoIs(connection, "START TRANSACTION")).toBe(primary);
-    expect(await whoIs(connection)).not.toBe(primary);
+clusterTest("Router sends reads to a replica and transactions to the primary", () =>
+  runUnderWriteLoad({}, async (writers) => {
+    await patchClusterSpec(SHOP_CLUSTER, { proxy: { type: "router" } });
+    await waitForServiceTarget(SHOP_PROXY_NAME);
+    await waitForReadyProxies(2);
+    await writers.waitForCommit(Date.now(), 30_000);
+    const connection = await connectToSplitPort();
+    const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
+    expect(await queryInstanceName(connection, "START TRANSACTION")).toBe(primary);
+    expect(await queryInstanceName(connection)).not.toBe(primary);
     connection.destroy();
   }),
 );
 
-scenario("Router follows the primary through a switchover and a failover", async () => {
-  await underWriters(await through(), async (writers) => {
-    const { primary } = leadershipOf(await wholeShop());
+clusterTest("Router follows the primary through a switchover and a failover", async () => {
+  await runUnderWriteLoad(await buildProxyWriterOptions(), async (writers) => {
+    const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
     const to = primary === "shop-1" ? "shop-2" : "shop-1";
-    await switchTo(SHOP, to);
-    await writers.awaitOk(Date.now(), 30_000);
-    const connection = await atSplit();
-    expect(await whoIs(connection, "START TRANSACTION")).toBe(to);
+    await switchPrimaryTo(SHOP_CLUSTER, to);
+    await writers.waitForCommit(Date.now(), 30_000);
+    const connection = await connectToSplitPort();
+    expect(await queryInstanceName(connection, "START TRANSACTION")).toBe(to);
     connection.destroy();
-    await killInPod(podOf(to), "mysqld");
-    await writers.awaitOk(Date.now(), 60_000);
-    await wholeShop();
-    const again = await atSplit();
-    expect(await whoIs(again, "START TRANSACTION")).toBe(leadershipOf(await wholeShop()).primary);
+    await killPodProcess(getNamespacedPodName(to), "mysqld");
+    await writers.waitForCommit(Date.now(), 60_000);
+    await ensureHealthyCluster();
+    const again = await connectToSplitPort();
+    expect(await queryInstanceName(again, "START TRANSACTION")).toBe(
+      getPrimaryAndTerm(await ensureHealthyCluster()).primary,
+    );
     again.destroy();
   });
 });
 
-scenario("invalid Router configuration is reported, and the proxies keep serving", async () => {
-  await patchSpec(SHOP, { proxy: { config: "client_connect_timeot=5" } });
+clusterTest("invalid Router configuration is reported, and the proxies keep serving", async () => {
+  await patchClusterSpec(SHOP_CLUSTER, { proxy: { config: "client_connect_timeot=5" } });
   await waitFor("the configuration error", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
-    const { conditions = [], proxy } = (await readCluster(SHOP))?.status ?? {};
+    const { conditions = [], proxy } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
     const found = conditions.find(({ type }) => type === "ConfigApplied");
     expect(proxy).toEqual({ instances: 2, ready: 2 });
     return found?.message?.includes("client_connect_timeot") === true
@@ -101,16 +115,16 @@ scenario("invalid Router configuration is reported, and the proxies keep serving
   });
 });
 
-scenario("clients reconnect and keep writing when Router is replaced with HAProxy", async () => {
-  await underWriters(await through(), async (writers) => {
-    await patchSpec(SHOP, { proxy: { type: "haproxy", config: null } });
+clusterTest("clients reconnect and keep writing when Router is replaced with HAProxy", async () => {
+  await runUnderWriteLoad(await buildProxyWriterOptions(), async (writers) => {
+    await patchClusterSpec(SHOP_CLUSTER, { proxy: { type: "haproxy", config: null } });
     await waitFor("the last Router pod to be deleted", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
       const { items } = await readProxies();
       const left = items.filter(({ spec }) => spec.containers.some(({ name }) => name === "router"));
       return left.length === 0 ? { value: undefined } : `Router pods remaining: ${left.length}`;
     });
-    await awaitProxies(2);
-    await awaitFront(PROXY);
-    await writers.awaitOk(Date.now(), 30_000);
+    await waitForReadyProxies(2);
+    await waitForServiceTarget(SHOP_PROXY_NAME);
+    await writers.waitForCommit(Date.now(), 30_000);
   });
 });

@@ -3,57 +3,61 @@
  * built by images/ofSeries.ts.
  */
 import { beforeAll, describe, expect } from "vitest";
-import { seriesImage } from "../../../images/ofSeries";
-import { loadTar } from "../../../sandbox/images";
-import type { Writers } from "../../../testkit/clients/writers";
+import { buildMysqlSeriesImage } from "../../../images/ofSeries";
+import { loadImageArchive } from "../../../sandbox/images";
+import type { WriteLoadGenerator } from "../../../testkit/clients/writers";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
-import { FAULTS, incident, leadershipOf } from "../../../testkit/faults/incident";
+import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import {
+  PRIMARY_FAULT_INJECTORS,
+  measureFaultImpact,
+  getPrimaryAndTerm,
+} from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { instancesOf, patchSpec, switchTo } from "../members";
-import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS, writingTo } from "../shop";
-import { noteGap } from "../silence";
+import { listInstanceNames, patchClusterSpec, switchPrimaryTo } from "../members";
+import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS, runWithWriters } from "../shop";
+import { checkWriteGap } from "../silence";
 
-const OLD: ClusterRef = { namespace: NAMESPACE, name: "old" };
+const OLD: ClusterRef = { namespace: E2E_NAMESPACE, name: "old" };
 /** Each instance upgrades MySQL's system tables on its first start. */
-const UPGRADE_MS = 4 * WHOLE_MS;
+const UPGRADE_MS = 4 * HEALTHY_TIMEOUT_MS;
 
-const whole = (deadlineMs = WHOLE_MS) => awaitHealthy(OLD, { deadlineMs });
-const versionOf = async (): Promise<string> => (await readCluster(OLD))?.status?.version ?? "none";
+const waitUntilUp = (deadlineMs = HEALTHY_TIMEOUT_MS) => waitForHealthyCluster(OLD, { deadlineMs });
+const readVersion = async (): Promise<string> => (await readCluster(OLD))?.status?.version ?? "none";
 
 describe.runIf(process.env["MYSQL"] === "8.0")("MySQL 8.0", () => {
   beforeAll(async () => {
-    await ensureNamespace(NAMESPACE);
-    for (const series of ["8.0", "8.4"]) await loadTar(await seriesImage(series));
+    await ensureNamespace(E2E_NAMESPACE);
+    for (const series of ["8.0", "8.4"]) await loadImageArchive(await buildMysqlSeriesImage(series));
   });
 
-  scenario(
+  clusterTest(
     "fails over, and upgrades to 8.4 with only a short write gap",
     async () => {
       await applyCluster(OLD, { version: "8.0" });
-      await whole();
-      expect(await versionOf()).toMatch(/^8\.0\./);
-      const judged = { ref: OLD, copies: 3, settled: () => whole(UPGRADE_MS) };
-      const failsOverAndGoesOn = async (writers: Writers): Promise<void> => {
+      await waitUntilUp();
+      expect(await readVersion()).toMatch(/^8\.0\./);
+      const target = { ref: OLD, copies: 3, settled: () => waitUntilUp(UPGRADE_MS) };
+      const failOverAndUpgrade = async (writers: WriteLoadGenerator): Promise<void> => {
         const killed = Date.now();
-        await incident(OLD, writers, FAULTS["mysqld-sigkill"]);
-        noteGap("mysqld of 8.0 killed", writers, killed);
-        const { primary } = leadershipOf(await whole());
+        await measureFaultImpact(OLD, writers, PRIMARY_FAULT_INJECTORS["mysqld-sigkill"]);
+        checkWriteGap("mysqld of 8.0 killed", writers, killed);
+        const { primary } = getPrimaryAndTerm(await waitUntilUp());
         const planned = Date.now();
-        await switchTo(OLD, instancesOf(OLD, 3).find((name) => name !== primary) ?? "");
-        await whole();
-        noteGap("planned switchover of 8.0", writers, planned);
+        await switchPrimaryTo(OLD, listInstanceNames(OLD, 3).find((name) => name !== primary) ?? "");
+        await waitUntilUp();
+        checkWriteGap("planned switchover of 8.0", writers, planned);
 
         const began = Date.now();
-        await patchSpec(OLD, { version: "8.4" });
+        await patchClusterSpec(OLD, { version: "8.4" });
         await waitFor("8.4", { deadlineMs: UPGRADE_MS, everyMs: 1_000 }, async () => {
-          const version = await versionOf();
+          const version = await readVersion();
           return version.startsWith("8.4.") ? { value: version } : version;
         });
-        await whole(UPGRADE_MS);
-        noteGap("upgrade from 8.0 to 8.4", writers, began);
+        await waitUntilUp(UPGRADE_MS);
+        checkWriteGap("upgrade from 8.0 to 8.4", writers, began);
       };
-      await writingTo(judged, failsOverAndGoesOn, UNHURRIED);
+      await runWithWriters(target, failOverAndUpgrade, LIGHT_WRITE_LOAD);
       await deleteCluster(OLD);
     },
     OLD,

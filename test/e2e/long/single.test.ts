@@ -3,22 +3,22 @@ import { expect } from "vitest";
 import { readCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
 import { kubectl } from "../../../sandbox/kube";
-import { awaitLeft } from "../leftovers";
-import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
+import { waitForRemainingObjects } from "../leftovers";
+import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../shop";
 
-const LONER: ClusterRef = { namespace: NAMESPACE, name: "loner" };
+const LONER: ClusterRef = { namespace: E2E_NAMESPACE, name: "loner" };
 
-scenario(
+clusterTest(
   "a single-instance cluster becomes Ready and leaves no objects behind when deleted",
   async () => {
     await applyCluster(LONER, { instances: 1, deletion: { volumes: "delete" } });
     const ready = ["wait", "mysqlcluster/loner", "--for=condition=Ready", "--timeout=180s"];
-    await kubectl(["-n", NAMESPACE, ...ready], { timeoutMs: WHOLE_MS + 10_000 });
+    await kubectl(["-n", E2E_NAMESPACE, ...ready], { timeoutMs: HEALTHY_TIMEOUT_MS + 10_000 });
     const conditions = (await readCluster(LONER))?.status?.conditions ?? [];
     const tolerant = conditions.find(({ type }) => type === "FaultTolerant");
     expect(tolerant).toMatchObject({ status: "False", reason: "SingleInstance" });
     await deleteCluster(LONER);
-    await awaitLeft(LONER, []);
+    await waitForRemainingObjects(LONER, []);
   },
   LONER,
 );

@@ -3,43 +3,51 @@
  * that know both addresses write.
  */
 import { afterAll, beforeAll } from "vitest";
-import { awaitHealthy } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
-import { switchTo } from "../members";
-import { scenario, WHOLE_MS } from "../shop";
-import { noteGap } from "../silence";
+import { waitForHealthyCluster } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
+import { switchPrimaryTo } from "../members";
+import { clusterTest, HEALTHY_TIMEOUT_MS } from "../shop";
+import { checkWriteGap } from "../silence";
 import {
-  BOTH_SITES,
-  changeWriter,
-  EAST,
-  makeBothSites,
-  moveManifests,
-  removeBothSites,
-  WEST,
-  writingToBoth,
+  SITE_INSTANCE_COUNTS,
+  switchWritableSite,
+  EAST_CLUSTER,
+  createSiteClusters,
+  switchSitesByManifest,
+  deleteSiteClusters,
+  WEST_CLUSTER,
+  runWithWritersOnBothSites,
 } from "../sites";
 
-beforeAll(makeBothSites, 900_000);
-afterAll(removeBothSites, 300_000);
+beforeAll(createSiteClusters, 900_000);
+afterAll(deleteSiteClusters, 300_000);
 
-scenario(
+clusterTest(
   "three rounds of site switchover and failback, by operation and by manifest, lose no acknowledged row",
   () =>
-    writingToBoth(BOTH_SITES, async (writers) => {
+    runWithWritersOnBothSites(SITE_INSTANCE_COUNTS, async (writers) => {
       const planned = Date.now();
-      const { primary } = leadershipOf(await awaitHealthy(EAST, { deadlineMs: WHOLE_MS }));
-      await switchTo(EAST, primary === "east-0" ? "east-1" : "east-0");
-      await writers.awaitOk(Date.now(), 30_000);
-      console.log(`switchover: ${noteGap("local switchover with a replica cluster", writers, planned)} ms`);
+      const { primary } = getPrimaryAndTerm(
+        await waitForHealthyCluster(EAST_CLUSTER, { deadlineMs: HEALTHY_TIMEOUT_MS }),
+      );
+      await switchPrimaryTo(EAST_CLUSTER, primary === "east-0" ? "east-1" : "east-0");
+      await writers.waitForCommit(Date.now(), 30_000);
+      console.log(
+        `switchover: ${checkWriteGap("local switchover with a replica cluster", writers, planned)} ms`,
+      );
 
       for (const round of [1, 2, 3])
         for (const [to, from] of [
-          [WEST, EAST],
-          [EAST, WEST],
+          [WEST_CLUSTER, EAST_CLUSTER],
+          [EAST_CLUSTER, WEST_CLUSTER],
         ] as const) {
-          const act = round === 2 ? () => moveManifests(to, from) : undefined;
-          await changeWriter(`site switchover to ${to.name}, round ${round}`, { from, to, writers }, act);
+          const act = round === 2 ? () => switchSitesByManifest(to, from) : undefined;
+          await switchWritableSite(
+            `site switchover to ${to.name}, round ${round}`,
+            { from, to, writers },
+            act,
+          );
         }
     }),
-  EAST,
+  EAST_CLUSTER,
 );

@@ -4,30 +4,56 @@
  * their sequence; `FROM=41` skips the first 40.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { names } from "../../../api/kinds/names";
-import type { SiteStatus } from "../../../api/wire/site";
-import { appAccess } from "../../../testkit/clients/access";
-import { Counter, MAKE_COUNTER, READ_COUNTER } from "../../../testkit/clients/counter";
-import { connectTo } from "../../../testkit/clients/member";
-import type { Writers } from "../../../testkit/clients/writers";
-import { readCluster, readMembers, readPods, type ClusterRef } from "../../../testkit/cluster/read";
-import { primaryOf } from "../../../testkit/cluster/view";
-import { setting } from "../../../testkit/command/setting";
-import { prepareFault, type Inject, type PodFault } from "../../../testkit/faults/inject";
-import { random } from "../../../testkit/random";
+import { resourceNames } from "../../../api/kinds/names";
+import type { SiteReplicationStatus } from "../../../api/wire/site";
+import { readApplicationCredentials } from "../../../testkit/clients/access";
+import {
+  CounterWorkload,
+  CREATE_COUNTER_STATEMENTS,
+  READ_COUNTER_SQL,
+} from "../../../testkit/clients/counter";
+import { connectWithCredentials } from "../../../testkit/clients/member";
+import type { WriteLoadGenerator } from "../../../testkit/clients/writers";
+import {
+  readCluster,
+  readMemberStatuses,
+  readInstancePods,
+  type ClusterRef,
+} from "../../../testkit/cluster/read";
+import { findWritablePrimary } from "../../../testkit/cluster/view";
+import { readPositiveNumberFromEnv } from "../../../testkit/command/setting";
+import {
+  preparePodFault,
+  type PreparedFaultInjector,
+  type PodFaultName,
+} from "../../../testkit/faults/inject";
+import { createSeededRandom } from "../../../testkit/random";
 import { sleep, waitFor } from "../../../testkit/waits";
-import { query } from "../backups";
-import { dump } from "../evidence";
-import { leaderOf } from "../members";
-import { WHOLE_MS } from "../shop";
-import { BOTH_SITES, EAST, linkPodOf, makeBothSites, moveManifests, removeBothSites } from "../sites";
-import { typed, WEST, writingToBoth } from "../sites";
+import { queryPrimary } from "../backups";
+import { saveFailureDiagnostics } from "../evidence";
+import { readPrimaryStatus } from "../members";
+import { HEALTHY_TIMEOUT_MS } from "../shop";
+import {
+  SITE_INSTANCE_COUNTS,
+  EAST_CLUSTER,
+  findReplicationLinkPod,
+  createSiteClusters,
+  switchSitesByManifest,
+  deleteSiteClusters,
+} from "../sites";
+import { tryPluginCommand, WEST_CLUSTER, runWithWritersOnBothSites } from "../sites";
 
-const [N, SEED, FROM] = [setting("N", 6), setting("SEED", 1), setting("FROM", 1)];
-const MOST_MS = 300_000 + N * 90_000;
+const [N, SEED, FROM] = [
+  readPositiveNumberFromEnv("N", 6),
+  readPositiveNumberFromEnv("SEED", 1),
+  readPositiveNumberFromEnv("FROM", 1),
+];
+const TEST_TIMEOUT_MS = 300_000 + N * 90_000;
 
 /** The states of the writable site that trigger a fault. `before` is its status before the request. */
-const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => boolean>> = {
+const STEPS: Readonly<
+  Record<string, (now: SiteReplicationStatus, before: SiteReplicationStatus) => boolean>
+> = {
   "switchover requested": () => true,
   "writes blocked": ({ phase }, before) => phase !== before.phase,
   "new writable site recorded": ({ epoch }, before) => epoch > before.epoch,
@@ -35,13 +61,13 @@ const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => bo
 };
 
 /** A writable cluster reports no site status before its first switchover. */
-const NEVER_CHANGED: SiteStatus = { phase: "writes", epoch: 0 };
+const NEVER_CHANGED: SiteReplicationStatus = { phase: "writes", epoch: 0 };
 
-const next = random(SEED);
+const next = createSeededRandom(SEED);
 const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const INCIDENTS = Array.from({ length: N }, (_, at) => ({
   number: at + 1,
-  fault: pick<PodFault>(["mysqld-sigkill", "pod-frozen", "cable-pulled"]),
+  fault: pick<PodFaultName>(["mysqld-sigkill", "pod-frozen", "cable-pulled"]),
   side: pick(["writer", "follower"]),
   part: pick(["primary", "primary", "every member", "link"]),
   step: pick(Object.keys(STEPS)),
@@ -51,123 +77,138 @@ const INCIDENTS = Array.from({ length: N }, (_, at) => ({
 })).slice(FROM - 1);
 type Incident = (typeof INCIDENTS)[number];
 
-const otherOf = (site: ClusterRef): ClusterRef => (site === EAST ? WEST : EAST);
+const getOtherSite = (site: ClusterRef): ClusterRef => (site === EAST_CLUSTER ? WEST_CLUSTER : EAST_CLUSTER);
 
-async function dataPodsOf(site: ClusterRef) {
-  return (await readPods(site)).filter(({ instance }) => instance !== names.witness(site.name));
+async function listDataPods(site: ClusterRef) {
+  return (await readInstancePods(site)).filter(
+    ({ instance }) => instance !== resourceNames.witness(site.name),
+  );
 }
 
 async function connectAt(site: ClusterRef, instance: string) {
-  const pod = (await dataPodsOf(site)).find((one) => one.instance === instance);
-  return connectTo(await appAccess(site), pod?.ip ?? "", 2_000);
+  const pod = (await listDataPods(site)).find((one) => one.instance === instance);
+  return connectWithCredentials(await readApplicationCredentials(site), pod?.ip ?? "", 2_000);
 }
 
 /** Waits until the sites converge without intervention, and returns the writable one. */
-function settled(writers: Writers): Promise<ClusterRef> {
+function waitForStableSites(writers: WriteLoadGenerator): Promise<ClusterRef> {
   return waitFor(
     "one writable site and one replicating site",
-    { deadlineMs: WHOLE_MS, everyMs: 500 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
     async () => {
-      const [east, west] = await Promise.all([readCluster(EAST), readCluster(WEST)]);
-      const writer = east?.spec.replicaOf === undefined ? EAST : WEST;
-      const [writes, follows] = await Promise.all([leaderOf(writer), leaderOf(otherOf(writer))]);
-      const state = (writer === EAST ? west : east)?.status?.replicaOf?.state;
-      const pods = [...(await readPods(EAST)), ...(await readPods(WEST))];
-      const said = [
+      const [east, west] = await Promise.all([readCluster(EAST_CLUSTER), readCluster(WEST_CLUSTER)]);
+      const writer = east?.spec.replicaOf === undefined ? EAST_CLUSTER : WEST_CLUSTER;
+      const [writes, follows] = await Promise.all([
+        readPrimaryStatus(writer),
+        readPrimaryStatus(getOtherSite(writer)),
+      ]);
+      const state = (writer === EAST_CLUSTER ? west : east)?.status?.replicaOf?.state;
+      const pods = [...(await readInstancePods(EAST_CLUSTER)), ...(await readInstancePods(WEST_CLUSTER))];
+      const observed = [
         (writes.site ?? NEVER_CHANGED).phase,
         follows.site?.isCurrent,
         state,
         pods.every(({ ready }) => ready),
       ].join();
-      if (said !== "writes,true,Following,true") return `${writer.name} should be writable: ${said}`;
-      await writers.awaitOk(Date.now(), 30_000);
+      if (observed !== "writes,true,Following,true") return `${writer.name} should be writable: ${observed}`;
+      await writers.waitForCommit(Date.now(), 30_000);
       return { value: writer };
     },
   );
 }
 
 /** Only the replica cluster has a link pod. That pod has no mysqld, so its fault is always a partition. */
-async function prepare({ fault, side, part }: Incident, from: ClusterRef): Promise<readonly Inject[]> {
-  const site = side === "writer" && part !== "link" ? from : otherOf(from);
+async function prepare(
+  { fault, side, part }: Incident,
+  from: ClusterRef,
+): Promise<readonly PreparedFaultInjector[]> {
+  const site = side === "writer" && part !== "link" ? from : getOtherSite(from);
   const target = { namespace: site.namespace, node: "", processes: ["mysqld", "agent"] as const };
-  if (part === "link") return [await prepareFault("cable-pulled", { ...target, pod: await linkPodOf(site) })];
-  const { name } = await leaderOf(site);
-  const pods = (await dataPodsOf(site)).filter(({ instance }) => part !== "primary" || instance === name);
-  return Promise.all(pods.map((pod) => prepareFault(fault, { ...target, pod: pod.name })));
+  if (part === "link")
+    return [await preparePodFault("cable-pulled", { ...target, pod: await findReplicationLinkPod(site) })];
+  const { name } = await readPrimaryStatus(site);
+  const pods = (await listDataPods(site)).filter(({ instance }) => part !== "primary" || instance === name);
+  return Promise.all(pods.map((pod) => preparePodFault(fault, { ...target, pod: pod.name })));
 }
 
-async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> {
+async function switchSitesWithFault(incident: Incident, from: ClusterRef): Promise<void> {
   // An election caused by the previous fault may still be pending.
   const [faults, { site: before = NEVER_CHANGED }, pods] = await waitFor(
     "primaries",
-    { deadlineMs: WHOLE_MS },
+    { deadlineMs: HEALTHY_TIMEOUT_MS },
     async () => ({
-      value: await Promise.all([prepare(incident, from), leaderOf(from), dataPodsOf(from)]),
+      value: await Promise.all([prepare(incident, from), readPrimaryStatus(from), listDataPods(from)]),
     }),
   );
-  const to = otherOf(from);
-  const asking = incident.by === "promote" ? typed(to, "promote") : moveManifests(to, from);
-  await waitFor("both specs to request the switchover", { deadlineMs: WHOLE_MS, everyMs: 50 }, async () =>
-    (await readCluster(from))?.spec.replicaOf
-      ? { value: undefined }
-      : "the writable cluster has no spec.replicaOf",
+  const to = getOtherSite(from);
+  const switchover =
+    incident.by === "promote" ? tryPluginCommand(to, "promote") : switchSitesByManifest(to, from);
+  await waitFor(
+    "both specs to request the switchover",
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 50 },
+    async () =>
+      (await readCluster(from))?.spec.replicaOf
+        ? { value: undefined }
+        : "the writable cluster has no spec.replicaOf",
   );
-  await waitFor(incident.step, { deadlineMs: WHOLE_MS, everyMs: 15 }, async () => {
-    const now = primaryOf({ members: await readMembers(pods) })?.site;
+  await waitFor(incident.step, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 15 }, async () => {
+    const now = findWritablePrimary({ members: await readMemberStatuses(pods) })?.site;
     return now && STEPS[incident.step](now, before) ? { value: undefined } : JSON.stringify(now);
   });
-  const struck = await Promise.all(faults.map((inject) => inject()));
-  if (struck.some(({ undo }) => undo)) await sleep(incident.awayMs);
+  const injected = await Promise.all(faults.map((inject) => inject()));
+  if (injected.some(({ undo }) => undo)) await sleep(incident.awayMs);
   // The link pod is deleted when its cluster is promoted.
-  const undone = Promise.all(struck.map(async ({ undo }) => undo?.()));
+  const undone = Promise.all(injected.map(async ({ undo }) => undo?.()));
   await (incident.part === "link" ? undone.catch(() => undefined) : undone);
-  await asking;
+  await switchover;
 }
 
-async function countedBy(site: ClusterRef, highest: number): Promise<void> {
-  for (const { instance } of await dataPodsOf(site))
+async function waitForCounter(site: ClusterRef, highest: number): Promise<void> {
+  for (const { instance } of await listDataPods(site))
     await waitFor(`${instance} to have every commit`, { deadlineMs: 60_000 }, async () => {
       const connection = await connectAt(site, instance);
-      const [rows] = await connection.query(READ_COUNTER).finally(() => connection.destroy());
+      const [rows] = await connection.query(READ_COUNTER_SQL).finally(() => connection.destroy());
       const has = Number((rows as { n: number }[])[0]?.n);
       return has >= highest ? { value: undefined } : `${has} of ${highest}`;
     });
 }
 
-async function goThrough(writers: Writers, counter: Counter<string>): Promise<void> {
-  let writer = await settled(writers);
+async function runIncidents(writers: WriteLoadGenerator, counter: CounterWorkload<string>): Promise<void> {
+  let writer = await waitForStableSites(writers);
   for (const incident of INCIDENTS) {
     const from = writer;
     console.log(`seed ${SEED}, ${from.name} writes: ${JSON.stringify(incident)}`);
-    await changeUnder(incident, from);
-    writer = await settled(writers);
+    await switchSitesWithFault(incident, from);
+    writer = await waitForStableSites(writers);
     expect(counter.givenTwice, "duplicate counter values").toBe(0);
-    for (const site of [EAST, WEST]) await countedBy(site, counter.highest);
+    for (const site of [EAST_CLUSTER, WEST_CLUSTER]) await waitForCounter(site, counter.highest);
     console.log(
       `${writer === from ? "the same" : "the other"} site is writable; the counter is at ${counter.highest}`,
     );
   }
 }
 
-beforeAll(makeBothSites, 900_000);
-afterAll(removeBothSites, 300_000);
+beforeAll(createSiteClusters, 900_000);
+afterAll(deleteSiteClusters, 300_000);
 
 test(
   `at most one site is writable and both keep every acknowledged row (faults: ${INCIDENTS.length}, seed: ${SEED})`,
   async () => {
-    for (const statement of MAKE_COUNTER) await query(EAST, statement);
-    const places = BOTH_SITES.flatMap(([site, instances]) =>
+    for (const statement of CREATE_COUNTER_STATEMENTS) await queryPrimary(EAST_CLUSTER, statement);
+    const places = SITE_INSTANCE_COUNTS.flatMap(([site, instances]) =>
       Array.from({ length: instances }, (_, ordinal) => ({ site, place: `${site.name}-${ordinal}` })),
     );
-    const counter = new Counter(
+    const counter = new CounterWorkload(
       places.map(({ site, place }) => ({ place, connect: () => connectAt(site, place) })),
     );
-    const run = (writers: Writers) => goThrough(writers, counter).finally(() => counter.stop());
-    await writingToBoth(BOTH_SITES, run, { maxMs: MOST_MS }).catch(async (cause: unknown) => {
-      for (const site of [EAST, WEST])
-        console.error(`diagnostics saved to ${await dump(site.name, site, cause)}`);
-      throw cause;
-    });
+    const run = (writers: WriteLoadGenerator) => runIncidents(writers, counter).finally(() => counter.stop());
+    await runWithWritersOnBothSites(SITE_INSTANCE_COUNTS, run, { maxMs: TEST_TIMEOUT_MS }).catch(
+      async (cause: unknown) => {
+        for (const site of [EAST_CLUSTER, WEST_CLUSTER])
+          console.error(`diagnostics saved to ${await saveFailureDiagnostics(site.name, site, cause)}`);
+        throw cause;
+      },
+    );
   },
-  MOST_MS,
+  TEST_TIMEOUT_MS,
 );

@@ -4,18 +4,26 @@
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { DISKS, startDisks } from "../../../sandbox/disks";
+import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/disks";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
-import { awaitHealthy, type ClusterRef } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
-import { errorText } from "../../../testkit/errors";
+import { waitForHealthyCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
+import { formatThrownValue } from "../../../testkit/errors";
 import { waitFor } from "../../../testkit/waits";
-import { awaitArchive, backUp, countOf, deleteBackup, makeClaim, query, RESTORE_MS } from "../backups";
-import { switchTo } from "../members";
-import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS, writingTo } from "../shop";
-import { noteGap } from "../silence";
+import {
+  waitForArchiveToReach,
+  createBackupAndWait,
+  countTableRows,
+  deleteBackup,
+  createBackupClaim,
+  queryPrimary,
+  RESTORE_TIMEOUT_MS,
+} from "../backups";
+import { switchPrimaryTo } from "../members";
+import { E2E_NAMESPACE, clusterTest, LIGHT_WRITE_LOAD, HEALTHY_TIMEOUT_MS, runWithWriters } from "../shop";
+import { checkWriteGap } from "../silence";
 
-const named = (name: string): ClusterRef => ({ namespace: NAMESPACE, name });
+const named = (name: string): ClusterRef => ({ namespace: E2E_NAMESPACE, name });
 const [DEPOT, AGAIN, BARE, STUBBORN] = ["depot", "depot-again", "depot-bare", "stubborn"].map(named) as [
   ClusterRef,
   ClusterRef,
@@ -26,24 +34,24 @@ const backup: MySQLClusterSpec["backup"] = {
   stores: [{ name: "disk", pvc: { claimName: "depot-backups" } }],
   archive: { interval: "5s" },
 };
-const storage = { size: "3Gi", storageClass: DISKS.growing };
+const storage = { size: "3Gi", storageClass: CSI_STORAGE_CLASSES.growing };
 /** The size is deliberately too small: the restore must enlarge the volume to fit the snapshot. */
-const ALONE = {
+const SINGLE_INSTANCE = {
   instances: 1,
   storage: { ...storage, size: "1Gi" },
   deletion: { volumes: "delete" },
 } as const;
 
 beforeAll(async () => {
-  await startDisks();
-  await ensureNamespace(NAMESPACE);
-  await makeClaim("depot-backups");
+  await startCsiDriver();
+  await ensureNamespace(E2E_NAMESPACE);
+  await createBackupClaim("depot-backups");
   await applyCluster(DEPOT, { storage, backup });
-  await awaitHealthy(DEPOT, { deadlineMs: WHOLE_MS });
-  await waitFor("the application's table", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, () =>
-    query(DEPOT, "CREATE TABLE IF NOT EXISTS stock (id INT PRIMARY KEY)").then(
+  await waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS });
+  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, () =>
+    queryPrimary(DEPOT, "CREATE TABLE IF NOT EXISTS stock (id INT PRIMARY KEY)").then(
       () => ({ value: true }),
-      errorText,
+      formatThrownValue,
     ),
   );
 }, 1_500_000);
@@ -53,74 +61,86 @@ afterAll(async () => {
   for (const ref of [DEPOT, AGAIN, BARE, STUBBORN]) await deleteCluster(ref);
 }, 300_000);
 
-scenario(
+clusterTest(
   "a snapshot backup of a replica is verified and causes at most a short write gap",
   () =>
-    writingTo(
-      { ref: DEPOT, copies: 3, settled: () => awaitHealthy(DEPOT, { deadlineMs: WHOLE_MS }) },
+    runWithWriters(
+      {
+        ref: DEPOT,
+        copies: 3,
+        settled: () => waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS }),
+      },
       async (writers) => {
-        await query(DEPOT, "INSERT INTO stock VALUES (1), (2)");
+        await queryPrimary(DEPOT, "INSERT INTO stock VALUES (1), (2)");
         // This statement gets a GTID that InnoDB does not record.
-        await query(DEPOT, "DROP TABLE IF EXISTS nothing");
+        await queryPrimary(DEPOT, "DROP TABLE IF EXISTS nothing");
         const at = Date.now();
-        const { status } = await backUp("depot-monday", { cluster: DEPOT.name, method: "snapshot" });
-        noteGap("backup as a snapshot", writers, at);
+        const { status } = await createBackupAndWait("depot-monday", {
+          cluster: DEPOT.name,
+          method: "snapshot",
+        });
+        checkWriteGap("backup as a snapshot", writers, at);
         expect(status).toMatchObject({ verified: true });
         expect(status?.snapshot).toMatch(/^depot-monday-/);
-        const { primary } = leadershipOf(await awaitHealthy(DEPOT, { deadlineMs: WHOLE_MS }));
+        const { primary } = getPrimaryAndTerm(
+          await waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS }),
+        );
         const again = Date.now();
-        await switchTo(DEPOT, primary === "depot-0" ? "depot-1" : "depot-0");
-        noteGap("baseline switchover for snapshots", writers, again);
+        await switchPrimaryTo(DEPOT, primary === "depot-0" ? "depot-1" : "depot-0");
+        checkWriteGap("baseline switchover for snapshots", writers, again);
       },
-      UNHURRIED,
+      LIGHT_WRITE_LOAD,
     ),
   DEPOT,
 );
 
 /** Restores the backup to a single-instance cluster and returns its row count. */
-async function restored(to?: { readonly latest: true }): Promise<number> {
+async function restoreAndCountRows(to?: { readonly latest: true }): Promise<number> {
   const restore = { backup: "depot-monday", ...(to && { to }) };
-  await applyCluster(AGAIN, { ...ALONE, bootstrap: { restore } });
-  await awaitHealthy(AGAIN, { deadlineMs: RESTORE_MS, instances: 1 });
-  const rows = await countOf(AGAIN, "stock");
+  await applyCluster(AGAIN, { ...SINGLE_INSTANCE, bootstrap: { restore } });
+  await waitForHealthyCluster(AGAIN, { deadlineMs: RESTORE_TIMEOUT_MS, instances: 1 });
+  const rows = await countTableRows(AGAIN, "stock");
   await deleteCluster(AGAIN);
   return rows;
 }
 
-scenario(
+clusterTest(
   "a snapshot backup is restored both as taken and rolled forward to the latest commit",
   async () => {
-    await query(DEPOT, "INSERT INTO stock VALUES (3)");
+    await queryPrimary(DEPOT, "INSERT INTO stock VALUES (3)");
     const at = Date.now();
-    expect(await restored()).toBe(2);
-    await awaitArchive(DEPOT, at);
-    expect(await restored({ latest: true })).toBe(3);
+    expect(await restoreAndCountRows()).toBe(2);
+    await waitForArchiveToReach(DEPOT, at);
+    expect(await restoreAndCountRows({ latest: true })).toBe(3);
   },
   AGAIN,
 );
 
-scenario(
+clusterTest(
   "a cluster bootstraps directly from a VolumeSnapshot and clones its second instance",
   async () => {
-    const { status } = await backUp("depot-monday", { cluster: DEPOT.name, method: "snapshot" });
+    const { status } = await createBackupAndWait("depot-monday", { cluster: DEPOT.name, method: "snapshot" });
     const dataSource = { name: status?.snapshot ?? "" };
     await applyCluster(BARE, { instances: 2, storage: { ...storage, dataSource } });
-    await awaitHealthy(BARE, { deadlineMs: RESTORE_MS, instances: 2 });
-    expect(await countOf(BARE, "stock")).toBe(2);
+    await waitForHealthyCluster(BARE, { deadlineMs: RESTORE_TIMEOUT_MS, instances: 2 });
+    expect(await countTableRows(BARE, "stock")).toBe(2);
   },
   BARE,
 );
 
-scenario(
+clusterTest(
   "a backup falls back to a clone, with the reason, if attached volumes cannot be snapshotted",
   async () => {
     await applyCluster(STUBBORN, {
       instances: 1,
       backup,
-      storage: { ...storage, storageClass: DISKS.detachedSnapshots },
+      storage: { ...storage, storageClass: CSI_STORAGE_CLASSES.detachedSnapshots },
     });
-    await awaitHealthy(STUBBORN, { deadlineMs: WHOLE_MS, instances: 1 });
-    const { status } = await backUp("stubborn-monday", { cluster: STUBBORN.name, method: "snapshot" });
+    await waitForHealthyCluster(STUBBORN, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
+    const { status } = await createBackupAndWait("stubborn-monday", {
+      cluster: STUBBORN.name,
+      method: "snapshot",
+    });
     expect(status?.snapshot).toBeUndefined();
     expect(status?.noSnapshot).toMatch(
       /^StorageClass disks-detached-snapshots cannot snapshot a volume in use/,

@@ -4,20 +4,20 @@
  */
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, describe, expect } from "vitest";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
-import { readCluster, readPods, kube } from "../../../testkit/cluster/read";
-import type { PodView } from "../../../testkit/cluster/view";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
+import { readCluster, readInstancePods, getSandboxKubeClient } from "../../../testkit/cluster/read";
+import type { InstancePodSnapshot } from "../../../testkit/cluster/view";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { sleep, waitFor } from "../../../testkit/waits";
 import type { Pod } from "../../../kube/objects";
-import { killInPod, nodeDown, nodeUp } from "../../../sandbox/faults";
+import { killPodProcess, disconnectNode, reconnectNode } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
-import { patchSpec, switchTo } from "../members";
-import { noteGap } from "../silence";
-import { NAMESPACE, SHOP, scenario, underWriters, wholeShop } from "../shop";
+import { patchClusterSpec, switchPrimaryTo } from "../members";
+import { checkWriteGap } from "../silence";
+import { E2E_NAMESPACE, SHOP_CLUSTER, clusterTest, runUnderWriteLoad, ensureHealthyCluster } from "../shop";
 
-const ENDS_MS = 900_000;
-const AWAY_MS = 5_000;
+const CONVERGE_TIMEOUT_MS = 900_000;
+const NODE_OUTAGE_MS = 5_000;
 
 const CHANGES = {
   config: { innodb_ft_min_token_size: 2, wait_timeout: 3_600 },
@@ -30,10 +30,10 @@ const CHANGES = {
   logs: { slow: { over: "2s" } },
   rootAccess: "remote",
 };
-const WITHOUT = Object.fromEntries(Object.keys(CHANGES).map((field) => [field, null]));
+const REVERT_PATCH = Object.fromEntries(Object.keys(CHANGES).map((field) => [field, null]));
 
 /** The faults are injected in rotation. Each returns the name of its victim. */
-const STRIKES: readonly ((pods: readonly PodView[]) => Promise<string>)[] = [
+const FAULT_INJECTORS: readonly ((pods: readonly InstancePodSnapshot[]) => Promise<string>)[] = [
   async () => {
     const names = await kubectl(["-n", "pepr-system", "get", "pods", "-o", "name"]);
     const controller = names.split("\n").find((name) => /watcher/.test(name)) ?? "";
@@ -41,34 +41,39 @@ const STRIKES: readonly ((pods: readonly PodView[]) => Promise<string>)[] = [
     return controller;
   },
   async ([pod]) => {
-    await killInPod(`${NAMESPACE}/${pod?.name}`, "agent");
+    await killPodProcess(`${E2E_NAMESPACE}/${pod?.name}`, "agent");
     return `the agent of ${pod?.name}`;
   },
   async (pods) => {
     const node = pods.at(-1)?.node ?? "";
-    await nodeDown(node);
-    await sleep(AWAY_MS);
-    await nodeUp(node);
+    await disconnectNode(node);
+    await sleep(NODE_OUTAGE_MS);
+    await reconnectNode(node);
     return node;
   },
 ];
 
 /** Returns a value that changes with each step of the rollout. */
-async function stepOf(): Promise<string> {
-  const { status } = (await readCluster(SHOP)) ?? {};
-  const made = (await readPods(SHOP)).map(({ name, uid }) => `${name} ${uid}`).sort();
+async function readRolloutMarker(): Promise<string> {
+  const { status } = (await readCluster(SHOP_CLUSTER)) ?? {};
+  const made = (await readInstancePods(SHOP_CLUSTER)).map(({ name, uid }) => `${name} ${uid}`).sort();
   return JSON.stringify([status?.rollout?.updated, status?.primary, made]);
 }
 
-const WANTED = { token: "2", wait: "3600", slow: "2.000000", team: "ledger", memory: "2Gi" };
+const EXPECTED_SETTINGS = { token: "2", wait: "3600", slow: "2.000000", team: "ledger", memory: "2Gi" };
 
-async function hasNow({ name, ip = "" }: PodView): Promise<object> {
-  const connection = await connectTo(await appAccess(SHOP), ip);
+async function readInstanceSettings({ name, ip = "" }: InstancePodSnapshot): Promise<object> {
+  const connection = await connectWithCredentials(await readApplicationCredentials(SHOP_CLUSTER), ip);
   try {
     const [[row]] = await connection.query<RowDataPacket[]>(
       "SELECT @@global.innodb_ft_min_token_size token, @@global.wait_timeout wait, @@global.long_query_time slow",
     );
-    const pod = await kube().get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, name });
+    const pod = await getSandboxKubeClient().get<Pod>({
+      apiVersion: "v1",
+      kind: "Pod",
+      namespace: E2E_NAMESPACE,
+      name,
+    });
     const mysql = pod?.spec?.containers.find((container) => container.name === "mysql");
     const { token, wait, slow } = row ?? {};
     return {
@@ -87,46 +92,52 @@ async function hasNow({ name, ip = "" }: PodView): Promise<object> {
  * Describes what does not match the spec yet. It ignores the preferred primary, which only takes effect after
  * an hour without failures.
  */
-async function missing(): Promise<string | undefined> {
-  const { status, metadata } = (await readCluster(SHOP)) ?? {};
+async function findMismatch(): Promise<string | undefined> {
+  const { status, metadata } = (await readCluster(SHOP_CLUSTER)) ?? {};
   const isDone = status?.phase === "Ready" && status.observedGeneration === metadata?.generation;
   if (!isDone) return `the phase is ${status?.phase}`;
-  const found = await Promise.all((await readPods(SHOP)).map(hasNow));
-  const wanted = JSON.stringify(WANTED);
+  const found = await Promise.all((await readInstancePods(SHOP_CLUSTER)).map(readInstanceSettings));
+  const wanted = JSON.stringify(EXPECTED_SETTINGS);
   return found.map((one) => JSON.stringify(one)).find((one) => one !== wanted);
 }
 
 describe("ten changes in one apply", () => {
   afterAll(async () => {
-    await patchSpec(SHOP, WITHOUT);
+    await patchClusterSpec(SHOP_CLUSTER, REVERT_PATCH);
   });
 
-  scenario("converge under load despite a fault at each step", () =>
-    underWriters({ writers: 8, pauseMs: 50 }, async (writers) => {
-      const { primary } = leadershipOf(await wholeShop());
+  clusterTest("converge under load despite a fault at each step", () =>
+    runUnderWriteLoad({ writers: 8, pauseMs: 50 }, async (writers) => {
+      const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
       const planned = Date.now();
-      await switchTo(SHOP, primary === "shop-0" ? "shop-1" : "shop-0");
-      await wholeShop();
-      noteGap("baseline switchover for ten changes", writers, planned);
+      await switchPrimaryTo(SHOP_CLUSTER, primary === "shop-0" ? "shop-1" : "shop-0");
+      await ensureHealthyCluster();
+      checkWriteGap("baseline switchover for ten changes", writers, planned);
 
       const at = Date.now();
-      await patchSpec(SHOP, CHANGES);
-      const struck: string[] = [];
+      await patchClusterSpec(SHOP_CLUSTER, CHANGES);
+      const victims: string[] = [];
       let before = "";
-      await waitFor("the cluster to match its spec", { deadlineMs: ENDS_MS, everyMs: 500 }, async () => {
-        const step = await stepOf();
-        if (step !== before && struck.length < 9) {
-          before = step;
-          const strike = STRIKES[struck.length % STRIKES.length];
-          struck.push(await strike(await readPods(SHOP)).catch((error: unknown) => String(error)));
-        }
-        const why = await missing().catch((error: unknown) => String(error));
-        return why === undefined ? { value: undefined } : why;
-      });
-      console.log(`killed during the rollout: ${struck.join(", ")}`);
-      expect(struck.length).toBeGreaterThan(3);
-      await wholeShop();
-      noteGap("ten changes with a fault at each step", writers, at);
+      await waitFor(
+        "the cluster to match its spec",
+        { deadlineMs: CONVERGE_TIMEOUT_MS, everyMs: 500 },
+        async () => {
+          const step = await readRolloutMarker();
+          if (step !== before && victims.length < 9) {
+            before = step;
+            const strike = FAULT_INJECTORS[victims.length % FAULT_INJECTORS.length];
+            victims.push(
+              await strike(await readInstancePods(SHOP_CLUSTER)).catch((error: unknown) => String(error)),
+            );
+          }
+          const why = await findMismatch().catch((error: unknown) => String(error));
+          return why === undefined ? { value: undefined } : why;
+        },
+      );
+      console.log(`killed during the rollout: ${victims.join(", ")}`);
+      expect(victims.length).toBeGreaterThan(3);
+      await ensureHealthyCluster();
+      checkWriteGap("ten changes with a fault at each step", writers, at);
     }),
   );
 });

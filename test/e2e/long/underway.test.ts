@@ -1,24 +1,37 @@
 /** Kills the primary's mysqld on Kubernetes during each workload of test/faults/loads.ts. */
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { names } from "../../../api/kinds/names";
+import { resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { appAccess, connectTo } from "../../../testkit/clients/access";
-import { readPods, readSecret } from "../../../testkit/cluster/read";
-import { TABLE } from "../../../testkit/clients/client";
-import { FAULTS, incident } from "../../../testkit/faults/incident";
-import type { PodView } from "../../../testkit/cluster/view";
+import { readApplicationCredentials, connectWithCredentials } from "../../../testkit/clients/access";
+import { readInstancePods, readSecret } from "../../../testkit/cluster/read";
+import { WRITE_LOAD_TABLE } from "../../../testkit/clients/client";
+import { PRIMARY_FAULT_INJECTORS, measureFaultImpact } from "../../../testkit/faults/incident";
+import type { InstancePodSnapshot } from "../../../testkit/cluster/view";
 import { sleep, waitFor } from "../../../testkit/waits";
-import { isProcess, podProcesses } from "../../../sandbox/faults";
-import { LOAD_TABLES, LOADS, type Load, type LoadName, type Server } from "../../faults/loads";
-import { leaderOf, patchSpec } from "../members";
-import { noteGap } from "../silence";
-import { NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
+import { matchesProcessName, listPodProcesses } from "../../../sandbox/faults";
+import {
+  LOAD_SCHEMA_SQL,
+  BACKGROUND_LOADS,
+  type BackgroundLoad,
+  type BackgroundLoadName,
+  type LoadTargetServer,
+} from "../../faults/loads";
+import { readPrimaryStatus, patchClusterSpec } from "../members";
+import { checkWriteGap } from "../silence";
+import {
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../shop";
 
 const IDLE_CONNECTIONS = 1_000;
 const LARGE_MEGABYTES = 64;
 
-const UNDER_WAY: readonly (readonly [what: string, load: LoadName])[] = [
+const WORKLOAD_CASES: readonly (readonly [what: string, load: BackgroundLoadName])[] = [
   ["replicas that lag by a thousand transactions", "backlog"],
   ["an open transaction", "long-transaction"],
   [`a transaction of ${LARGE_MEGABYTES} MB`, "large-transaction"],
@@ -28,12 +41,18 @@ const UNDER_WAY: readonly (readonly [what: string, load: LoadName])[] = [
 ];
 
 /** `connect` uses the pod IP as an application does. `sql` uses the socket and the system account. */
-function serverOf({ name, ip = "" }: PodView): Server {
+function createServerHandle({ name, ip = "" }: InstancePodSnapshot): LoadTargetServer {
   return {
-    connect: async (connectTimeout) => connectTo(await appAccess(SHOP), ip, connectTimeout),
+    connect: async (connectTimeout) =>
+      connectWithCredentials(await readApplicationCredentials(SHOP_CLUSTER), ip, connectTimeout),
     async sql(statement) {
-      const mysqld = (await podProcesses(`${NAMESPACE}/${name}`)).find((each) => isProcess(each, "mysqld"));
-      const { username: user, password } = await readSecret(NAMESPACE, names.systemSecret(SHOP.name));
+      const mysqld = (await listPodProcesses(`${E2E_NAMESPACE}/${name}`)).find((each) =>
+        matchesProcessName(each, "mysqld"),
+      );
+      const { username: user, password } = await readSecret(
+        E2E_NAMESPACE,
+        resourceNames.systemSecret(SHOP_CLUSTER.name),
+      );
       const socketPath = `/proc/${mysqld?.pid}/root${POD_PATHS.mysqlSocket}`;
       const connection = await createConnection({ socketPath, user, password });
       try {
@@ -46,57 +65,62 @@ function serverOf({ name, ip = "" }: PodView): Server {
   };
 }
 
-async function primaryFirst(): Promise<readonly [Server, ...Server[]]> {
-  const { name } = await leaderOf(SHOP);
-  const pods = await readPods(SHOP);
+async function listServersPrimaryFirst(): Promise<readonly [LoadTargetServer, ...LoadTargetServer[]]> {
+  const { name } = await readPrimaryStatus(SHOP_CLUSTER);
+  const pods = await readInstancePods(SHOP_CLUSTER);
   const primary = pods.find(({ instance }) => instance === name);
   if (!primary) throw new Error(`${name} has no pod`);
-  return [serverOf(primary), ...pods.filter((pod) => pod !== primary).map(serverOf)];
+  return [createServerHandle(primary), ...pods.filter((pod) => pod !== primary).map(createServerHandle)];
 }
 
-async function allow(connections: number | null): Promise<void> {
-  await patchSpec(SHOP, { config: { max_connections: connections } });
+async function setMaxConnections(connections: number | null): Promise<void> {
+  await patchClusterSpec(SHOP_CLUSTER, { config: { max_connections: connections } });
   if (connections === null) return;
-  await waitFor(`${connections} connections`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-    const asked = (await primaryFirst()).map((server) => server.sql("SELECT @@max_connections n"));
-    const found = (await Promise.all(asked)).map(([row]) => Number(row?.["n"]));
+  await waitFor(`${connections} connections`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+    const queries = (await listServersPrimaryFirst()).map((server) =>
+      server.sql("SELECT @@max_connections n"),
+    );
+    const found = (await Promise.all(queries)).map(([row]) => Number(row?.["n"]));
     return found.every((n) => n === connections) ? { value: undefined } : `there are ${found.join(", ")}`;
   });
 }
 
 describe("killing the primary's mysqld leaves no partial transaction with", () => {
   beforeAll(async () => {
-    await wholeShop();
-    await allow(IDLE_CONNECTIONS + 100);
-    const [primary] = await primaryFirst();
-    for (const statement of LOAD_TABLES) await primary.sql(statement);
-  }, 2 * WHOLE_MS);
-  afterAll(() => allow(null));
+    await ensureHealthyCluster();
+    await setMaxConnections(IDLE_CONNECTIONS + 100);
+    const [primary] = await listServersPrimaryFirst();
+    for (const statement of LOAD_SCHEMA_SQL) await primary.sql(statement);
+  }, 2 * HEALTHY_TIMEOUT_MS);
+  afterAll(() => setMaxConnections(null));
 
-  for (const [number, [what, name]] of UNDER_WAY.entries())
-    scenario(what, () =>
-      underWriters({}, async (writers) => {
-        const { database } = await appAccess(SHOP);
+  for (const [number, [what, name]] of WORKLOAD_CASES.entries())
+    clusterTest(what, () =>
+      runUnderWriteLoad({}, async (writers) => {
+        const { database } = await readApplicationCredentials(SHOP_CLUSTER);
         const at = Date.now();
-        let load: Load | undefined;
-        const { before, after } = await incident(SHOP, writers, async (pod, ref) => {
-          const [leader, ...replicas] = await primaryFirst();
-          const begun = await LOADS[name]({
+        let load: BackgroundLoad | undefined;
+        const { before, after } = await measureFaultImpact(SHOP_CLUSTER, writers, async (pod, ref) => {
+          const [leader, ...replicas] = await listServersPrimaryFirst();
+          const begun = await BACKGROUND_LOADS[name]({
             leader,
             replicas,
-            table: `${database}.${TABLE}`,
+            table: `${database}.${WRITE_LOAD_TABLE}`,
             incident: number,
             largeMegabytes: LARGE_MEGABYTES,
             idleConnections: IDLE_CONNECTIONS,
           });
           load = begun;
           await sleep(200);
-          return { ...(await FAULTS["mysqld-sigkill"](pod, ref)), undo: () => begun.release() };
+          return {
+            ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)),
+            undo: () => begun.release(),
+          };
         });
         expect(after.term).toBeGreaterThan(before.term);
-        const [primary] = await primaryFirst();
+        const [primary] = await listServersPrimaryFirst();
         expect(await load?.inspect(primary)).toEqual([]);
-        noteGap(`failover with ${what}`, writers, at);
+        checkWriteGap(`failover with ${what}`, writers, at);
       }),
     );
 });

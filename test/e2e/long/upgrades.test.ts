@@ -4,16 +4,24 @@
  * test/process/long/upgradeRollback.test.ts covers rollback across series.
  */
 import { describe, expect } from "vitest";
-import { names } from "../../../api/kinds/names";
-import { readCluster, readPods } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { resourceNames } from "../../../api/kinds/names";
+import { readCluster, readInstancePods } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { nameAgain } from "../../../sandbox/images";
+import { tagImageOnNodes } from "../../../sandbox/images";
 import { applyManifests, kubectl, kubectlJson } from "../../../sandbox/kube";
-import { instancesOf, switchTo } from "../members";
-import { awaitSuccess, operationManifest, readOperation } from "../operations";
-import { NAMESPACE, SHOP, scenario, underWriters, UNHURRIED, WHOLE_MS, wholeShop } from "../shop";
-import { noteGap } from "../silence";
+import { listInstanceNames, switchPrimaryTo } from "../members";
+import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../operations";
+import {
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  LIGHT_WRITE_LOAD,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../shop";
+import { checkWriteGap } from "../silence";
 
 interface PodImages {
   readonly spec: {
@@ -22,43 +30,43 @@ interface PodImages {
   };
 }
 
-const podOf = (instance: string): Promise<PodImages> =>
-  kubectlJson<PodImages>(["-n", NAMESPACE, "get", "pod", names.pod(instance)]);
-const engineOf = async (instance: string): Promise<string> =>
-  (await podOf(instance)).spec.containers[0]?.image ?? "";
-const all = instancesOf(SHOP, 3);
+const readInstancePod = (instance: string): Promise<PodImages> =>
+  kubectlJson<PodImages>(["-n", E2E_NAMESPACE, "get", "pod", resourceNames.pod(instance)]);
+const readMysqlImage = async (instance: string): Promise<string> =>
+  (await readInstancePod(instance)).spec.containers[0]?.image ?? "";
+const all = listInstanceNames(SHOP_CLUSTER, 3);
 const uids = async (): Promise<ReadonlyMap<string, string | undefined>> =>
-  new Map((await readPods(SHOP)).map(({ instance, uid }) => [instance, uid]));
+  new Map((await readInstancePods(SHOP_CLUSTER)).map(({ instance, uid }) => [instance, uid]));
 
 const upgrade = (name: string, image: string): Promise<string> =>
-  applyManifests(operationManifest(name, { type: "upgrade", upgrade: { version: "9.7.4", image } }));
+  applyManifests(buildOperationManifest(name, { type: "upgrade", upgrade: { version: "9.7.4", image } }));
 
 describe("a MySQL image upgrade under load", () => {
-  scenario("rolls out a working image, and rolls back a broken one after the first replica", () =>
-    underWriters(UNHURRIED, async (writers) => {
-      const { primary } = leadershipOf(await wholeShop());
+  clusterTest("rolls out a working image, and rolls back a broken one after the first replica", () =>
+    runUnderWriteLoad(LIGHT_WRITE_LOAD, async (writers) => {
+      const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
       const planned = Date.now();
-      await switchTo(SHOP, all.find((name) => name !== primary) ?? "");
-      await wholeShop();
-      noteGap("planned switchover, before an upgrade", writers, planned);
+      await switchPrimaryTo(SHOP_CLUSTER, all.find((name) => name !== primary) ?? "");
+      await ensureHealthyCluster();
+      checkWriteGap("planned switchover, before an upgrade", writers, planned);
 
-      const image = `${(await engineOf("shop-0")).replace(/:[^:/]*$/, "")}:next`;
-      await nameAgain(await engineOf("shop-0"), image);
+      const image = `${(await readMysqlImage("shop-0")).replace(/:[^:/]*$/, "")}:next`;
+      await tagImageOnNodes(await readMysqlImage("shop-0"), image);
       const began = Date.now();
       await upgrade("upgrade-next", image);
-      await awaitSuccess("upgrade-next", 2 * WHOLE_MS);
-      await wholeShop();
-      expect(await Promise.all(all.map(engineOf))).toEqual(all.map(() => image));
-      noteGap("upgrade of MySQL", writers, began);
+      await waitForOperationSuccess("upgrade-next", 2 * HEALTHY_TIMEOUT_MS);
+      await ensureHealthyCluster();
+      expect(await Promise.all(all.map(readMysqlImage))).toEqual(all.map(() => image));
+      checkWriteGap("upgrade of MySQL", writers, began);
 
       const before = await uids();
-      const leader = leadershipOf(await wholeShop()).primary;
-      const without = (await podOf("shop-0")).spec.initContainers?.[0]?.image ?? "";
+      const leader = getPrimaryAndTerm(await ensureHealthyCluster()).primary;
+      const imageWithoutMysqld = (await readInstancePod("shop-0")).spec.initContainers?.[0]?.image ?? "";
       const broken = Date.now();
-      await upgrade("upgrade-broken", without);
+      await upgrade("upgrade-broken", imageWithoutMysqld);
       const ended = await waitFor(
         "the upgrade to finish",
-        { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 },
+        { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
         async () => {
           const { status } = await readOperation("upgrade-broken");
           const isOver = status?.phase === "Failed" || status?.phase === "Succeeded";
@@ -68,14 +76,14 @@ describe("a MySQL image upgrade under load", () => {
       expect(ended.result).toMatch(
         /^shop-\d failed to start: .*\. Reverted spec\.version to 9\.7\.4 and spec\.image to .*:next\.$/,
       );
-      await wholeShop();
-      noteGap("upgrade to an image without mysqld", writers, broken);
+      await ensureHealthyCluster();
+      checkWriteGap("upgrade to an image without mysqld", writers, broken);
       const after = await uids();
       expect(all.filter((name) => before.get(name) !== after.get(name))).toHaveLength(1);
-      expect(leadershipOf(await wholeShop()).primary).toBe(leader);
-      expect((await readCluster(SHOP))?.spec.image).toBe(image);
+      expect(getPrimaryAndTerm(await ensureHealthyCluster()).primary).toBe(leader);
+      expect((await readCluster(SHOP_CLUSTER))?.spec.image).toBe(image);
 
-      await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", "upgrade-next", "upgrade-broken"]);
+      await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", "upgrade-next", "upgrade-broken"]);
     }),
   );
 });

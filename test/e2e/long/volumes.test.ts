@@ -3,26 +3,32 @@
  * online but cannot shrink.
  */
 import { afterAll, beforeAll, expect } from "vitest";
-import { DISKS, startDisks } from "../../../sandbox/disks";
+import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../sandbox/disks";
 import { kubectl } from "../../../sandbox/kube";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
-import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { patchSpec, switchTo } from "../members";
-import { NAMESPACE, podOf, scenario, WHOLE_MS, writingTo } from "../shop";
-import { noteGap } from "../silence";
+import { patchClusterSpec, switchPrimaryTo } from "../members";
+import {
+  E2E_NAMESPACE,
+  getNamespacedPodName,
+  clusterTest,
+  HEALTHY_TIMEOUT_MS,
+  runWithWriters,
+} from "../shop";
+import { checkWriteGap } from "../silence";
 
-const LEAN: ClusterRef = { namespace: NAMESPACE, name: "lean" };
-const whole = () => awaitHealthy(LEAN, { deadlineMs: WHOLE_MS });
+const LEAN: ClusterRef = { namespace: E2E_NAMESPACE, name: "lean" };
+const waitUntilUp = () => waitForHealthyCluster(LEAN, { deadlineMs: HEALTHY_TIMEOUT_MS });
 /** Covers three consecutive restarts or clones. */
 const ROLLING_MS = 420_000;
 
 beforeAll(async () => {
-  await startDisks();
-  const storage = { size: "3Gi", storageClass: DISKS.growing };
+  await startCsiDriver();
+  const storage = { size: "3Gi", storageClass: CSI_STORAGE_CLASSES.growing };
   await applyCluster(LEAN, { instances: 3, storage });
-  await whole();
+  await waitUntilUp();
 }, 600_000);
 afterAll(() => deleteCluster(LEAN), 150_000);
 
@@ -32,35 +38,37 @@ async function awaitVolumes(what: string, isDone: (name: string, has: string) =>
     const { status, metadata } = (await readCluster(LEAN)) ?? {};
     const { volumes = [], pending = [], phase } = status ?? {};
     const isSeen = status?.observedGeneration === metadata?.generation;
-    const isWhole = isSeen && phase === "Ready" && pending.length === 0;
+    const isSettled = isSeen && phase === "Ready" && pending.length === 0;
     const isThere = volumes.length >= 3 && volumes.every(({ name, has }) => isDone(name, has));
-    return isWhole && isThere ? { value: undefined } : JSON.stringify({ phase, pending, volumes });
+    return isSettled && isThere ? { value: undefined } : JSON.stringify({ phase, pending, volumes });
   });
 }
 
-scenario(
+clusterTest(
   "an extra volume is rolled out to every pod and holds the slow query log",
   () =>
-    writingTo({ ref: LEAN, copies: 3, settled: whole }, async (writers) => {
-      const { primary } = leadershipOf(await whole());
+    runWithWriters({ ref: LEAN, copies: 3, settled: waitUntilUp }, async (writers) => {
+      const { primary } = getPrimaryAndTerm(await waitUntilUp());
       const switched = Date.now();
-      await switchTo(LEAN, primary === "lean-0" ? "lean-1" : "lean-0");
-      await writers.awaitOk(Date.now(), 30_000);
-      noteGap("baseline switchover for volume changes", writers, switched);
+      await switchPrimaryTo(LEAN, primary === "lean-0" ? "lean-1" : "lean-0");
+      await writers.waitForCommit(Date.now(), 30_000);
+      checkWriteGap("baseline switchover for volume changes", writers, switched);
       const at = Date.now();
-      const extra = [{ name: "logs", size: "300Mi", storageClass: DISKS.growing, mountPath: "/logs" }];
+      const extra = [
+        { name: "logs", size: "300Mi", storageClass: CSI_STORAGE_CLASSES.growing, mountPath: "/logs" },
+      ];
       const config = { slow_query_log: true, slow_query_log_file: "/logs/slow.log" };
-      await patchSpec(LEAN, { storage: { extra }, config });
-      await waitFor("six volumes", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      await patchClusterSpec(LEAN, { storage: { extra }, config });
+      await waitFor("six volumes", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
         const { volumes = [] } = (await readCluster(LEAN))?.status ?? {};
         return volumes.length === 6 ? { value: undefined } : `${volumes.length} volumes`;
       });
       await awaitVolumes("the logs' volumes in use", () => true);
-      await whole();
-      noteGap("a volume for the logs", writers, at);
+      await waitUntilUp();
+      checkWriteGap("a volume for the logs", writers, at);
       for (const name of ["lean-0", "lean-1", "lean-2"]) {
-        const [, pod = ""] = podOf(name, LEAN).split("/");
-        const exec = ["-n", NAMESPACE, "exec", pod, "-c", "mysql", "--"];
+        const [, pod = ""] = getNamespacedPodName(name, LEAN).split("/");
+        const exec = ["-n", E2E_NAMESPACE, "exec", pod, "-c", "mysql", "--"];
         expect(await kubectl([...exec, "sh", "-c", "df -P /logs | tail -1; ls /logs"])).toMatch(
           / \/logs\n(.*\n)*slow\.log/,
         );
@@ -69,18 +77,20 @@ scenario(
   LEAN,
 );
 
-scenario(
+clusterTest(
   "shrinking volumes requires the allow annotation and then rebuilds each instance",
   () =>
-    writingTo({ ref: LEAN, copies: 3, settled: whole }, async (writers) => {
-      await expect(patchSpec(LEAN, { storage: { size: "2Gi" } })).rejects.toThrow(/volumes cannot shrink/);
+    runWithWriters({ ref: LEAN, copies: 3, settled: waitUntilUp }, async (writers) => {
+      await expect(patchClusterSpec(LEAN, { storage: { size: "2Gi" } })).rejects.toThrow(
+        /volumes cannot shrink/,
+      );
       const at = Date.now();
-      await kubectl(["-n", NAMESPACE, "annotate", "mysqlcluster", "lean", "porpoise.dev/allow=shrink"]);
-      await patchSpec(LEAN, { storage: { size: "2Gi" } });
+      await kubectl(["-n", E2E_NAMESPACE, "annotate", "mysqlcluster", "lean", "porpoise.dev/allow=shrink"]);
+      await patchClusterSpec(LEAN, { storage: { size: "2Gi" } });
       await awaitVolumes("smaller volumes", (name, has) => !name.startsWith("data-") || has === "2Gi");
-      await whole();
-      noteGap("smaller volumes", writers, at);
-      const claims = ["-n", NAMESPACE, "get", "pvc", "-l", "porpoise.dev/cluster=lean"];
+      await waitUntilUp();
+      checkWriteGap("smaller volumes", writers, at);
+      const claims = ["-n", E2E_NAMESPACE, "get", "pvc", "-l", "porpoise.dev/cluster=lean"];
       const path = "jsonpath={.items[*].status.capacity.storage}";
       expect((await kubectl([...claims, "-o", path])).split(" ").sort()).toEqual([
         ...["2Gi", "2Gi", "2Gi"],

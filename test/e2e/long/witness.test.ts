@@ -1,25 +1,39 @@
 /** Tests two instances with a witness and a non-voting read replica. */
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { names } from "../../../api/kinds/names";
-import { readMembers, readPods, kube, type ClusterRef } from "../../../testkit/cluster/read";
+import { resourceNames } from "../../../api/kinds/names";
+import {
+  readMemberStatuses,
+  readInstancePods,
+  getSandboxKubeClient,
+  type ClusterRef,
+} from "../../../testkit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
-import { longestSilence } from "../../../testkit/clients/outage";
-import { primaryOf } from "../../../testkit/cluster/view";
+import { findLongestWriteGap } from "../../../testkit/clients/outage";
+import { findWritablePrimary } from "../../../testkit/cluster/view";
 import { waitFor } from "../../../testkit/waits";
 import type { KubeObject } from "../../../kube/objects";
-import { nodeDown, nodeUp } from "../../../sandbox/faults";
-import { recordGap } from "../gaps";
-import { awaitMembers, leaderOf, patchSpec, rolesOf, votersIn } from "../members";
-import { NAMESPACE, OUTAGE_MAX_MS, scenario, WHOLE_MS, writingTo } from "../shop";
+import { disconnectNode, reconnectNode } from "../../../sandbox/faults";
+import { recordWriteGap } from "../gaps";
+import {
+  waitForClusterMembers,
+  readPrimaryStatus,
+  patchClusterSpec,
+  readMemberRoles,
+  listVoterNames,
+} from "../members";
+import { E2E_NAMESPACE, MAX_WRITE_OUTAGE_MS, clusterTest, HEALTHY_TIMEOUT_MS, runWithWriters } from "../shop";
 
-const DUO: ClusterRef = { namespace: NAMESPACE, name: "duo" };
+const DUO: ClusterRef = { namespace: E2E_NAMESPACE, name: "duo" };
 const VOTERS = ["duo-0", "duo-1", "duo-witness"];
 const ALL = [...VOTERS, "duo-reports-0"];
 
 const poolAddresses = async (): Promise<string[]> => {
-  const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace: NAMESPACE };
-  const name = names.poolService("duo", "reports");
-  const slice = await kube().get<KubeObject & { endpoints?: { addresses?: string[] }[] }>({ ...ref, name });
+  const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace: E2E_NAMESPACE };
+  const name = resourceNames.poolService("duo", "reports");
+  const slice = await getSandboxKubeClient().get<KubeObject & { endpoints?: { addresses?: string[] }[] }>({
+    ...ref,
+    name,
+  });
   return (slice?.endpoints ?? []).flatMap(({ addresses }) => addresses ?? []);
 };
 
@@ -29,17 +43,17 @@ describe("two instances, a witness and a read replica", () => {
   });
   afterAll(() => deleteCluster(DUO), 150_000);
 
-  scenario(
+  clusterTest(
     "become Ready with the expected voters, roles and pool endpoints",
     async () => {
-      await awaitMembers(DUO, { members: ALL, voters: VOTERS });
-      const roles = await rolesOf(DUO);
+      await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
+      const roles = await readMemberRoles(DUO);
       expect(Object.values(roles).sort()).toEqual(["learner", "primary", "replica", "witness"]);
       expect(roles).toMatchObject({ "duo-witness": "witness", "duo-reports-0": "learner" });
-      const { configuration } = await leaderOf(DUO);
+      const { configuration } = await readPrimaryStatus(DUO);
       expect(configuration).toMatchObject({ k: 1 });
-      const reports = (await readPods(DUO)).find(({ instance }) => instance === "duo-reports-0");
-      await waitFor("the pool's Service", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      const reports = (await readInstancePods(DUO)).find(({ instance }) => instance === "duo-reports-0");
+      await waitFor("the pool's Service", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
         const found = await poolAddresses();
         return found.join() === reports?.ip
           ? { value: undefined }
@@ -49,47 +63,47 @@ describe("two instances, a witness and a read replica", () => {
     DUO,
   );
 
-  scenario(
+  clusterTest(
     "fail over with the witness's vote when the primary's node is lost, and readmit the old primary",
     () =>
-      writingTo({ ref: DUO, copies: 3 }, async (writers) => {
-        await awaitMembers(DUO, { members: ALL, voters: VOTERS });
-        const before = await leaderOf(DUO);
-        const pods = await readPods(DUO);
+      runWithWriters({ ref: DUO, copies: 3 }, async (writers) => {
+        await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
+        const before = await readPrimaryStatus(DUO);
+        const pods = await readInstancePods(DUO);
         const node = pods.find(({ instance }) => instance === before.name)?.node ?? "";
         const others = pods.filter((pod) => pod.node !== node);
         const at = Date.now();
-        await nodeDown(node);
+        await disconnectNode(node);
         try {
           await waitFor(
             "another primary with the witness",
             { deadlineMs: 60_000, everyMs: 200 },
             async () => {
-              const leader = primaryOf({ members: await readMembers(others) });
+              const leader = findWritablePrimary({ members: await readMemberStatuses(others) });
               if (!leader || leader.term <= before.term) return "there is no new primary";
-              const voting = votersIn(leader);
+              const voting = listVoterNames(leader);
               const left = VOTERS.filter((name) => name !== before.name);
               return voting.join() === left.join() ? { value: undefined } : `voters are ${voting.join(", ")}`;
             },
           );
-          await writers.awaitOk(Date.now(), 60_000);
+          await writers.waitForCommit(Date.now(), 60_000);
         } finally {
-          await nodeUp(node);
+          await reconnectNode(node);
         }
-        const silence = longestSilence(writers.entries(), { from: at, to: Date.now() });
+        const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
         console.log(`two and a witness, node lost: write gap ${silence?.ms ?? "?"} ms`);
-        recordGap("two and a witness, node lost", silence?.ms ?? NaN);
-        expect(silence?.ms).toBeLessThan(2 * OUTAGE_MAX_MS);
-        await awaitMembers(DUO, { members: ALL, voters: VOTERS });
+        recordWriteGap("two and a witness, node lost", silence?.ms ?? NaN);
+        expect(silence?.ms).toBeLessThan(2 * MAX_WRITE_OUTAGE_MS);
+        await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
       }),
     DUO,
   );
 
-  scenario(
+  clusterTest(
     "drop the read replica when it is removed from the spec",
     async () => {
-      await patchSpec(DUO, { readReplicas: null });
-      await awaitMembers(DUO, { members: VOTERS, voters: VOTERS });
+      await patchClusterSpec(DUO, { readReplicas: null });
+      await waitForClusterMembers(DUO, { members: VOTERS, voters: VOTERS });
       expect(await poolAddresses()).toEqual([]);
     },
     DUO,

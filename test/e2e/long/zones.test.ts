@@ -1,94 +1,117 @@
 /** Tests commits that must reach two zones, and a pool that is scaled through its MySQLReadPool. */
 import { afterAll, describe, expect } from "vitest";
-import { names } from "../../../api/kinds/names";
-import { readCluster, readPods } from "../../../testkit/cluster/read";
-import { leadershipOf } from "../../../testkit/faults/incident";
+import { resourceNames } from "../../../api/kinds/names";
+import { readCluster, readInstancePods } from "../../../testkit/cluster/read";
+import { getPrimaryAndTerm } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
-import { nodeDown, nodeUp } from "../../../sandbox/faults";
-import { awaitMembers, instancesOf, leaderOf, patchSpec, switchTo } from "../members";
-import { lookAt, NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
-import { noteGap } from "../silence";
+import { disconnectNode, reconnectNode } from "../../../sandbox/faults";
+import {
+  waitForClusterMembers,
+  listInstanceNames,
+  readPrimaryStatus,
+  patchClusterSpec,
+  switchPrimaryTo,
+} from "../members";
+import {
+  readSharedClusterView,
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  clusterTest,
+  runUnderWriteLoad,
+  HEALTHY_TIMEOUT_MS,
+  ensureHealthyCluster,
+} from "../shop";
+import { checkWriteGap } from "../silence";
 
-const VOTERS = instancesOf(SHOP, 3);
+const VOTERS = listInstanceNames(SHOP_CLUSTER, 3);
 
 /** Labels the pods with their zones, as Kubernetes 1.35 and later do automatically. */
-async function placeIn(zones: Readonly<Record<string, string>>): Promise<void> {
+async function labelPodZones(zones: Readonly<Record<string, string>>): Promise<void> {
   for (const [instance, zone] of Object.entries(zones))
     await kubectl([
-      ...["-n", NAMESPACE, "label", "pod", names.pod(instance), "--overwrite"],
+      ...["-n", E2E_NAMESPACE, "label", "pod", resourceNames.pod(instance), "--overwrite"],
       `topology.kubernetes.io/zone=${zone}`,
     ]);
 }
 
-const keeps = (is: string): Promise<void> =>
-  waitFor(`the primary to report secondZone as ${is}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-    const { secondZone } = await leaderOf(SHOP);
-    return secondZone?.is === is ? { value: undefined } : `secondZone is ${JSON.stringify(secondZone)}`;
-  });
+const waitForSecondZoneState = (state: string): Promise<void> =>
+  waitFor(
+    `the primary to report secondZone as ${state}`,
+    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+    async () => {
+      const { secondZone } = await readPrimaryStatus(SHOP_CLUSTER);
+      return secondZone?.is === state ? { value: undefined } : `secondZone is ${JSON.stringify(secondZone)}`;
+    },
+  );
 
-async function withoutPool(): Promise<void> {
-  await kubectl(["-n", NAMESPACE, "delete", "mysqlreadpool", "shop-reports", "--ignore-not-found"]);
-  await patchSpec(SHOP, { readReplicas: null });
+async function removePool(): Promise<void> {
+  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqlreadpool", "shop-reports", "--ignore-not-found"]);
+  await patchClusterSpec(SHOP_CLUSTER, { readReplicas: null });
 }
 
-const sizeOfPool = async () => (await readCluster(SHOP))?.spec.readReplicas?.[0]?.instances ?? 1;
+const readPoolSize = async () => (await readCluster(SHOP_CLUSTER))?.spec.readReplicas?.[0]?.instances ?? 1;
 
 describe("zones and pools under load", () => {
   afterAll(async () => {
-    await withoutPool();
-    await patchSpec(SHOP, { failover: { zones: null } });
-    await wholeShop();
-  }, 2 * WHOLE_MS);
+    await removePool();
+    await patchClusterSpec(SHOP_CLUSTER, { failover: { zones: null } });
+    await ensureHealthyCluster();
+  }, 2 * HEALTHY_TIMEOUT_MS);
 
-  scenario(
+  clusterTest(
     "with zones: preferred, commits reach two zones, and writes continue while the second zone is down",
     () =>
-      underWriters({ writers: 8 }, async (writers) => {
-        const { primary = "" } = leadershipOf(await wholeShop());
+      runUnderWriteLoad({ writers: 8 }, async (writers) => {
+        const { primary = "" } = getPrimaryAndTerm(await ensureHealthyCluster());
         const [near = "", far = ""] = VOTERS.filter((name) => name !== primary);
         const planned = Date.now();
-        await switchTo(SHOP, near);
-        await wholeShop();
-        noteGap("baseline switchover for zones", writers, planned);
+        await switchPrimaryTo(SHOP_CLUSTER, near);
+        await ensureHealthyCluster();
+        checkWriteGap("baseline switchover for zones", writers, planned);
 
-        const asked = Date.now();
-        await placeIn({ [primary]: "a", [near]: "a", [far]: "b" });
-        await patchSpec(SHOP, { failover: { zones: "preferred" } });
-        await keeps("kept");
-        noteGap("two-zone commits enabled", writers, asked);
+        const enabledAt = Date.now();
+        await labelPodZones({ [primary]: "a", [near]: "a", [far]: "b" });
+        await patchClusterSpec(SHOP_CLUSTER, { failover: { zones: "preferred" } });
+        await waitForSecondZoneState("kept");
+        checkWriteGap("two-zone commits enabled", writers, enabledAt);
 
         const lost = Date.now();
-        const node = (await readPods(SHOP)).find(({ instance }) => instance === far)?.node ?? "";
-        await nodeDown(node);
+        const node =
+          (await readInstancePods(SHOP_CLUSTER)).find(({ instance }) => instance === far)?.node ?? "";
+        await disconnectNode(node);
         try {
-          await keeps("suspended");
-          const { status } = (await readCluster(SHOP)) ?? {};
+          await waitForSecondZoneState("suspended");
+          const { status } = (await readCluster(SHOP_CLUSTER)) ?? {};
           expect(status?.primary).toBe(near);
         } finally {
-          await nodeUp(node);
+          await reconnectNode(node);
         }
-        await lookAt();
-        await placeIn({ [far]: "b" }).catch(() => undefined);
-        await keeps("kept");
-        noteGap("second zone down (preferred)", writers, lost);
+        await readSharedClusterView();
+        await labelPodZones({ [far]: "b" }).catch(() => undefined);
+        await waitForSecondZoneState("kept");
+        checkWriteGap("second zone down (preferred)", writers, lost);
       }),
   );
 
-  scenario("kubectl scale on a MySQLReadPool resizes its pool", () =>
-    underWriters({ writers: 8 }, async (writers) => {
+  clusterTest("kubectl scale on a MySQLReadPool resizes its pool", () =>
+    runUnderWriteLoad({ writers: 8 }, async (writers) => {
       const at = Date.now();
-      await patchSpec(SHOP, { readReplicas: [{ name: "reports" }] });
-      const metadata = { name: "shop-reports", namespace: NAMESPACE };
-      const spec = { cluster: SHOP.name, pool: "reports" };
+      await patchClusterSpec(SHOP_CLUSTER, { readReplicas: [{ name: "reports" }] });
+      const metadata = { name: "shop-reports", namespace: E2E_NAMESPACE };
+      const spec = { cluster: SHOP_CLUSTER.name, pool: "reports" };
       await applyManifests([{ apiVersion: "porpoise.dev/v1", kind: "MySQLReadPool", metadata, spec }]);
-      await kubectl(["-n", NAMESPACE, "scale", "mysqlreadpool", "shop-reports", "--replicas=2"]);
-      const pool = [0, 1].map((n) => names.poolInstance(SHOP.name, "reports", n));
-      await awaitMembers(SHOP, { members: [...VOTERS, ...pool], voters: VOTERS }, 2 * WHOLE_MS);
-      expect(await sizeOfPool()).toBe(2);
-      noteGap("pool scaled out", writers, at);
-      await withoutPool();
-      await awaitMembers(SHOP, { members: VOTERS }, 2 * WHOLE_MS);
+      await kubectl(["-n", E2E_NAMESPACE, "scale", "mysqlreadpool", "shop-reports", "--replicas=2"]);
+      const pool = [0, 1].map((n) => resourceNames.poolInstance(SHOP_CLUSTER.name, "reports", n));
+      await waitForClusterMembers(
+        SHOP_CLUSTER,
+        { members: [...VOTERS, ...pool], voters: VOTERS },
+        2 * HEALTHY_TIMEOUT_MS,
+      );
+      expect(await readPoolSize()).toBe(2);
+      checkWriteGap("pool scaled out", writers, at);
+      await removePool();
+      await waitForClusterMembers(SHOP_CLUSTER, { members: VOTERS }, 2 * HEALTHY_TIMEOUT_MS);
     }),
   );
 });

@@ -1,15 +1,19 @@
 /** Tests that the linearizability checker rejects each kind of anomaly and accepts valid histories. */
 import { beforeAll, expect, test } from "vitest";
-import { buildChecker, checkHistory, type Operation } from "../history";
+import { buildLinearizabilityChecker, checkLinearizability, type HistoryOperation } from "../history";
 
 let checker: string;
 beforeAll(async () => {
-  checker = await buildChecker();
+  checker = await buildLinearizabilityChecker();
 }, 120_000);
 
 let clock = 0;
 /** Operations are sequential unless `call` and `return` are overridden. */
-function operation(kind: Operation["kind"], value: string, change: Partial<Operation> = {}): Operation {
+function operation(
+  kind: HistoryOperation["kind"],
+  value: string,
+  change: Partial<HistoryOperation> = {},
+): HistoryOperation {
   clock += 10;
   const object = kind === "append" ? "list" : "register";
   const times = { call: clock, return: clock + 5 };
@@ -27,7 +31,8 @@ function operation(kind: Operation["kind"], value: string, change: Partial<Opera
   };
 }
 const list = { object: "list" } as const;
-const result = async (...history: Operation[]) => (await checkHistory(checker, history)).result;
+const result = async (...history: HistoryOperation[]) =>
+  (await checkLinearizability(checker, history)).result;
 
 test("accepts a sequential history as linearizable", async () => {
   expect(
@@ -107,11 +112,11 @@ test("decides a history with 40 operations of unknown outcome", async () => {
     operation("append", `u${at}`, { unknown: true, return: 0 }),
   );
   const values = Array.from({ length: 60 }, (_, at) => `v${at}`);
-  const told = values.flatMap((value, at) => [
+  const acknowledged = values.flatMap((value, at) => [
     operation("append", value),
     operation("read", values.slice(0, at + 1).join(","), list),
   ]);
-  expect(await result(...lost, ...told)).toBe("ok");
+  expect(await result(...lost, ...acknowledged)).toBe("ok");
 });
 
 test("allows either order for concurrent writes", async () => {
@@ -124,7 +129,7 @@ test("allows either order for concurrent writes", async () => {
 });
 
 test("checks each object separately and names the one that is not linearizable", async () => {
-  const found = await checkHistory(checker, [
+  const found = await checkLinearizability(checker, [
     operation("write", "1"),
     operation("write", "1", { key: 2 }),
     operation("read", "", { key: 2 }),

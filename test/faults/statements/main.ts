@@ -5,58 +5,70 @@
  */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
-import { setting } from "../../../testkit/command/setting";
-import { fail, table } from "../../../testkit/command/terminal";
-import { bundleOne } from "../../../images/bundle";
-import { NODE } from "../../../images/node";
-import { Cluster } from "../cluster";
+import { readPositiveNumberFromEnv } from "../../../testkit/command/setting";
+import { reportCommandFailure, formatTextTable } from "../../../testkit/command/terminal";
+import { bundleEntryPoint } from "../../../images/bundle";
+import { POD_NODEJS_BINARY } from "../../../images/node";
+import { FaultTestCluster } from "../cluster";
 import { waitUntil } from "../command";
 import { installMysqlPackage } from "../../../testkit/process/mysqlPackage";
 import { sleep } from "../../../testkit/waits";
-import { hadNoEffect } from "../endpoint";
-import { insideDirectory, runInside } from "../isolate";
-import type { Member } from "../member";
-import { createBridge, slow, unslow } from "../network";
-import { buildShim } from "../shim";
-import { KINDS, ROOT, type StatementContext } from "./kinds";
+import { statementHadNoEffect } from "../endpoint";
+import { getIsolatedRunDirectory, runInNamespaces } from "../isolate";
+import type { FaultTestMember } from "../member";
+import { createNetworkBridge, limitLinkBandwidth, removeBandwidthLimit } from "../network";
+import { buildPreloadShim } from "../shim";
+import { BLOCKING_STATEMENT_SCENARIOS, ROOT_ACCOUNT, type StatementScenarioContext } from "./kinds";
 
 const REPOSITORY = join(__dirname, "..", "..", "..");
-const EVERY_MS = 100;
+const WRITE_INTERVAL_MS = 100;
 /** Replicas must have time to apply transactions that took minutes on the primary. */
-const WHOLE_MS = 900_000;
+const HEALTHY_TIMEOUT_MS = 900_000;
 
 async function main(): Promise<void> {
-  const directory = insideDirectory();
-  const names = chosen();
+  const directory = getIsolatedRunDirectory();
+  const names = readScenarioNames();
   if (directory === undefined) {
     await installMysqlPackage();
-    process.exitCode = await runInside([process.execPath, "--import", "tsx", __filename]);
+    process.exitCode = await runInNamespaces([process.execPath, "--import", "tsx", __filename]);
     return;
   }
-  await createBridge();
+  await createNetworkBridge();
   for (const [name, source] of Object.entries({
     agent: "agent/main.ts",
     supervisor: "agent/supervisor/main.ts",
   }))
-    await bundleOne(process.env["SOURCE"] || REPOSITORY, source, join(directory, `${name}.js`));
-  const megabytes = setting("MB", 300);
-  const shimLibrary = await buildShim(directory);
-  const shared = { directory, shimLibrary, node: NODE, bundles: directory, electionTimeoutMs: 1_000 };
+    await bundleEntryPoint(process.env["SOURCE"] || REPOSITORY, source, join(directory, `${name}.js`));
+  const megabytes = readPositiveNumberFromEnv("MB", 300);
+  const shimLibrary = await buildPreloadShim(directory);
+  const shared = {
+    directory,
+    shimLibrary,
+    node: POD_NODEJS_BINARY,
+    bundles: directory,
+    electionTimeoutMs: 1_000,
+  };
   const disk = { dataMegabytes: 3_000 + 12 * megabytes, disk: "loop" } as const;
-  const cluster = await Cluster.create({ ...shared, ...disk }, 0, { members: 3, witness: false });
-  const good = await all(cluster, names, megabytes).finally(() => cluster.close());
+  const cluster = await FaultTestCluster.create({ ...shared, ...disk }, 0, { members: 3, witness: false });
+  const good = await runScenarios(cluster, names, megabytes).finally(() => cluster.close());
   process.exit(good ? 0 : 1);
 }
 
-function chosen(): string[] {
-  const names = (process.env["ONLY"] || Object.keys(KINDS).join()).split(",");
-  const unknown = names.filter((name) => !(name in KINDS));
+function readScenarioNames(): string[] {
+  const names = (process.env["ONLY"] || Object.keys(BLOCKING_STATEMENT_SCENARIOS).join()).split(",");
+  const unknown = names.filter((name) => !(name in BLOCKING_STATEMENT_SCENARIOS));
   if (unknown.length > 0)
-    throw new Error(`ONLY must be one of ${Object.keys(KINDS).join(", ")}; got ${unknown.join()}`);
+    throw new Error(
+      `ONLY must be one of ${Object.keys(BLOCKING_STATEMENT_SCENARIOS).join(", ")}; got ${unknown.join()}`,
+    );
   return names;
 }
 
-async function all(cluster: Cluster, names: readonly string[], megabytes: number): Promise<boolean> {
+async function runScenarios(
+  cluster: FaultTestCluster,
+  names: readonly string[],
+  megabytes: number,
+): Promise<boolean> {
   await cluster.start();
   const online = { innodb_buffer_pool_size: "402653184", innodb_redo_log_capacity: "536870912" };
   await cluster.putIntent({ onlineConfig: online });
@@ -67,7 +79,10 @@ async function all(cluster: Cluster, names: readonly string[], megabytes: number
   });
   const results: Result[] = [];
   for (const name of names) {
-    const result = await play(cluster, name, { megabytes, holdMs: setting("HOLD_S", 15) * 1_000 });
+    const result = await runScenario(cluster, name, {
+      megabytes,
+      holdMs: readPositiveNumberFromEnv("HOLD_S", 15) * 1_000,
+    });
     results.push(result);
     console.log(
       `${result.wrong.length === 0 ? "  ok" : "FAIL"} ${name}: ${[...result.wrong, result.said].join("; ")}`,
@@ -78,7 +93,7 @@ async function all(cluster: Cluster, names: readonly string[], megabytes: number
     ...[name, (ms / 1_000).toFixed(1), (gapMs / 1_000).toFixed(1), terms.join(", ")],
     wrong.length === 0 ? "ok" : wrong.join("; "),
   ]);
-  console.log(["", ...table(head, rows, [1, 2])].join("\n"));
+  console.log(["", ...formatTextTable(head, rows, [1, 2])].join("\n"));
   return results.every(({ wrong }) => wrong.length === 0);
 }
 
@@ -93,31 +108,32 @@ interface Result {
   readonly wrong: readonly string[];
 }
 
-async function play(
-  cluster: Cluster,
+async function runScenario(
+  cluster: FaultTestCluster,
   name: string,
-  sizes: Pick<StatementContext, "megabytes" | "holdMs">,
+  sizes: Pick<StatementScenarioContext, "megabytes" | "holdMs">,
 ): Promise<Result> {
-  const { diskSeconds, terms = 0, prepare, run } = KINDS[name];
-  const context = async (): Promise<StatementContext> =>
-    sceneOf(cluster, (await cluster.whole(WHOLE_MS)).primary, sizes);
+  const { diskSeconds, terms = 0, prepare, run } = BLOCKING_STATEMENT_SCENARIOS[name];
+  const context = async (): Promise<StatementScenarioContext> =>
+    buildContext(cluster, (await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS)).primary, sizes);
   await prepare?.(await context());
-  const { primary, term } = await cluster.whole(WHOLE_MS);
-  const trickle = new Trickle(primary);
+  const { primary, term } = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
+  const trickle = new BackgroundWriter(primary);
   const diskMegabytes = diskSeconds === undefined ? 0 : sizes.megabytes / diskSeconds;
   for (const { shim } of cluster.members) shim.limitDisk(diskMegabytes);
-  for (const { cable } of cluster.members) await slow(cable, setting("MBIT", 100));
+  for (const { cable } of cluster.members)
+    await limitLinkBandwidth(cable, readPositiveNumberFromEnv("MBIT", 100));
   const from = performance.now();
   const wrong: string[] = [];
-  await run(sceneOf(cluster, primary, sizes)).catch((error: unknown) =>
+  await run(buildContext(cluster, primary, sizes)).catch((error: unknown) =>
     wrong.push(`the statement failed: ${String(error)}`),
   );
   const ms = performance.now() - from;
   for (const { shim } of cluster.members) shim.limitDisk(0);
-  for (const { cable } of cluster.members) await unslow(cable);
+  for (const { cable } of cluster.members) await removeBandwidthLimit(cable);
   await sleep(2_000);
   await trickle.stop();
-  const after = await cluster.whole(WHOLE_MS);
+  const after = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
   const gained = after.term - term;
   if (gained < Math.min(terms, 1) || gained > terms)
     wrong.push(`the term went from ${term} to ${after.term}`);
@@ -127,31 +143,31 @@ async function play(
   return { name, ms, gapMs: trickle.gapMs, terms: [term, after.term], said: trickle.said, wrong };
 }
 
-const sceneOf = (
-  cluster: Cluster,
-  primary: Member,
-  sizes: Pick<StatementContext, "megabytes" | "holdMs">,
-): StatementContext => ({
+const buildContext = (
+  cluster: FaultTestCluster,
+  primary: FaultTestMember,
+  sizes: Pick<StatementScenarioContext, "megabytes" | "holdMs">,
+): StatementScenarioContext => ({
   cluster,
   primary,
   ...sizes,
   connect: () => primary.connect(5_000),
   async root() {
-    const { username: user, password } = ROOT;
+    const { username: user, password } = ROOT_ACCOUNT;
     return createConnection({ socketPath: join(primary.run, "mysqld.sock"), user, password });
   },
 });
 
 /** An unrelated client that inserts one row at a time. */
-class Trickle {
+class BackgroundWriter {
   gapMs = 0;
   said = "the status reported no blocker";
   readonly errors: string[] = [];
   private isRunning = true;
   private readonly loops: Promise<unknown>;
 
-  constructor(private readonly primary: Member) {
-    this.loops = Promise.all([this.write(), this.look()]);
+  constructor(private readonly primary: FaultTestMember) {
+    this.loops = Promise.all([this.write(), this.pollStatus()]);
   }
 
   async stop(): Promise<void> {
@@ -161,11 +177,11 @@ class Trickle {
 
   private async write(): Promise<void> {
     const session = await this.primary.connect(5_000);
-    for (let last = performance.now(); this.isRunning; await sleep(EVERY_MS)) {
+    for (let last = performance.now(); this.isRunning; await sleep(WRITE_INTERVAL_MS)) {
       try {
         await session.query("INSERT INTO app.trickle VALUES ()");
       } catch (error) {
-        if (!hadNoEffect(error) || this.errors.length === 0) this.errors.push(String(error));
+        if (!statementHadNoEffect(error) || this.errors.length === 0) this.errors.push(String(error));
         if ((error as { fatal?: boolean }).fatal) break;
       }
       this.gapMs = Math.max(this.gapMs, performance.now() - last);
@@ -174,7 +190,7 @@ class Trickle {
     session.destroy();
   }
 
-  private async look(): Promise<void> {
+  private async pollStatus(): Promise<void> {
     for (; this.isRunning; await sleep(500)) {
       const status = await this.primary.status().catch(() => undefined);
       if (status?.writesBlocked !== undefined)
@@ -184,6 +200,6 @@ class Trickle {
 }
 
 main().catch((cause: unknown) => {
-  fail(cause, []);
+  reportCommandFailure(cause, []);
   process.exit(1);
 });

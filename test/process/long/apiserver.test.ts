@@ -1,22 +1,22 @@
 /** Tests the harness that runs the module against a real API server (testkit/apiserver/). */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startModule, type Module } from "../../../testkit/apiserver/module";
+import { startOperatorProcesses, type OperatorProcesses } from "../../../testkit/apiserver/module";
 import {
   installCrds,
-  kubeOf,
-  kubectl,
+  createKubeClientFromFile,
+  runKubectlWithConfig,
   startApiServer,
-  type ApiServer,
+  type TestApiServer,
 } from "../../../testkit/apiserver/start";
 import { waitUntil } from "../../../testkit/waits";
 
-let api: ApiServer;
-let porpoise: Module;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
 
 beforeAll(async () => {
   api = await startApiServer({ audit: true });
   await installCrds(api.kubeconfig);
-  porpoise = await startModule(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
 });
 
 afterAll(async () => {
@@ -28,16 +28,16 @@ const cluster = (name: string, spec: object = {}): string =>
   JSON.stringify({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata: { name }, spec });
 
 test("the controller creates a cluster's StatefulSets", async () => {
-  await kubectl(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], cluster("shop"));
+  await runKubectlWithConfig(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], cluster("shop"));
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "default" };
-  const kube = kubeOf(api.kubeconfig);
+  const kube = createKubeClientFromFile(api.kubeconfig);
   await waitUntil("three StatefulSets", async () => (await kube.list(query)).length === 3);
   const sets = await kube.list(query);
   expect(sets.map(({ metadata }) => metadata.name).sort()).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
 test("the webhook rejects an operator-managed MySQL option", async () => {
-  const applied = kubectl(
+  const applied = runKubectlWithConfig(
     api.kubeconfig,
     ["-n", "default", "apply", "-f", "-"],
     cluster("bad", { config: { log_bin: false } }),
@@ -46,10 +46,14 @@ test("the webhook rejects an operator-managed MySQL option", async () => {
 });
 
 test("kubectl diff prints the change plan, and so does a dry-run creation", async () => {
-  const diff = kubectl(api.kubeconfig, ["-n", "default", "diff", "-f", "-"], cluster("shop", { image: "x" }));
+  const diff = runKubectlWithConfig(
+    api.kubeconfig,
+    ["-n", "default", "diff", "-f", "-"],
+    cluster("shop", { image: "x" }),
+  );
   // kubectl diff exits with code 1 when there is a difference.
   await expect(diff).rejects.toThrow("plan: restart: shop-2, shop-1, shop-0, with the primary moved to last");
-  const tried = kubectl(
+  const tried = runKubectlWithConfig(
     api.kubeconfig,
     ["-n", "default", "apply", "--dry-run=server", "--warnings-as-errors", "-f", "-"],
     cluster("trial"),
@@ -58,9 +62,9 @@ test("kubectl diff prints the change plan, and so does a dry-run creation", asyn
 });
 
 test("RBAC denies no request from the module's service accounts", () => {
-  const ours = api.audit().filter(({ user }) => /:pepr-porpoise(-watcher)?$/.test(user.username));
-  expect(ours.length).toBeGreaterThan(10);
-  const refused = ours.filter(({ responseStatus }) => responseStatus?.code === 403);
+  const moduleRequests = api.audit().filter(({ user }) => /:pepr-porpoise(-watcher)?$/.test(user.username));
+  expect(moduleRequests.length).toBeGreaterThan(10);
+  const refused = moduleRequests.filter(({ responseStatus }) => responseStatus?.code === 403);
   expect(refused.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);
 });
 

@@ -1,20 +1,20 @@
 /** Tests what the application account can do on a new cluster with default settings. */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Cluster, connectApp } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster, connectAsApplication } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { prepareTable } from "../writers";
+import { createWriterTable } from "../writers";
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 let app: Connection;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 42, template: true, ...PATIENT });
-  const primary = await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 42, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  app = await connectApp(primary.host, 5_000);
+  await createWriterTable(cluster);
+  app = await connectAsApplication(primary.host, 5_000);
   await app.query("CREATE TABLE visits (id INT PRIMARY KEY, seen INT DEFAULT 0)");
 });
 afterAll(async () => {

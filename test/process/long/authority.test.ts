@@ -2,17 +2,21 @@
 import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { changeSource, replicationAccount, startReceiver } from "../../../agent/mysqld/sql";
-import { makeCertificates } from "../certificates";
-import { Lab, SECRETS, type Member } from "../mysqld";
+import {
+  buildChangeSourceSql,
+  getReplicationAccount,
+  buildStartReceiverSql,
+} from "../../../agent/mysqld/sql";
+import { createLoopbackCertificates } from "../certificates";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 
-let lab: Lab;
-let source: Member;
-let replica: Member;
+let lab: MysqldLab;
+let source: LabMember;
+let replica: LabMember;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   source = await (await lab.member(1)).fromTemplate();
   replica = await (await lab.member(2)).fromTemplate();
   for (const member of [source, replica]) await member.run(1, { verb: "startMysqld" });
@@ -21,11 +25,11 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 /** Connects with the certificates in the `tls` directory and returns the receiver's state. */
-async function tried(tls: string): Promise<string> {
+async function tryReplication(tls: string): Promise<string> {
   const { host, port } = source;
   await replica.sql("STOP REPLICA");
-  await replica.sql(changeSource({ host, port, tls, autoPosition: false }));
-  await replica.sql(startReceiver(replicationAccount(SECRETS)));
+  await replica.sql(buildChangeSourceSql({ host, port, tls, autoPosition: false }));
+  await replica.sql(buildStartReceiverSql(getReplicationAccount(LAB_SECRETS)));
   let state = "";
   await waitUntil("the connection attempt to finish", async () => {
     const [status] = await replica.sql("SHOW REPLICA STATUS");
@@ -38,10 +42,10 @@ async function tried(tls: string): Promise<string> {
 test("a replica accepts only a source whose certificate is signed by the cluster's CA", async () => {
   const own = join(lab.directory, "tls");
   const other = join(lab.directory, "other");
-  makeCertificates(join(lab.directory, "stranger"), ["127.0.9.99"]);
+  createLoopbackCertificates(join(lab.directory, "stranger"), ["127.0.9.99"]);
   mkdirSync(other);
   for (const file of ["tls.crt", "tls.key"]) copyFileSync(join(own, file), join(other, file));
   copyFileSync(join(lab.directory, "stranger", "ca.crt"), join(other, "ca.crt"));
-  expect(await tried(other)).toMatch(/certificate verify failed/);
-  expect(await tried(own)).toMatch(/^Yes /);
+  expect(await tryReplication(other)).toMatch(/certificate verify failed/);
+  expect(await tryReplication(own)).toMatch(/^Yes /);
 });

@@ -7,22 +7,27 @@ import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { JobResult } from "../../../api/wire/backups";
+import type { BackupJobResult } from "../../../api/wire/backups";
 import {
-  backupConfig,
-  Job,
-  leftIn,
-  mysqldScript,
-  restoreConfig,
-  startJob,
+  prepareBackupJobConfig,
+  BackupJobProcess,
+  listLeftoverFiles,
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
 } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { query } from "../../../testkit/process/query";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { queryOnNewConnection } from "../../../testkit/process/query";
 import { waitUntil } from "../../../testkit/waits";
-import { commandsOf } from "../../samples/page";
-import { BOOT_MS, Lab } from "../mysqld";
-import { prepareTable, underWriters, verdict, Writer } from "../writers";
+import { readDocCommands } from "../../samples/page";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../mysqld";
+import { createWriterTable, runFaultUnderWrites, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
 const KEY = "0123456789abcdef".repeat(4);
 const NEW_ID = "7d3c1a52-0000-4000-8000-00000000000";
@@ -33,19 +38,25 @@ const FILL =
   "INSERT INTO app.fixed (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 150) SELECT RANDOM_BYTES(1000) FROM n a, n b";
 
 /** CLONE requires these settings to match on donor and recipient. */
-const OTHER_TEXTS = {
+const CUSTOM_CHARSETS = {
   character_set_server: "latin1",
   collation_server: "latin1_german2_ci",
   character_set_filesystem: "utf8mb4",
 };
 
 /** Starts a cluster with one table for the writers and one static table. */
-async function start(members: number, net: number, config = {}): Promise<Cluster> {
-  const cluster = await Cluster.start({ net, template: true, members, config, ...PATIENT });
-  const primary = await cluster.settled({ limitMs: 300_000 });
+async function start(members: number, net: number, config = {}): Promise<LoopbackCluster> {
+  const cluster = await LoopbackCluster.start({
+    net,
+    template: true,
+    members,
+    config,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  const app = await connectApp(primary.host, 30_000);
+  await createWriterTable(cluster);
+  const app = await connectAsApplication(primary.host, 30_000);
   await app.query("CREATE TABLE app.fixed (id INT AUTO_INCREMENT PRIMARY KEY, bytes VARBINARY(1000))");
   await app.query(FILL);
   await primary.sql("CREATE DATABASE vacant"); // An empty database has no InnoDB file.
@@ -53,29 +64,30 @@ async function start(members: number, net: number, config = {}): Promise<Cluster
   return cluster;
 }
 
-const storeOf = (cluster: Cluster) =>
+const getStore = (cluster: LoopbackCluster) =>
   ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
 /** Lists the files under a path in the store. */
-const objectsOf = (cluster: Cluster, path: string): string[] => leftIn(join(storeOf(cluster).path, path));
+const listObjects = (cluster: LoopbackCluster, path: string): string[] =>
+  listLeftoverFiles(join(getStore(cluster).path, path));
 
-async function succeeds(job: Job): Promise<Extract<JobResult, { path: string }>> {
+async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
   const { code, result } = await job.ended;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<JobResult, { path: string }>;
+  return result as Extract<BackupJobResult, { path: string }>;
 }
 
-async function failsWith(job: Job, reason: RegExp): Promise<void> {
+async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
   const { code, result } = await job.ended;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
 }
 
 describe.each([
-  { members: 1, net: 62, config: OTHER_TEXTS },
+  { members: 1, net: 62, config: CUSTOM_CHARSETS },
   { members: 3, net: 63, config: {} },
 ])("physical backup of a $members-instance cluster", ({ members, net, config }) => {
-  let cluster: Cluster;
-  let source: Instance;
+  let cluster: LoopbackCluster;
+  let source: LoopbackInstance;
   let path = "";
   let acknowledged: readonly string[] = [];
   let sum: unknown;
@@ -91,51 +103,60 @@ describe.each([
   afterAll(() => cluster.close());
 
   test("succeeds under write load, using a replica if there is one", async () => {
-    const primary = await cluster.settled();
+    const primary = await cluster.waitForPrimary();
     source = cluster.instances.find((each) => each !== primary) ?? primary;
-    const writers = [1, 2].map((each) => new Writer(cluster, `w${each}`, 20));
+    const writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 20));
     const written = (): string[] => writers.flatMap(({ acks }) => acks.map(({ id }) => id));
     await waitUntil("some rows", () => written().length > 100);
     acknowledged = written();
     // A replica may be behind.
     const [own] = await primary.sql("SELECT @@global.gtid_executed gtids");
     await source.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${String(own?.["gtids"]).replace(/\s/g, "")}', 60)`);
-    const config = backupConfig(cluster, source, { store: storeOf(cluster), uid: "11111111", ...key });
-    const result = await succeeds(startJob(cluster.directory, "backup", config));
+    const config = prepareBackupJobConfig(cluster, source, {
+      store: getStore(cluster),
+      uid: "11111111",
+      ...key,
+    });
+    const result = await expectJobSuccess(startBackupJobProcess(cluster.directory, "backup", config));
     await Promise.all(writers.map((writer) => writer.stop()));
     path = config.path;
-    expect(objectsOf(cluster, path)).toEqual(["data.0000.tar.zst", "manifest.json"]);
+    expect(listObjects(cluster, path)).toEqual(["data.0000.tar.zst", "manifest.json"]);
     expect(result.storedBytes).toBeGreaterThan(22 * MIB);
-    expect([leftIn(config.scratch), leftIn(join(cluster.directory, "tmp"))]).toEqual([[], []]);
+    expect([listLeftoverFiles(config.scratch), listLeftoverFiles(join(cluster.directory, "tmp"))]).toEqual([
+      [],
+      [],
+    ]);
     [sum] = await source.sql(SUM);
   });
 
   test("finds the completed backup when the Job is retried", async () => {
     const config = {
-      ...backupConfig(cluster, source, { store: storeOf(cluster), uid: "11111111", ...key }),
+      ...prepareBackupJobConfig(cluster, source, { store: getStore(cluster), uid: "11111111", ...key }),
       path,
     };
     const begun = performance.now();
-    expect((await succeeds(startJob(cluster.directory, "backup", config))).begunAt).toBeDefined();
+    expect(
+      (await expectJobSuccess(startBackupJobProcess(cluster.directory, "backup", config))).begunAt,
+    ).toBeDefined();
     expect(performance.now() - begun).toBeLessThan(20_000);
   });
 
   test("bootstraps a healthy new cluster with every row and equal checksums", async () => {
     const data = join(cluster.directory, "volume");
     const { clusterId } = cluster.intent;
-    const config = restoreConfig(cluster, { store: storeOf(cluster), clusterId, data, ...key });
-    await succeeds(startJob(cluster.directory, "restore", config));
-    expect(leftIn(data).sort()).toEqual(["mysql", "restored.json"]);
-    const restored = await Cluster.start({
+    const config = prepareRestoreJobConfig(cluster, { store: getStore(cluster), clusterId, data, ...key });
+    await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", config));
+    expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
+    const restored = await LoopbackCluster.start({
       net: net + 10,
       template: true,
       members,
       restored: data,
       clusterId: `${NEW_ID}${members}`,
-      ...PATIENT,
+      ...RELAXED_FAILOVER_TIMING,
     });
     try {
-      const primary = await restored.settled({ ready: 1, limitMs: 300_000 });
+      const primary = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
       expect(primary.name).toBe("shop-0");
       const rows = new Set((await primary.sql("SELECT id FROM app.ids")).map((row) => String(row["id"])));
       expect(acknowledged.filter((id) => !rows.has(id))).toEqual([]);
@@ -145,14 +166,14 @@ describe.each([
         await source.sql("SELECT @@global.server_uuid uuid"),
       );
       await restored.putIntent({ initialised: true });
-      await restored.configured(
+      await restored.waitForVoters(
         restored.instances.map(({ name }) => name),
         400_000,
       );
-      const { writers } = await underWriters(restored, "after", async () => {});
-      const { lost, divergent } = await verdict(
+      const { writers } = await runFaultUnderWrites(restored, "after", async () => {});
+      const { lost, divergent } = await checkDataIntegrity(
         restored,
-        await restored.settled({ limitMs: 120_000 }),
+        await restored.waitForPrimary({ limitMs: 120_000 }),
         writers,
       );
       expect([Object.values(lost).filter((count) => count > 0), divergent]).toEqual([[], []]);
@@ -162,21 +183,25 @@ describe.each([
   });
 
   test("opens in a plain mysqld with the documented commands", async () => {
-    const folder = join(storeOf(cluster).path, path);
+    const folder = join(getStore(cluster).path, path);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
-    renameSync(mysqldScript(programs, cluster.install), join(programs, "mysqld"));
+    renameSync(writeMysqldWrapperScript(programs, cluster.install), join(programs, "mysqld"));
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };
-    const page = (mark: string): string => commandsOf(mark, "manual-restore.md").join("\n");
+    const page = (mark: string): string => readDocCommands(mark, "manual-restore.md").join("\n");
     const unpack = page(members === 3 ? "decrypt" : "unpack");
     execFileSync("bash", ["-euo", "pipefail", "-c", unpack], { cwd: folder, env });
     const server = spawn("bash", ["-c", `exec ${page("start")}`], { cwd: folder, env, stdio: "ignore" });
     const ended = new Promise((resolve) => server.once("exit", resolve));
     try {
-      const { username: user, password } = ACCOUNTS.root;
+      const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
       const root = { socketPath: "/tmp/restored.sock", user, password };
-      await waitUntil("mysqld", async () => (await query(root, "SELECT 1")).length === 1, 120_000);
-      expect((await query(root, SUM))[0]).toEqual(sum);
+      await waitUntil(
+        "mysqld",
+        async () => (await queryOnNewConnection(root, "SELECT 1")).length === 1,
+        120_000,
+      );
+      expect((await queryOnNewConnection(root, SUM))[0]).toEqual(sum);
     } finally {
       server.kill("SIGKILL");
       await ended;
@@ -185,16 +210,16 @@ describe.each([
 });
 
 describe("B8: backup and restore failures are reported and leave no files behind", () => {
-  let cluster: Cluster;
-  let primary: Instance;
+  let cluster: LoopbackCluster;
+  let primary: LoopbackInstance;
   const job = (uid: string, more = {}) => {
-    const config = backupConfig(cluster, primary, { store: storeOf(cluster), uid, ...more });
-    return { config, job: startJob(cluster.directory, "backup", config) };
+    const config = prepareBackupJobConfig(cluster, primary, { store: getStore(cluster), uid, ...more });
+    return { config, job: startBackupJobProcess(cluster.directory, "backup", config) };
   };
-  const nothingLeft = ({ path, scratch }: { readonly path: string; readonly scratch: string }): void =>
-    expect([objectsOf(cluster, path), leftIn(scratch)]).toEqual([[], []]);
+  const expectNoLeftovers = ({ path, scratch }: { readonly path: string; readonly scratch: string }): void =>
+    expect([listObjects(cluster, path), listLeftoverFiles(scratch)]).toEqual([[], []]);
   /** Mounts a file system of `size` MiB. */
-  const small = (name: string, size: number): string => {
+  const mountTmpfs = (name: string, size: number): string => {
     const folder = join(cluster.directory, name);
     mkdirSync(folder);
     execFileSync("mount", ["-t", "tmpfs", "-o", `size=${size}m`, "tmpfs", folder]);
@@ -203,7 +228,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
 
   beforeAll(async () => {
     cluster = await start(1, 64);
-    primary = await cluster.settled();
+    primary = await cluster.waitForPrimary();
   });
   afterAll(async () => {
     for (const name of ["small-scratch", "small-volume", "small-store"])
@@ -216,7 +241,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
     writeFileSync(key, "swordfish");
     const host = "192.0.2.1"; // Unreachable, so a connection attempt would time out.
     const source = { instance: "shop-9", host, port: 1, serves: "replica" } as const;
-    await failsWith(
+    await expectJobFailure(
       job("20000001", { key, source }).job,
       /^the backup encryption key must be 64 hexadecimal digits; got 9/,
     );
@@ -228,72 +253,77 @@ describe("B8: backup and restore failures are reported and leave no files behind
       ["storing", "30000002"],
     ] as const) {
       const running = job(uid, { bytesPerSecond: 3 * MIB });
-      await running.job.reaches(phase);
+      await running.job.waitForPhase(phase);
       const asked = performance.now();
       running.job.child.kill("SIGTERM");
-      await failsWith(running.job, /^the Job was terminated by SIGTERM$/);
+      await expectJobFailure(running.job, /^the Job was terminated by SIGTERM$/);
       expect(performance.now() - asked).toBeLessThan(15_000);
-      nothingLeft(running.config);
+      expectNoLeftovers(running.config);
     }
   });
 
   test("fails when the scratch volume or the store is full", async () => {
-    const scratch = small("small-scratch", 60);
+    const scratch = mountTmpfs("small-scratch", 60);
     const tight = job("40000001", { scratch });
-    await failsWith(tight.job, /space|No room|full/i);
-    nothingLeft(tight.config);
-    const path = small("small-store", 10);
+    await expectJobFailure(tight.job, /space|No room|full/i);
+    expectNoLeftovers(tight.config);
+    const path = mountTmpfs("small-store", 10);
     const full = job("40000002", { store: { kind: "directory", path } });
-    await failsWith(full.job, /space|full/i);
-    expect([leftIn(full.config.scratch), leftIn(join(path, full.config.path))]).toEqual([[], []]);
+    await expectJobFailure(full.job, /space|full/i);
+    expect([listLeftoverFiles(full.config.scratch), listLeftoverFiles(join(path, full.config.path))]).toEqual(
+      [[], []],
+    );
   });
 
   test("restore rejects a wrong key, a corrupt part and a small volume, then succeeds with the new cluster's accounts", async () => {
     const key = join(cluster.directory, "key");
     writeFileSync(key, KEY);
     const { config, job: made } = job("50000001", { key });
-    await succeeds(made);
+    await expectJobSuccess(made);
     const data = join(cluster.directory, "volume");
-    const restoring = (more = {}): Job => {
+    const restoring = (more = {}): BackupJobProcess => {
       const { path } = config;
-      const wanted = restoreConfig(cluster, { store: storeOf(cluster), path, data, key, ...more });
-      return startJob(cluster.directory, "restore", wanted);
+      const wanted = prepareRestoreJobConfig(cluster, { store: getStore(cluster), path, data, key, ...more });
+      return startBackupJobProcess(cluster.directory, "restore", wanted);
     };
     const other = join(cluster.directory, "other-key");
     writeFileSync(other, "f".repeat(64));
-    await failsWith(
+    await expectJobFailure(
       restoring({ key: other }),
       /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}$/,
     );
-    await failsWith(restoring({ key: undefined }), /is encrypted .* but no key was supplied/);
-    await failsWith(
-      restoring({ data: small("small-volume", 50) }),
+    await expectJobFailure(restoring({ key: undefined }), /is encrypted .* but no key was supplied/);
+    await expectJobFailure(
+      restoring({ data: mountTmpfs("small-volume", 50) }),
       /needs .* GiB, but the volume has only 0.05 GiB free/,
     );
 
-    const part = join(storeOf(cluster).path, config.path, "data.0000.tar.zst");
+    const part = join(getStore(cluster).path, config.path, "data.0000.tar.zst");
     const good = readFileSync(part);
     const broken = Buffer.from(good);
     broken[MIB] = ~(broken[MIB] ?? 0);
     writeFileSync(part, broken);
-    await failsWith(restoring(), /^data\.0000\.tar\.zst is corrupt: its sha256 is/);
-    expect(leftIn(data)).toEqual([]);
+    await expectJobFailure(restoring(), /^data\.0000\.tar\.zst is corrupt: its sha256 is/);
+    expect(listLeftoverFiles(data)).toEqual([]);
     writeFileSync(part, good);
 
-    await succeeds(restoring());
-    await succeeds(restoring()); // A retry succeeds too, in case the first result was lost.
-    await failsWith(restoring({ path: undefined, clusterId: "unknown" }), /no backup of cluster unknown/);
+    await expectJobSuccess(restoring());
+    await expectJobSuccess(restoring()); // A retry succeeds too, in case the first result was lost.
+    await expectJobFailure(
+      restoring({ path: undefined, clusterId: "unknown" }),
+      /no backup of cluster unknown/,
+    );
     await assertAccounts(data);
   });
 
   test("fails promptly and names the source when the source crashes", async () => {
     const running = job("60000001", { bytesPerSecond: MIB });
-    await running.job.reaches("copying");
+    await running.job.waitForPhase("copying");
     const killed = performance.now();
     process.kill(await primary.mysqldPid(), "SIGKILL");
-    await failsWith(running.job, /^failed to clone shop-0: /);
+    await expectJobFailure(running.job, /^failed to clone shop-0: /);
     expect(performance.now() - killed).toBeLessThan(30_000);
-    nothingLeft(running.config);
+    expectNoLeftovers(running.config);
   });
 });
 
@@ -302,32 +332,34 @@ describe("B8: backup and restore failures are reported and leave no files behind
  * accounts.
  */
 async function assertAccounts(data: string): Promise<void> {
-  const lab = await Lab.open();
+  const lab = await MysqldLab.open();
   try {
     renameSync(data, join(lab.directory, "m1"));
     const secrets = {
       system: { username: "porpoise", password: "other-system" },
       root: { username: "admin", password: "other-root" },
-      app: { ...ACCOUNTS.app, password: "other-app" },
+      app: { ...TEST_MYSQL_ACCOUNTS.app, password: "other-app" },
     };
-    const member = (await lab.member(1)).has(secrets);
-    await member.run(0, { verb: "startMysqld" }, BOOT_MS * 3);
+    const member = (await lab.member(1)).setSecrets(secrets);
+    await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS * 3);
     const asSystem = {
       socketPath: join(member.directory, "s.sock"),
       user: "porpoise",
       password: "other-system",
     };
     const locked = "SELECT user name FROM mysql.user WHERE account_locked = 'Y' AND user NOT LIKE 'mysql.%'";
-    expect(await query(asSystem, locked)).toEqual([{ name: "root" }]);
-    await expect(query({ ...asSystem, password: ACCOUNTS.system.password }, "DO 0")).rejects.toThrow(
-      /Access denied/,
-    );
-    await query(asSystem, "SET GLOBAL offline_mode=OFF");
+    expect(await queryOnNewConnection(asSystem, locked)).toEqual([{ name: "root" }]);
+    await expect(
+      queryOnNewConnection({ ...asSystem, password: TEST_MYSQL_ACCOUNTS.system.password }, "DO 0"),
+    ).rejects.toThrow(/Access denied/);
+    await queryOnNewConnection(asSystem, "SET GLOBAL offline_mode=OFF");
     const asApp = { socketPath: asSystem.socketPath, user: "app", password: "other-app" };
-    expect(await query(asApp, "SELECT COUNT(*) rows_there FROM app.fixed")).toEqual([{ rows_there: 22_500 }]);
-    await expect(query({ ...asApp, password: ACCOUNTS.app.password }, "DO 0")).rejects.toThrow(
-      /Access denied/,
-    );
+    expect(await queryOnNewConnection(asApp, "SELECT COUNT(*) rows_there FROM app.fixed")).toEqual([
+      { rows_there: 22_500 },
+    ]);
+    await expect(
+      queryOnNewConnection({ ...asApp, password: TEST_MYSQL_ACCOUNTS.app.password }, "DO 0"),
+    ).rejects.toThrow(/Access denied/);
   } finally {
     await lab.close();
   }

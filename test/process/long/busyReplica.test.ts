@@ -2,48 +2,48 @@
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../testkit/waits";
-import { firstTerm, type Follow } from "../firstTerm";
-import { BOOT_MS, Lab, SECRETS, type Member } from "../mysqld";
-import { Wire } from "../wire";
+import { startFirstTerm, type LabFollowAction } from "../firstTerm";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
+import { TruncatingRelay } from "../wire";
 
-let lab: Lab;
-let a: Member;
-let b: Member;
-let wire: Wire;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
+let wire: TruncatingRelay;
 let app: Connection;
-let toFollow: Follow;
+let toFollow: LabFollowAction;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  wire = await Wire.open({ to: a, from: b.host });
+  wire = await TruncatingRelay.open({ to: a, from: b.host });
   lab.detours.set(a.id, wire.address);
-  toFollow = await firstTerm(a, [b]);
+  toFollow = await startFirstTerm(a, [b]);
   await a.run(1, { verb: "setAcks", k: 0 });
-  app = await a.connect(SECRETS.app);
+  app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v TEXT)");
-  await caughtUp();
+  await waitForCatchUp();
 });
 afterAll(async () => {
   wire.close();
   await lab.close();
 });
 
-const caughtUp = () =>
+const waitForCatchUp = () =>
   waitUntil("the replica to catch up", async () => (await b.executed()) === (await a.executed()));
-const untilFound = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
+const waitForRow = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
 
-async function endsAndComesBack(): Promise<void> {
+async function expectCleanRestart(): Promise<void> {
   const pid = await b.pid();
   await b.mysql.stop({ clean: true, limitMs: 50_000 });
   const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} exited`));
   await waitUntil("mysqld to exit", () => end() !== undefined);
   expect(end()).toContain("code 0");
   wire.allow(Infinity);
-  await b.run(1, { verb: "startMysqld" }, BOOT_MS);
+  await b.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await b.run(1, toFollow);
-  await caughtUp();
+  await waitForCatchUp();
   expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));
 }
 
@@ -52,19 +52,19 @@ test("a replica shuts down cleanly without waiting a minute for a partially rece
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
   );
-  await untilFound(
+  await waitForRow(
     "a worker to apply part of the transaction",
     "SELECT 1 FROM performance_schema.data_locks WHERE object_name = 'big'",
   );
-  await endsAndComesBack();
+  await expectCleanRestart();
 });
 
 test("a replica shuts down cleanly while its applier is waiting for handler commit", async () => {
   await b.sql("SET GLOBAL binlog_group_commit_sync_delay=1000000");
   for (const id of [-1, -2, -3]) await app.query("INSERT INTO app.big VALUES (?, '')", [id]);
-  await untilFound(
+  await waitForRow(
     "a worker commits",
     "SELECT 1 FROM performance_schema.processlist WHERE state = 'waiting for handler commit'",
   );
-  await endsAndComesBack();
+  await expectCleanRestart();
 });

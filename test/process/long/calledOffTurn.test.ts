@@ -2,22 +2,22 @@
  * Tests how a switchover target handles the dump threads of replicas that were repointed to it in advance.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { replicationAccount } from "../../../agent/mysqld/sql";
-import { firstTerm, type Follow } from "../firstTerm";
-import { CLUSTER, Lab, PATIENT_FENCE, SECRETS, type Member } from "../mysqld";
+import { getReplicationAccount } from "../../../agent/mysqld/sql";
+import { startFirstTerm, type LabFollowAction } from "../firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, LAB_SECRETS, type LabMember } from "../mysqld";
 
-let lab: Lab;
-let leader: Member;
-let successor: Member;
-let third: Member;
-let toFollow: Follow;
+let lab: MysqldLab;
+let leader: LabMember;
+let successor: LabMember;
+let third: LabMember;
+let toFollow: LabFollowAction;
 
 beforeEach(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   const member = async (number: number) =>
-    (await lab.member(number, { graceMs: 600_000, limits: PATIENT_FENCE })).fromTemplate();
+    (await lab.member(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
   [leader, successor, third] = [await member(1), await member(2), await member(3)];
-  toFollow = await firstTerm(leader, [successor, third]);
+  toFollow = await startFirstTerm(leader, [successor, third]);
   await leader.run(1, { verb: "quiesce" });
   await leader.run(1, { verb: "fence" });
   await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executed()}')`);
@@ -29,7 +29,7 @@ afterEach(() => lab.close());
 
 const dumpThreads = () =>
   successor.sql(`SELECT id FROM performance_schema.processlist
-    WHERE user = '${replicationAccount(SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
+    WHERE user = '${getReplicationAccount(LAB_SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
 
 test("kills dump threads from a cancelled switchover before enabling semi-sync", async () => {
   await successor.run(2, { verb: "stopReceiver" });
@@ -39,7 +39,7 @@ test("kills dump threads from a cancelled switchover before enabling semi-sync",
   await successor.run(2, { verb: "arm", k: 1 });
   const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executed() };
   await third.run(2, { ...toFollow, ...elected, leader: successor.id });
-  await successor.run(2, { verb: "barrier", clusterId: CLUSTER });
+  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
 });
 
 test("keeps the dump threads when the switchover completes", async () => {
@@ -47,6 +47,6 @@ test("keeps the dump threads when the switchover completes", async () => {
   await successor.run(2, { verb: "stopReceiver", awaits: await leader.executed() });
   await successor.run(2, { verb: "drain" });
   await successor.run(2, { verb: "arm", k: 1 });
-  await successor.run(2, { verb: "barrier", clusterId: CLUSTER });
+  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   expect(await dumpThreads()).toEqual(before);
 });

@@ -5,21 +5,24 @@
  */
 import { Gauge, Registry } from "prom-client";
 import { afterAll, beforeAll, test } from "vitest";
-import { BackedUp } from "../../../testkit/monitoring/backedUp";
-import { serveMetrics, type Asked } from "../../../testkit/monitoring/controllerMetrics";
-import { Trial } from "../../../testkit/monitoring/trial";
+import { BackupMetricsHarness } from "../../../testkit/monitoring/backedUp";
+import {
+  startTestMetricsServer,
+  type TestMetricsServer,
+} from "../../../testkit/monitoring/controllerMetrics";
+import { AlertTestHarness } from "../../../testkit/monitoring/trial";
 
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 
-let trial: Trial | undefined;
-let backups: BackedUp;
+let trial: AlertTestHarness | undefined;
+let backups: BackupMetricsHarness;
 /** Stands in for the exporter pod. */
-let exporter: Asked;
+let exporter: TestMetricsServer;
 const members = new Registry();
 
 beforeAll(async () => {
-  backups = await BackedUp.start();
+  backups = await BackupMetricsHarness.start();
   const labelNames = ["namespace", "cluster", "instance"];
   const up = new Gauge({
     name: "porpoise_agent_up",
@@ -28,8 +31,8 @@ beforeAll(async () => {
     registers: [members],
   });
   up.set({ namespace: "retail", cluster: "shop", instance: "shop-0" }, 1);
-  exporter = await serveMetrics([members], { port: 0 });
-  trial = await Trial.start(29_191, async () => [backups.address, exporter.address]);
+  exporter = await startTestMetricsServer([members], { port: 0 });
+  trial = await AlertTestHarness.start(29_191, async () => [backups.address, exporter.address]);
 }, SETUP_MS);
 afterAll(async () => {
   await trial?.close();
@@ -37,18 +40,19 @@ afterAll(async () => {
   await backups?.close();
 }, SETUP_MS);
 
-const play: Trial["play"] = async (name, cause) => trial?.play(name, cause);
+const play: AlertTestHarness["expectFiresAndResolves"] = async (name, cause) =>
+  trial?.expectFiresAndResolves(name, cause);
 
 test("PorpoiseNeverBackedUp fires when no scheduled backup has succeeded", () =>
   play("PorpoiseNeverBackedUp", {
-    begins: async () => backups.expectOne(),
-    ends: async () => backups.noteBackup(new Date()),
+    begins: async () => backups.simulateMissingBackup(),
+    ends: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseBackupOverdue fires when the last backup is three days old", () =>
   play("PorpoiseBackupOverdue", {
-    begins: async () => backups.noteBackup(new Date(Date.now() - 3 * DAY_MS)),
-    ends: async () => backups.noteBackup(new Date()),
+    begins: async () => backups.recordSuccessfulBackup(new Date(Date.now() - 3 * DAY_MS)),
+    ends: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseArchiveBehind fires when archiving has stopped for 15 minutes", () =>
@@ -59,8 +63,8 @@ test("PorpoiseArchiveBehind fires when archiving has stopped for 15 minutes", ()
 
 test("PorpoiseControllerSilent fires when the controller is down", () =>
   play("PorpoiseControllerSilent", {
-    begins: async () => backups.silence(),
-    ends: () => backups.speak(),
+    begins: async () => backups.stopMetricsServer(),
+    ends: () => backups.startMetricsServer(),
   }));
 
 test("PorpoiseNoMetrics fires when the exporter is down", () =>
@@ -70,6 +74,6 @@ test("PorpoiseNoMetrics fires when the exporter is down", () =>
       exporter.server.closeAllConnections();
     },
     async ends() {
-      exporter = await serveMetrics([members], { port: Number(exporter.address.split(":")[1]) });
+      exporter = await startTestMetricsServer([members], { port: Number(exporter.address.split(":")[1]) });
     },
   }));

@@ -5,32 +5,36 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { agentName } from "../../../capabilities/tls/names";
-import { ADMIN_PORT } from "../../../api/wire/agent";
-import { inForceDigest } from "../../../api/plan/inForce";
-import { testAuthority, writeCertificates, type TestAuthority } from "../../../testkit/certificates";
-import { Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { getAgentCertificateName } from "../../../capabilities/tls/names";
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
+import { digestActiveCertificate } from "../../../api/plan/inForce";
+import {
+  createTestCa,
+  writeCertificates,
+  type TestCertificateAuthority,
+} from "../../../testkit/certificates";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { renewCertificate, shownCertificate } from "../certificates";
-import { firstTerm } from "../firstTerm";
-import { Lab } from "../mysqld";
-import { CLEAN, prepareTable, verdict, Writer } from "../writers";
+import { renewLoopbackCertificate, readPresentedCommonName } from "../certificates";
+import { startFirstTerm } from "../firstTerm";
+import { MysqldLab } from "../mysqld";
+import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
 /** Members restart slowly on a busy machine. */
-const PATIENCE_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 
-let cluster: Cluster;
-let writer: Writer;
-let company: TestAuthority;
+let cluster: LoopbackCluster;
+let writer: UniqueIdWriter;
+let company: TestCertificateAuthority;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 21, template: true, ...PATIENT });
-  await cluster.settled({ limitMs: PATIENCE_MS });
+  cluster = await LoopbackCluster.start({ net: 21, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  writer = new Writer(cluster, "certificates", 50);
-  company = await testAuthority("Example Corp");
+  await createWriterTable(cluster);
+  writer = new UniqueIdWriter(cluster, "certificates", 50);
+  company = await createTestCa("Example Corp");
 });
 afterAll(async () => {
   await writer.stop();
@@ -44,33 +48,33 @@ async function ports(): Promise<string[]> {
 }
 
 const waitForPorts = (wanted: string[]): Promise<void> =>
-  waitUntil(`ports ${wanted.join(", ")}`, async () => (await ports()).join() === wanted.join(), PATIENCE_MS);
+  waitUntil(`ports ${wanted.join(", ")}`, async () => (await ports()).join() === wanted.join(), TIMEOUT_MS);
 
 /** Restarts a pod as the controller would. */
-async function restart(instance: Instance): Promise<void> {
+async function restart(instance: LoopbackInstance): Promise<void> {
   await instance.terminate();
   await instance.start();
-  await cluster.settled({ limitMs: PATIENCE_MS });
+  await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
 }
 
 /** Kills the primary's mysqld and waits until all members follow a new primary. */
 async function failover(): Promise<void> {
-  const primary = await cluster.settled({ limitMs: PATIENCE_MS });
+  const primary = await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
   const { term } = await primary.status();
   process.kill(await primary.mysqldPid(), "SIGKILL");
-  await cluster.settled({ above: term, limitMs: PATIENCE_MS });
+  await cluster.waitForPrimary({ above: term, limitMs: TIMEOUT_MS });
 }
 
-const shown = (): string[] =>
-  cluster.instances.map(({ host }) => shownCertificate({ host, port: PORTS.mysql }));
+const readPresentedNames = (): string[] =>
+  cluster.instances.map(({ host }) => readPresentedCommonName({ host, port: LOOPBACK_PORTS.mysql }));
 
-const OLD = `${PORTS.mysql} ${PORTS.mysql}`;
-const NEW = `${ADMIN_PORT} ${ADMIN_PORT}`;
+const OLD = `${LOOPBACK_PORTS.mysql} ${LOOPBACK_PORTS.mysql}`;
+const NEW = `${MYSQL_ADMIN_PORT} ${MYSQL_ADMIN_PORT}`;
 
 test("replicas use the current primary's port while a rolling restart adds the replication port", async () => {
-  await waitForPorts([`${PORTS.mysql} -`, OLD, OLD]);
-  await cluster.writeConfig({ admin_port: String(ADMIN_PORT) });
-  const primary = await cluster.settled({ limitMs: PATIENCE_MS });
+  await waitForPorts([`${LOOPBACK_PORTS.mysql} -`, OLD, OLD]);
+  await cluster.writeConfig({ admin_port: String(MYSQL_ADMIN_PORT) });
+  const primary = await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
   const [first, second] = cluster.instances.filter((each) => each !== primary);
   if (!first || !second) throw new Error("no replicas");
   await restart(first);
@@ -79,7 +83,7 @@ test("replicas use the current primary's port while a rolling restart adds the r
   await failover();
   const last = cluster.instances.filter((each) => each !== first && each !== second);
   for (const each of last) await restart(each);
-  await waitForPorts([`${ADMIN_PORT} -`, NEW, NEW].sort());
+  await waitForPorts([`${MYSQL_ADMIN_PORT} -`, NEW, NEW].sort());
 });
 
 test("fails over without data loss with an external certificate on port 3306", async () => {
@@ -87,13 +91,13 @@ test("fails over without data loss with an external certificate on port 3306", a
   const leaf = await company.issue(["db.example.com"]);
   await writeCertificates(join(cluster.directory, "tls"), leaf, `${own}\n${company.certificate}`);
   await waitUntil("all members to present the certificate", () =>
-    shown().every((name) => name === "db.example.com"),
+    readPresentedNames().every((name) => name === "db.example.com"),
   );
   await failover();
-  await waitForPorts([`${ADMIN_PORT} -`, NEW, NEW].sort());
+  await waitForPorts([`${MYSQL_ADMIN_PORT} -`, NEW, NEW].sort());
   await writer.stop();
   expect(writer.acks.length).toBeGreaterThan(100);
-  expect(await verdict(cluster, await cluster.settled(), [writer])).toEqual(CLEAN);
+  expect(await checkDataIntegrity(cluster, await cluster.waitForPrimary(), [writer])).toEqual(NO_DATA_LOSS);
 });
 
 /**
@@ -103,16 +107,19 @@ test("fails over without data loss with an external certificate on port 3306", a
 test("rotates the cluster CA under write load and then fails over without data loss", async () => {
   const directories = ["tls", "agent-tls"].map((name) => join(cluster.directory, name));
   const former = readFileSync(join(cluster.directory, "agent-tls/ca.crt"), "utf8").trim();
-  const next = await testAuthority("next CA");
+  const next = await createTestCa("next CA");
   const all = Object.values(cluster.hosts);
-  const pairs = [await next.issue(["shop"], all), await next.issue([agentName(cluster.name)], all)];
+  const pairs = [
+    await next.issue(["shop"], all),
+    await next.issue([getAgentCertificateName(cluster.name)], all),
+  ];
   const write = (file: string, texts: readonly string[]): void =>
     directories.forEach((directory, at) => writeFileSync(join(directory, file), texts[at] ?? ""));
-  writer = new Writer(cluster, "authority", 200);
+  writer = new UniqueIdWriter(cluster, "authority", 200);
   const both = `${former}\n${next.certificate.trim()}\n`;
   // mysqld rejects a certificate whose CA it does not trust, and it still presents the external one.
   write("ca.crt", [`${both}${company.certificate}`, both]);
-  await takenUp();
+  await waitForCertificateReload();
   write(
     "tls.key",
     pairs.map(({ key }) => key),
@@ -121,53 +128,58 @@ test("rotates the cluster CA under write load and then fails over without data l
     "tls.crt",
     pairs.map(({ certificate }) => certificate),
   );
-  await takenUp();
+  await waitForCertificateReload();
   write("ca.crt", [next.certificate, next.certificate]);
-  await takenUp();
+  await waitForCertificateReload();
   await failover();
   await writer.stop();
   expect(writer.acks.length).toBeGreaterThan(20);
-  expect(await verdict(cluster, await cluster.settled({ limitMs: PATIENCE_MS }), [writer])).toEqual(CLEAN);
+  expect(
+    await checkDataIntegrity(cluster, await cluster.waitForPrimary({ limitMs: TIMEOUT_MS }), [writer]),
+  ).toEqual(NO_DATA_LOSS);
 });
 
 /** Waits until every agent and mysqld has loaded the current certificate files. */
-async function takenUp(): Promise<void> {
+async function waitForCertificateReload(): Promise<void> {
   const digest = (name: string): string => {
     const [certificate, ca] = ["tls.crt", "ca.crt"].map((file) =>
       readFileSync(join(cluster.directory, name, file)),
     );
-    return inForceDigest(certificate ?? "", ca ?? "");
+    return digestActiveCertificate(certificate ?? "", ca ?? "");
   };
   const wanted = [digest("agent-tls"), digest("tls"), digest("agent-tls")].join();
-  const has = async (instance: Instance): Promise<boolean> => {
-    const { agent, mysqld, entrance = agent } = (await instance.status()).certificates ?? {};
-    return [agent, mysqld, entrance].join() === wanted;
+  const has = async (instance: LoopbackInstance): Promise<boolean> => {
+    const { agent, mysqld, entrance: replicationPort = agent } = (await instance.status()).certificates ?? {};
+    return [agent, mysqld, replicationPort].join() === wanted;
   };
   const all = async (): Promise<boolean> => (await Promise.all(cluster.instances.map(has))).every(Boolean);
-  await waitUntil("all members to load the certificates", all, PATIENCE_MS);
+  await waitUntil("all members to load the certificates", all, TIMEOUT_MS);
 }
 
 test("clones a member through the replication port after its certificate is renewed", async () => {
-  const lab = await Lab.open();
+  const lab = await MysqldLab.open();
   try {
-    const options = { userConfig: `admin_port=${ADMIN_PORT}`, limits: { filesMs: 200, probeMs: 600_000 } };
+    const options = {
+      userConfig: `admin_port=${MYSQL_ADMIN_PORT}`,
+      limits: { filesMs: 200, probeMs: 600_000 },
+    };
     const donor = await (await lab.member(1, options)).fromTemplate();
     const copied = await (await lab.member(2, options)).fromTemplate();
-    const { verb: _, ...known } = await firstTerm(donor, [copied]);
-    await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === ADMIN_PORT);
-    const entrance = { host: donor.host, port: ADMIN_PORT };
+    const { verb: _, ...known } = await startFirstTerm(donor, [copied]);
+    await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === MYSQL_ADMIN_PORT);
+    const replicationPort = { host: donor.host, port: MYSQL_ADMIN_PORT };
     const loads = (): number =>
       donor.logged.filter((line) => /^loaded the replication certificate/.test(line)).length;
     const before = loads();
-    await renewCertificate(join(lab.directory, "tls"), { commonName: "renewed" });
-    await waitUntil("the certificate to be loaded", () => loads() > before, PATIENCE_MS);
-    expect(shownCertificate(entrance)).toBe("renewed");
-    lab.detours.set(donor.id, entrance);
+    await renewLoopbackCertificate(join(lab.directory, "tls"), { commonName: "renewed" });
+    await waitUntil("the certificate to be loaded", () => loads() > before, TIMEOUT_MS);
+    expect(readPresentedCommonName(replicationPort)).toBe("renewed");
+    lab.detours.set(donor.id, replicationPort);
     expect(await copied.run(1, { verb: "clone", donor: donor.id, ...known })).toMatchObject({
       type: "cloned",
     });
     expect(await copied.run(1, { verb: "follow", ...known })).toEqual({ type: "followed", term: 1 });
-    expect(copied.mysql.snapshot().sourcePort ?? ADMIN_PORT).toBe(ADMIN_PORT);
+    expect(copied.mysql.snapshot().sourcePort ?? MYSQL_ADMIN_PORT).toBe(MYSQL_ADMIN_PORT);
   } finally {
     await lab.close();
   }

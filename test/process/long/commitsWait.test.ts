@@ -4,32 +4,41 @@
  * commits and accepts no writes.
  */
 import { afterAll, beforeAll, test } from "vitest";
-import { readUsage } from "../../../testkit/cluster/usage";
-import { letExporterIn, startMetrics } from "../../../testkit/monitoring/processes";
-import { Trial } from "../../../testkit/monitoring/trial";
-import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { readProcessUsage } from "../../../testkit/cluster/usage";
+import { createExporterAccount, startMetricsPod } from "../../../testkit/monitoring/processes";
+import { AlertTestHarness } from "../../../testkit/monitoring/trial";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
 /** Must be shorter than the ten seconds without progress after which the primary steps down. */
-const TURN_MS = 4_000;
+const FREEZE_INTERVAL_MS = 4_000;
 /** Long enough to receive a few megabytes. */
-const MOMENT_MS = 30;
+const CPU_SLICE_MS = 30;
 
-let cluster: Cluster;
-let trial: Trial;
+let cluster: LoopbackCluster;
+let trial: AlertTestHarness;
 /** Process IDs of the frozen mysqld processes. */
 let frozen: readonly number[] = [];
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 59, template: true, ...PATIENT, intentLimitMs: SLOW_MS });
-  await cluster.settled({ limitMs: SLOW_MS });
+  cluster = await LoopbackCluster.start({
+    net: 59,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+    intentLimitMs: SLOW_MS,
+  });
+  await cluster.waitForPrimary({ limitMs: SLOW_MS });
   await cluster.putIntent({ initialised: true });
-  await letExporterIn(cluster);
-  trial = await Trial.start(29_221, async (started) => [
-    new URL((await startMetrics(started, cluster, 29_224)).url).host,
+  await createExporterAccount(cluster);
+  trial = await AlertTestHarness.start(29_221, async (started) => [
+    new URL((await startMetricsPod(started, cluster, 29_224)).url).host,
   ]);
 }, SETUP_MS);
 afterAll(async () => {
@@ -38,7 +47,7 @@ afterAll(async () => {
   await cluster?.close();
 }, SETUP_MS);
 
-async function freezeReplicas(primary: Instance): Promise<void> {
+async function freezeReplicas(primary: LoopbackInstance): Promise<void> {
   const replicas = cluster.instances.filter((each) => each !== primary);
   frozen = await Promise.all(replicas.map((each) => each.mysqldPid()));
   for (const pid of frozen) process.kill(pid, "SIGSTOP");
@@ -53,11 +62,11 @@ async function thaw(): Promise<void> {
 /** Gives one replica occasional slices of CPU time, as on an overloaded machine. */
 async function starve(): Promise<void> {
   for (let [pid] = frozen; pid !== undefined; [pid] = frozen) {
-    const { cpuMs } = readUsage(pid);
+    const { cpuMs } = readProcessUsage(pid);
     process.kill(pid, "SIGCONT");
-    while (readUsage(pid).cpuMs < cpuMs + MOMENT_MS) await sleep(1);
+    while (readProcessUsage(pid).cpuMs < cpuMs + CPU_SLICE_MS) await sleep(1);
     if (frozen.includes(pid)) process.kill(pid, "SIGSTOP");
-    await sleep(TURN_MS);
+    await sleep(FREEZE_INTERVAL_MS);
   }
 }
 
@@ -66,19 +75,19 @@ const LOAD = `INSERT INTO app.big (v) WITH RECURSIVE n (i) AS (SELECT 1 UNION AL
   SELECT /*+ SET_VAR(cte_max_recursion_depth = 4000) */ REPEAT('x', 100000) FROM n`;
 
 test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", async () => {
-  const primary = await cluster.settled({ limitMs: SLOW_MS });
+  const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   await primary.sql("CREATE TABLE app.big (id INT AUTO_INCREMENT PRIMARY KEY, v MEDIUMTEXT)");
-  const client = await connectApp(primary.host, SLOW_MS);
+  const client = await connectAsApplication(primary.host, SLOW_MS);
   let load: Promise<unknown> = Promise.resolve();
-  const isOnItsWay = async (): Promise<boolean> =>
+  const isAwaitingAck = async (): Promise<boolean> =>
     (await primary.sql("SHOW PROCESSLIST")).some(
       (row) => row["Id"] === client.threadId && /semi-sync ACK/.test(String(row["State"])),
     );
-  await trial.play("PorpoiseCommitsWait", {
+  await trial.expectFiresAndResolves("PorpoiseCommitsWait", {
     async begins() {
       load = client.query(LOAD);
       load.catch(() => undefined); // The promise is awaited at the end of the test.
-      await waitUntil("its commit waits", isOnItsWay, SLOW_MS);
+      await waitUntil("its commit waits", isAwaitingAck, SLOW_MS);
       await freezeReplicas(primary);
       void starve();
       return Date.now();
@@ -92,7 +101,10 @@ test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", a
 });
 
 test("PorpoiseNobodyWrites fires when all replicas are frozen", async () => {
-  const primary = await cluster.settled({ limitMs: SLOW_MS });
-  await trial.play("PorpoiseNobodyWrites", { begins: () => freezeReplicas(primary), ends: thaw });
-  await cluster.settled({ limitMs: SLOW_MS });
+  const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+  await trial.expectFiresAndResolves("PorpoiseNobodyWrites", {
+    begins: () => freezeReplicas(primary),
+    ends: thaw,
+  });
+  await cluster.waitForPrimary({ limitMs: SLOW_MS });
 });

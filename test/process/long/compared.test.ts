@@ -2,28 +2,33 @@
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { readVerifyReport } from "../../../agentClient/agentAnswers";
-import type { VerifyReport } from "../../../api/wire/verification";
-import { ACCOUNTS, Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { parseVerificationResponse } from "../../../agentClient/agentAnswers";
+import type { DataVerificationReport } from "../../../api/wire/verification";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { prepareTable, Writer } from "../writers";
+import { createWriterTable, UniqueIdWriter } from "../writers";
 
 const LIMIT_MS = 120_000;
 const TYPES = `n BIGINT, f FLOAT, d DOUBLE, m DECIMAL(20, 5), t TEXT, j JSON, b BLOB, e ENUM('x', 'y'), at TIMESTAMP(3) NULL,
   g POINT, flags BIT(5), v INT AS (n + 1)`;
 const VALUES = `7, 16777215, 1e-9, 1.5, 'ä#', '{"a": 1}', X'00FF', 'y', '2026-01-02 03:04:05.678', POINT(1, 2), b'101'`;
 
-let cluster: Cluster;
-let writers: readonly Writer[] = [];
-let primary: Instance;
+let cluster: LoopbackCluster;
+let writers: readonly UniqueIdWriter[] = [];
+let primary: LoopbackInstance;
 beforeAll(async () => {
-  cluster = await Cluster.start({ ...PATIENT, net: 215, template: true, members: 2 });
-  primary = await cluster.settled({ limitMs: LIMIT_MS });
+  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, net: 215, template: true, members: 2 });
+  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
   const endpoint = await cluster.endpoint();
-  const client = await connectApp(endpoint?.ip ?? "");
+  const client = await connectAsApplication(endpoint?.ip ?? "");
   const columns = "n, f, d, m, t, j, b, e, at, g, flags";
   for (const statement of [
     `CREATE TABLE app.numbers (id INT PRIMARY KEY, ${TYPES})`,
@@ -36,7 +41,7 @@ beforeAll(async () => {
   ])
     await client.query(statement);
   client.destroy();
-  writers = [new Writer(cluster, "w", 20)];
+  writers = [new UniqueIdWriter(cluster, "w", 20)];
 }, 500_000);
 afterAll(async () => {
   await Promise.all(writers.map((writer) => writer.stop()));
@@ -44,29 +49,32 @@ afterAll(async () => {
 });
 
 /** Runs the statements in one session, so that they can disable binary logging. */
-async function spoil({ directory }: Instance, statements: readonly string[]): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
+async function runInOneSession(
+  { directory }: LoopbackInstance,
+  statements: readonly string[],
+): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(directory, "run/mysqld.sock");
   const connection = await createConnection({ socketPath, user, password });
   for (const statement of statements) await connection.query(statement);
   connection.destroy();
 }
 
-async function compared(id: string): Promise<VerifyReport> {
-  let report: VerifyReport | undefined;
-  const look = async (): Promise<boolean> => {
-    const { status = 0, body } = await primary.ask("POST", "/v1/verify", { id });
-    const answer = readVerifyReport(status, body);
+async function verifyData(id: string): Promise<DataVerificationReport> {
+  let report: DataVerificationReport | undefined;
+  const poll = async (): Promise<boolean> => {
+    const { status = 0, body } = await primary.requestAgent("POST", "/v1/verify", { id });
+    const answer = parseVerificationResponse(status, body);
     if ("refused" in answer) throw new Error(answer.refused);
     report = answer;
     return answer.done || answer.failure !== undefined;
   };
-  await waitUntil("the comparison", look, 200_000);
-  return report as VerifyReport;
+  await waitUntil("the comparison", poll, 200_000);
+  return report as DataVerificationReport;
 }
 
 test("verification finds no differences under write load", async () => {
-  const { different, skipped, failure, tables, instances, rows } = await compared("first");
+  const { different, skipped, failure, tables, instances, rows } = await verifyData("first");
   expect({ different, skipped, failure, tables }).toEqual({ different: [], skipped: [], tables: 4 });
   expect(instances).toHaveLength(2);
   expect(rows).toBeGreaterThan(4_500);
@@ -74,7 +82,7 @@ test("verification finds no differences under write load", async () => {
 
 test("verification reports the table, key range and instance of a difference without revealing row data", async () => {
   const replica = cluster.instances.find((one) => one !== primary)!;
-  await spoil(replica, [
+  await runInOneSession(replica, [
     "SET GLOBAL super_read_only=OFF",
     "SET SESSION sql_log_bin=0",
     "UPDATE app.numbers SET d = d + 1e-12 WHERE id = 1234",
@@ -82,7 +90,7 @@ test("verification reports the table, key range and instance of a difference wit
     "DELETE FROM app.keyless LIMIT 1",
     "SET GLOBAL super_read_only=ON",
   ]);
-  const { different } = await compared("second");
+  const { different } = await verifyData("second");
   expect(different.map(({ table, what }) => `${table}: ${what}`).sort()).toEqual([
     `app.keyless: ${replica.name} has 1499 rows instead of 1500`,
     `app.names: ${replica.name} has different values`,

@@ -2,9 +2,13 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { backupConfig, encryptionOf, startJob } from "../../../testkit/process/backupJob";
-import { Cluster } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import {
+  prepareBackupJobConfig,
+  buildJobEncryptionConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import { LoopbackCluster } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 
 const TABLES = { plain: "", zlib: "COMPRESSION='zlib'", lz4: "COMPRESSION='lz4'", zip: "KEY_BLOCK_SIZE=4" };
 const ROWS =
@@ -12,9 +16,15 @@ const ROWS =
 
 test("backs up an encrypted instance under writes and DDL, and fails once one bit of a table is flipped", async () => {
   const encryptionKey = "a key that is long enough";
-  const cluster = await Cluster.start({ ...PATIENT, net: 241, template: true, members: 1, encryptionKey });
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 241,
+    template: true,
+    members: 1,
+    encryptionKey,
+  });
   onTestFinished(() => cluster.close());
-  const source = await cluster.settled({ limitMs: 200_000 });
+  const source = await cluster.waitForPrimary({ limitMs: 200_000 });
   await source.sql("CREATE DATABASE shop");
   for (const [name, clause] of Object.entries({ ...TABLES, orders: "STATS_AUTO_RECALC=0" })) {
     await source.sql(`CREATE TABLE shop.${name} (id INT PRIMARY KEY, t TEXT) ${clause}`);
@@ -22,8 +32,12 @@ test("backs up an encrypted instance under writes and DDL, and fails once one bi
   }
   const backUp = (uid: string) => {
     const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-    const config = backupConfig(cluster, source, { store, uid, encryption: encryptionOf(cluster, uid) });
-    return startJob(cluster.directory, "backup", config);
+    const config = prepareBackupJobConfig(cluster, source, {
+      store,
+      uid,
+      encryption: buildJobEncryptionConfig(cluster, uid),
+    });
+    return startBackupJobProcess(cluster.directory, "backup", config);
   };
 
   const job = backUp("11111111");

@@ -5,38 +5,50 @@
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { DatabasesConfig, ExchangeConfig } from "../../../api/wire/backups";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { asideName } from "../../../api/wire/setAside";
-import { Service } from "../../../testkit/applications/service";
-import { Archive } from "../../../testkit/process/archiveJob";
-import { backupConfig, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import type { DatabaseRestoreConfig, DatabaseSwapConfig } from "../../../api/wire/backups";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { buildStagingDatabaseName } from "../../../api/wire/setAside";
+import { LoopbackService } from "../../../testkit/applications/service";
+import { ArchiverProcess } from "../../../testkit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { bitsOf, MEASURES, type Contents } from "../../dumps/contents";
-import { SHOP } from "../../dumps/shop";
-import { executed } from "../checksums";
-import { declareLogin } from "../restoreLogin";
-import { prepareTable } from "../writers";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { readContentsWithChecksums, BIT_EXACT_VALUES_SQL, type DatabaseContents } from "../../dumps/contents";
+import { SHOP_FIXTURE_STATEMENTS } from "../../dumps/shop";
+import { queryExecutedGtidText } from "../checksums";
+import { declareRestoreAccount } from "../restoreLogin";
+import { createWriterTable } from "../writers";
 
-let cluster: Cluster;
-let service: Service;
-let archive: Archive;
-let clients: DatabasesConfig["clients"];
+let cluster: LoopbackCluster;
+let service: LoopbackService;
+let archive: ArchiverProcess;
+let clients: DatabaseRestoreConfig["clients"];
 let login = "";
 let path = "";
 /** The contents before the mistaken transactions. */
-let good: Readonly<Record<string, Contents>> = {};
+let good: Readonly<Record<string, DatabaseContents>> = {};
 /** The GTID of the first mistaken transaction, and the GTID after the last one. */
 let [mistake, dropped] = ["", ""];
 
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
-const leader = (): Promise<Instance> => cluster.settled({ limitMs: 300_000 });
+const waitForPrimary = (): Promise<LoopbackInstance> => cluster.waitForPrimary({ limitMs: 300_000 });
 
-async function admin<T>(instance: Instance, work: (connection: Connection) => Promise<T>): Promise<T> {
-  const { username: user, password } = ACCOUNTS.system;
+async function admin<T>(
+  instance: LoopbackInstance,
+  work: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const connection = await createConnection({
     socketPath: join(instance.directory, "run/mysqld.sock"),
     user,
@@ -46,53 +58,59 @@ async function admin<T>(instance: Instance, work: (connection: Connection) => Pr
 }
 
 async function run(...statements: readonly string[]): Promise<void> {
-  await admin(await leader(), async (connection) => {
+  await admin(await waitForPrimary(), async (connection) => {
     for (const statement of statements) await connection.query(statement);
   });
 }
 
-const contents = async (database: string, instance?: Instance): Promise<Contents> =>
-  admin(instance ?? (await leader()), async (connection) => {
+const contents = async (database: string, instance?: LoopbackInstance): Promise<DatabaseContents> =>
+  admin(instance ?? (await waitForPrimary()), async (connection) => {
     await connection.query(`USE \`${database}\``);
-    return bitsOf(connection);
+    return readContentsWithChecksums(connection);
   });
 
-const databasesJob = (id: string, databases: readonly string[], more: Partial<DatabasesConfig> = {}) => {
+const databasesJob = (
+  id: string,
+  databases: readonly string[],
+  more: Partial<DatabaseRestoreConfig> = {},
+) => {
   const data = join(cluster.directory, `scratch-${id}`);
-  const config = restoreConfig(cluster, { store: store(), path, data, ...more });
-  return startJob(cluster.directory, "databases", { ...config, id, databases, login, clients });
+  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, ...more });
+  return startBackupJobProcess(cluster.directory, "databases", { ...config, id, databases, login, clients });
 };
 
-async function exchangeJob(id: string, step: ExchangeConfig["step"]): Promise<object> {
-  const config: ExchangeConfig = { step, id, login };
-  const { result } = await startJob(cluster.directory, "exchange", config).ended;
+async function exchangeJob(id: string, step: DatabaseSwapConfig["step"]): Promise<object> {
+  const config: DatabaseSwapConfig = { step, id, login };
+  const { result } = await startBackupJobProcess(cluster.directory, "exchange", config).ended;
   return result;
 }
 
 const succeeded = { path: expect.any(String) as string };
-const databasesNow = async (): Promise<string[]> =>
-  (await (await leader()).sql("SHOW DATABASES LIKE 'porpoise\\_%'")).map((row) =>
+const listStagingDatabases = async (): Promise<string[]> =>
+  (await (await waitForPrimary()).sql("SHOW DATABASES LIKE 'porpoise\\_%'")).map((row) =>
     String(Object.values(row)[0]),
   );
 
 beforeAll(async () => {
-  clients = await clientPrograms();
-  cluster = await Cluster.start({ net: 197, template: true, members: 2, ...PATIENT });
-  await leader();
+  clients = await resolveMysqlClientCommands();
+  cluster = await LoopbackCluster.start({ net: 197, template: true, members: 2, ...RELAXED_FAILOVER_TIMING });
+  await waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  service = await Service.open(async () => {
+  await createWriterTable(cluster);
+  service = await LoopbackService.open(async () => {
     const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
   });
-  login = await declareLogin(cluster, service.port);
-  const shop = SHOP.map((each) => (typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each));
-  await admin(await leader(), async (connection) => {
+  login = await declareRestoreAccount(cluster, service.port);
+  const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
+    typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
+  );
+  await admin(await waitForPrimary(), async (connection) => {
     for (const each of shop)
       await (typeof each === "string" ? connection.query(each) : connection.query(...each));
   });
   await run(
-    ...MEASURES,
+    ...BIT_EXACT_VALUES_SQL,
     "CREATE DATABASE stock DEFAULT CHARACTER SET latin1",
     "CREATE TABLE stock.reserved (customer INT UNSIGNED PRIMARY KEY, CONSTRAINT whose FOREIGN KEY (customer) REFERENCES shop.customers (id))",
     "INSERT INTO stock.reserved VALUES (1), (2)",
@@ -104,21 +122,23 @@ beforeAll(async () => {
     "GRANT EXECUTE ON FUNCTION shop.twice TO joe",
     "GRANT SELECT (name) ON shop.customers TO joe",
   );
-  const config = backupConfig(cluster, await leader(), { store: store(), uid: "11111111" });
-  expect((await startJob(cluster.directory, "backup", config).ended).result).toMatchObject(succeeded);
+  const config = prepareBackupJobConfig(cluster, await waitForPrimary(), { store: store(), uid: "11111111" });
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).result).toMatchObject(
+    succeeded,
+  );
   ({ path } = config);
-  archive = Archive.start({
+  archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
     home: cluster.directory,
     port: service.port,
     clusterId: cluster.intent.clusterId,
-    password: ACCOUNTS.system.password,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
   await run("INSERT INTO shop.sales VALUES (2025, 3)", "INSERT INTO app.notes VALUES (1)");
   good = { shop: await contents("shop"), stock: await contents("stock") };
-  const primary = await leader();
-  const before = parseGtidSet(await executed(primary));
+  const primary = await waitForPrimary();
+  const before = parseGtidSet(await queryExecutedGtidText(primary));
   await run(
     "DELETE FROM shop.sales WHERE year > 0",
     "DROP TRIGGER shop.numbered",
@@ -134,14 +154,17 @@ beforeAll(async () => {
   const [, last = 0] = before.get(String(uuid))?.at(-1) ?? [];
   mistake = `${String(uuid)}:${last + 1}`;
   const [, end = 0] =
-    parseGtidSet(await executed(primary))
+    parseGtidSet(await queryExecutedGtidText(primary))
       .get(String(uuid))
       ?.at(-1) ?? [];
   dropped = `${String(uuid)}:${end + 1}`;
   await waitUntil(
     "all is archived",
     async () =>
-      containsGtid(parseGtidSet(archive.reached?.gtids ?? ""), parseGtidSet(await executed(primary))),
+      containsGtidSet(
+        parseGtidSet(archive.reached?.gtids ?? ""),
+        parseGtidSet(await queryExecutedGtidText(primary)),
+      ),
     120_000,
   );
 }, 900_000);
@@ -152,38 +175,40 @@ afterAll(async () => {
 });
 
 const NAMES = ["shop", "stock"];
-const bothNow = async (instance?: Instance): Promise<object> => ({
+const readBothDatabases = async (instance?: LoopbackInstance): Promise<object> => ({
   shop: await contents("shop", instance),
   stock: await contents("stock", instance),
 });
 
-async function failsWith(databases: readonly string[], reason: RegExp): Promise<void> {
+async function expectRestoreFailure(databases: readonly string[], reason: RegExp): Promise<void> {
   const { code, result } = await databasesJob("ffffffff", databases).ended;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) as string } });
-  expect(await databasesNow()).toEqual([]);
+  expect(await listStagingDatabases()).toEqual([]);
 }
 
 test("restores databases to a point in time without affecting others, and reverts the restore", async () => {
-  const bad = await bothNow();
+  const bad = await readBothDatabases();
   const to = { beforeGtid: mistake };
   const job = databasesJob("aaaaaaaa", NAMES, { path: cluster.intent.clusterId, to });
   const { result } = await job.ended;
   expect(result).toMatchObject({ ...succeeded, restoredTo: expect.stringMatching(/Z$/) as string });
-  expect(await bothNow()).toEqual(bad);
-  expect(await databasesNow()).toEqual(NAMES.map((name) => asideName("aaaaaaaa", "restored", name)));
+  expect(await readBothDatabases()).toEqual(bad);
+  expect(await listStagingDatabases()).toEqual(
+    NAMES.map((name) => buildStagingDatabaseName("aaaaaaaa", "restored", name)),
+  );
   await run("INSERT INTO app.notes VALUES (3)");
 
   expect(await exchangeJob("aaaaaaaa", "take")).toEqual({ refused: [] });
-  expect(await bothNow()).toEqual(good);
-  expect(await (await leader()).sql("SELECT id FROM app.notes ORDER BY id")).toEqual(
+  expect(await readBothDatabases()).toEqual(good);
+  expect(await (await waitForPrimary()).sql("SELECT id FROM app.notes ORDER BY id")).toEqual(
     [1, 2, 3].map((id) => ({ id })),
   );
-  const primary = await leader();
+  const primary = await waitForPrimary();
   const replica = cluster.instances.find((each) => each !== primary) ?? primary;
-  const all = parseGtidSet(await executed(primary));
+  const all = parseGtidSet(await queryExecutedGtidText(primary));
   await waitUntil(
     "the replica",
-    async () => containsGtid(parseGtidSet(await executed(replica)), all),
+    async () => containsGtidSet(parseGtidSet(await queryExecutedGtidText(replica)), all),
     60_000,
   );
   // Events are disabled on a replica.
@@ -201,7 +226,7 @@ test("restores databases to a point in time without affecting others, and revert
     error: expect.stringMatching(/already in use/) as string,
   });
   expect(await exchangeJob("aaaaaaaa", "revert")).toEqual({ refused: [] });
-  expect([await bothNow(), await databasesNow()]).toEqual([bad, []]);
+  expect([await readBothDatabases(), await listStagingDatabases()]).toEqual([bad, []]);
 }, 900_000);
 
 test("restores dropped databases while skipping a GTID, and removes the staging databases on acceptance", async () => {
@@ -213,24 +238,24 @@ test("restores dropped databases while skipping a GTID, and removes the staging 
   expect(now["rows of sales"]).toEqual(good["shop"]?.["rows of sales"]);
   expect(now["rows of later"]).toEqual([]);
   expect(await exchangeJob("bbbbbbbb", "accept")).toEqual({ refused: [] });
-  expect(await databasesNow()).toEqual([]);
+  expect(await listStagingDatabases()).toEqual([]);
 }, 900_000);
 
 test("names the database that cannot be restored separately and leaves no staging data", async () => {
-  await failsWith(
+  await expectRestoreFailure(
     ["shop"],
     /^a foreign key links shop to databases that are not being restored: whose from stock.reserved to shop.customers. Include/,
   );
-  await failsWith(
+  await expectRestoreFailure(
     ["app", "sales"],
     /^database sales does not exist\. Available databases: app, shop, stock$/,
   );
   await run("CREATE VIEW app.ours AS SELECT 1 AS one");
-  await failsWith(
+  await expectRestoreFailure(
     ["app"],
     /^cannot replace app.ours, because its definer porpoise@\S+ has the SYSTEM_USER privilege/,
   );
   await run("DROP VIEW app.ours", "ALTER DATABASE app READ ONLY = 1");
-  await failsWith(["app"], /^cannot restore the read-only database app\. Turn off READ ONLY/);
+  await expectRestoreFailure(["app"], /^cannot restore the read-only database app\. Turn off READ ONLY/);
   await run("ALTER DATABASE app READ ONLY = 0");
 }, 900_000);

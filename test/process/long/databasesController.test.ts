@@ -6,30 +6,34 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { AccountsReport } from "../../../api/wire/accountsReport";
-import type { WantedAccounts } from "../../../api/wire/users";
+import type { DesiredAccounts } from "../../../api/wire/users";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { DeclaredObjects } from "../../../capabilities/users/loop";
+import { AccountController } from "../../../capabilities/users/loop";
 import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
 import type { KubeObject, Secret } from "../../../kube/objects";
-import { sample } from "../../../testkit/controller/fakes";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
-import { backupConfig, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { Cluster, PORTS } from "../../../testkit/process/cluster";
-import { controllerAgents } from "../../../testkit/process/controllerAgents";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import { LoopbackCluster, LOOPBACK_PORTS } from "../../../testkit/process/cluster";
+import { createLoopbackAgentClient } from "../../../testkit/process/controllerAgents";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep } from "../../../testkit/waits";
 import { validateDatabase } from "../../../webhooks/mysqldatabase/admission";
 import { validateUser } from "../../../webhooks/mysqluser/admission";
-import { clientPrograms } from "../../dumps/clients";
-import { prepareTable } from "../writers";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { createWriterTable } from "../writers";
 
 /** Shorter than the test timeout, so that a failure reports what it was waiting for. */
-const PATIENCE_MS = 570_000;
+const TIMEOUT_MS = 570_000;
 
-let cluster: Cluster;
-let w: PlayedRestores;
-let declared: DeclaredObjects;
+let cluster: LoopbackCluster;
+let harness: RestoreTestHarness;
+let declared: AccountController;
 let path = "";
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 const member = () => cluster.instance("shop-0");
@@ -43,20 +47,20 @@ async function write(...statements: readonly string[]): Promise<void> {
 }
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 199, template: true, members: 1, ...PATIENT });
-  const primary = await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 199, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster); // Also waits for the application account.
+  await createWriterTable(cluster); // Also waits for the application account.
   await write("CREATE TABLE app.sales (id INT PRIMARY KEY)", "INSERT INTO app.sales VALUES (1), (2), (3)");
-  const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
+  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
   ({ path } = config);
-  expect((await startJob(cluster.directory, "backup", config).ended).code).toBe(0);
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
   await write("INSERT INTO app.sales VALUES (4), (5)", "DELETE FROM app.sales WHERE id < 4");
-  w = new PlayedRestores();
-  const accounts = async (method: "GET" | "PUT", wanted?: WantedAccounts): Promise<AccountsReport> =>
-    JSON.parse((await member().ask(method, "/v1/accounts", wanted)).body) as AccountsReport;
-  declared = new DeclaredObjects({
-    kube: w.kube,
+  harness = new RestoreTestHarness();
+  const accounts = async (method: "GET" | "PUT", wanted?: DesiredAccounts): Promise<AccountsReport> =>
+    JSON.parse((await member().requestAgent(method, "/v1/accounts", wanted)).body) as AccountsReport;
+  declared = new AccountController({
+    kube: harness.kube,
     agents: {
       accounts: () => accounts("GET"),
       putAccounts: (_, __, wanted) => accounts("PUT", wanted),
@@ -65,35 +69,35 @@ beforeAll(async () => {
     settings: { clusterDomain: "cluster.local" },
     rules: { user: validateUser, database: validateDatabase },
     readCluster: (namespace, name) =>
-      Promise.resolve(w.kube.find<MySQLCluster & KubeObject>(`MySQLCluster ${namespace}/${name}`)),
+      Promise.resolve(harness.kube.find<MySQLCluster & KubeObject>(`MySQLCluster ${namespace}/${name}`)),
     now: () => new Date(),
   });
-  const restores = { open: w.restores, rules: () => [] };
+  const restores = { open: harness.restores, rules: () => [] };
   const reconcilers = createTestReconcilers({ restores, places: declared.places });
-  w.ports = { ...w.ports, agents: controllerAgents(cluster), reconcilers };
+  harness.ports = { ...harness.ports, agents: createLoopbackAgentClient(cluster), reconcilers };
   const spec = {
     instances: 1,
     failover: { heartbeat: "200ms", electionTimeout: "4s" },
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   };
-  const made = sample(spec, { creationTimestamp: new Date().toISOString() });
+  const made = buildSampleCluster(spec, { creationTimestamp: new Date().toISOString() });
   const { clusterId } = cluster.intent;
   const noted = { [ANNOTATION.clusterId]: clusterId, [ANNOTATION.initialised]: "true" };
   const annotations = { ...made.metadata.annotations, ...noted };
-  w.kube.put({ ...made, metadata: { ...made.metadata, annotations } });
-  await run();
-  w.kubernetes();
+  harness.kube.put({ ...made, metadata: { ...made.metadata, annotations } });
+  await reconcile();
+  harness.syncStatefulSets();
 });
 afterAll(async () => {
   await declared?.stop();
   await cluster.close();
 });
 
-async function run(): Promise<void> {
-  w.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
-  await w.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
+async function reconcile(): Promise<void> {
+  harness.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
+  await harness.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
   // Simulate watch events, because MySQLUser resources have their own queue.
-  const users = w.kube.all("MySQLUser");
+  const users = harness.kube.all("MySQLUser");
   for (const user of known.filter(
     (one) => !users.some(({ metadata }) => metadata.name === one.metadata.name),
   ))
@@ -107,9 +111,9 @@ let known: readonly KubeObject[] = [];
 function mountLogin(secretName: string): string {
   const folder = join(cluster.directory, secretName);
   mkdirSync(folder, { recursive: true });
-  const { data = {} } = w.kube.find<Secret>(`Secret retail/${secretName}`) ?? {};
+  const { data = {} } = harness.kube.find<Secret>(`Secret retail/${secretName}`) ?? {};
   const authority = readFileSync(join(cluster.directory, "agent-tls/ca.crt"), "utf8");
-  const here = { host: member().host, port: String(PORTS.mysql), "ca.crt": authority };
+  const here = { host: member().host, port: String(LOOPBACK_PORTS.mysql), "ca.crt": authority };
   for (const [key, value] of Object.entries({ ...data }))
     writeFileSync(join(folder, key), Buffer.from(value, "base64"));
   for (const [key, value] of Object.entries(here)) writeFileSync(join(folder, key), value);
@@ -118,40 +122,46 @@ function mountLogin(secretName: string): string {
 
 /** Runs the Jobs as Kubernetes would. */
 async function runJobs(): Promise<void> {
-  w.startJobs();
-  for (const job of w.jobs()) {
+  harness.startJobs();
+  for (const job of harness.jobs()) {
     const { volumes = [], containers = [] } = job.spec?.template.spec ?? {};
     const login = mountLogin(volumes.find(({ name }) => name === "login")?.secret?.secretName ?? "");
     const command = containers[0]?.command?.at(-2) ?? "";
-    const told = { ...w.configOf(job), login, clients: await clientPrograms() };
+    const jobConfig = { ...harness.getJobConfig(job), login, clients: await resolveMysqlClientCommands() };
     const data = join(cluster.directory, "scratch-databases");
-    const config = command === "exchange" ? told : restoreConfig(cluster, { ...told, store: store(), data });
-    const { code, result } = await startJob(cluster.directory, command, config).ended;
-    w.end(job.metadata.name, result, code ?? 1);
+    const config =
+      command === "exchange"
+        ? jobConfig
+        : prepareRestoreJobConfig(cluster, { ...jobConfig, store: store(), data });
+    const { code, result } = await startBackupJobProcess(cluster.directory, command, config).ended;
+    harness.finishJob(job.metadata.name, result, code ?? 1);
   }
 }
 
-async function reaches(phase: string): Promise<void> {
-  const until = Date.now() + PATIENCE_MS;
-  let told = "";
-  while (w.stored("back").status?.phase !== phase) {
-    if (Date.now() > until || /^Failed/.test(told))
+async function waitForPhase(phase: string): Promise<void> {
+  const until = Date.now() + TIMEOUT_MS;
+  let statusText = "";
+  while (harness.getRestore("back").status?.phase !== phase) {
+    if (Date.now() > until || /^Failed/.test(statusText))
       throw new Error(
-        [`the restore did not reach phase ${phase}: ${told}`, ...(await cluster.logTails(30))].join("\n"),
+        [`the restore did not reach phase ${phase}: ${statusText}`, ...(await cluster.logTails(30))].join(
+          "\n",
+        ),
       );
-    await run();
-    if (w.told("back") !== told) console.log((told = w.told("back")));
+    await reconcile();
+    if (harness.describeRestore("back") !== statusText)
+      console.log((statusText = harness.describeRestore("back")));
     await runJobs();
     await sleep(500);
   }
 }
 
 test("a MySQLRestore restores one database and can be reverted", async () => {
-  w.restore("back", { path, databases: ["app"] });
-  await reaches("AwaitingConclusion");
+  harness.createRestore("back", { path, databases: ["app"] });
+  await waitForPhase("AwaitingConclusion");
   expect(await rows()).toBe("1,2,3");
-  w.changeRestore("back", { conclude: "revert" });
-  await reaches("Reverted");
+  harness.changeRestore("back", { conclude: "revert" });
+  await waitForPhase("Reverted");
   expect(await rows()).toBe("4,5");
-  expect(w.kube.all("MySQLUser")).toEqual([]);
+  expect(harness.kube.all("MySQLUser")).toEqual([]);
 });

@@ -5,46 +5,54 @@
 import { loadavg } from "node:os";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import type { AccountsReport, DeclaredState } from "../../../api/wire/accountsReport";
-import type { WantedAccounts, WantedDatabase, WantedUser } from "../../../api/wire/users";
-import { passwordHash } from "../../../api/mysql/passwordHash";
+import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
+import type { DesiredAccounts, DesiredDatabase, DesiredUser } from "../../../api/wire/users";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { accountsMade } from "../firstTerm";
-import { BOOT_MS, CLUSTER, Lab, PATIENT_FENCE, type Member } from "../mysqld";
+import { waitForBuiltInAccounts } from "../firstTerm";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  type LabMember,
+} from "../mysqld";
 
-const LOOK_MS = 1_000;
+const DRIFT_CHECK_INTERVAL_MS = 1_000;
 
-let lab: Lab;
-let leader: Member;
+let lab: MysqldLab;
+let leader: LabMember;
 let revision = 0;
 
 beforeAll(async () => {
-  lab = await Lab.open();
-  leader = await (await lab.member(1, { limits: { declaredMs: LOOK_MS, ...PATIENT_FENCE } })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, BOOT_MS);
-  await lead(1);
-  await accountsMade(leader);
+  lab = await MysqldLab.open();
+  leader = await (
+    await lab.member(1, { limits: { declaredMs: DRIFT_CHECK_INTERVAL_MS, ...LONG_FENCE_TIMEOUTS } })
+  ).fromTemplate();
+  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await promote(1);
+  await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
 beforeEach(() => leader.logged.splice(0));
 
-async function lead(term: number): Promise<void> {
+async function promote(term: number): Promise<void> {
   await leader.run(term, { verb: "drain" });
   await leader.run(term, { verb: "arm", k: 0 });
-  await leader.run(term, { verb: "barrier", clusterId: CLUSTER });
+  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(term, { verb: "open" });
 }
 
 const hashes = new Map<string, string>();
 
 /** Reuses the hash for a password, because a new salt would cause an ALTER USER. */
-function hashOf(password: string): string {
-  const hash = hashes.get(password) ?? passwordHash(password);
+function getCachedHash(password: string): string {
+  const hash = hashes.get(password) ?? hashMysqlPassword(password);
   hashes.set(password, hash);
   return hash;
 }
 
-function user(name: string, more: Partial<WantedUser> = {}): WantedUser {
+function user(name: string, more: Partial<DesiredUser> = {}): DesiredUser {
   const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   return {
     owner: `retail/${name}`,
@@ -52,7 +60,7 @@ function user(name: string, more: Partial<WantedUser> = {}): WantedUser {
     present: true,
     adopt: false,
     hosts: ["%"],
-    hashes: [hashOf("pw")],
+    hashes: [getCachedHash("pw")],
     require: "none",
     grants: [],
     roles: [],
@@ -62,7 +70,7 @@ function user(name: string, more: Partial<WantedUser> = {}): WantedUser {
   };
 }
 
-const database = (name: string, more: Partial<WantedDatabase> = {}): WantedDatabase => ({
+const database = (name: string, more: Partial<DesiredDatabase> = {}): DesiredDatabase => ({
   owner: `retail/${name}`,
   name,
   present: true,
@@ -71,40 +79,51 @@ const database = (name: string, more: Partial<WantedDatabase> = {}): WantedDatab
   ...more,
 });
 
-type Objects = Partial<Pick<WantedAccounts, "users" | "databases">>;
+type Objects = Partial<Pick<DesiredAccounts, "users" | "databases">>;
 
 /** Declares the objects and returns the report once all of them have been reconciled. */
 async function declare({ users = [], databases = [] }: Objects): Promise<AccountsReport> {
-  const wanted = { clusterId: CLUSTER, revision: String((revision += 1)), users, databases };
+  const wanted = { clusterId: LAB_CLUSTER_ID, revision: String((revision += 1)), users, databases };
   expect(leader.mysql.declare(wanted)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
   return leader.mysql.declared();
 }
 
 /** Returns the state, followed by the reason if there is one. */
-const said = ({ state, why }: DeclaredState): string => (why === undefined ? state : `${state}: ${why}`);
-const all = ({ users, databases }: AccountsReport): string[] => [...databases, ...users].map(said);
+const formatState = ({ state, why }: DeclaredObjectState): string =>
+  why === undefined ? state : `${state}: ${why}`;
+const listStates = ({ users, databases }: AccountsReport): string[] =>
+  [...databases, ...users].map(formatState);
 
-async function grantsOf(name: string, host = "%"): Promise<string[]> {
+async function readGrants(name: string, host = "%"): Promise<string[]> {
   const rows = await leader.sql(`SHOW GRANTS FOR '${name}'@'${host}'`);
   return rows.map((row) => String(Object.values(row)[0]).replace(/ TO .*?(?= WITH|$)/, ""));
 }
 
 /** Counts the statements of the given kinds that mysqld has received. */
-async function sent(...kinds: readonly string[]): Promise<number> {
+async function countStatements(...kinds: readonly string[]): Promise<number> {
   const all = kinds.map((kind) => `'Com_${kind}'`).join();
   const rows = await leader.sql(`SHOW GLOBAL STATUS WHERE variable_name IN (${all})`);
   return rows.reduce((sum, row) => sum + Number(row["Value"]), 0);
 }
 
-const changesOfAccounts = (): Promise<number> =>
-  sent("create_user", "alter_user", "drop_user", "grant", "revoke", "grant_roles", "create_db", "alter_db");
+const countAccountChanges = (): Promise<number> =>
+  countStatements(
+    "create_user",
+    "alter_user",
+    "drop_user",
+    "grant",
+    "revoke",
+    "grant_roles",
+    "create_db",
+    "alter_db",
+  );
 
 async function logIn(username: string, password: string): Promise<Connection | undefined> {
   return leader.connect({ username, password }).catch(() => undefined);
 }
 
-async function logsIn(username: string, password: string): Promise<boolean> {
+async function canLogIn(username: string, password: string): Promise<boolean> {
   const connection = await logIn(username, password);
   connection?.destroy();
   return connection !== undefined;
@@ -115,7 +134,7 @@ test("creates a working user and database, and runs no statements when nothing h
     databases: [database("shop", { charset: "latin1", collation: "latin1_bin" })],
     users: [user("api", { grants: [{ scope: "shop.*", preset: "readWrite" }] })],
   };
-  expect(all(await declare(wanted))).toEqual(["applied", "applied"]);
+  expect(listStates(await declare(wanted))).toEqual(["applied", "applied"]);
   const client = (await logIn("api", "pw"))!;
   const [rows] = await client.query(
     "SELECT @@session.collation_database c FROM information_schema.schemata LIMIT 1",
@@ -123,10 +142,10 @@ test("creates a working user and database, and runs no statements when nothing h
   expect(rows).toHaveLength(1);
   await expect(client.query("CREATE TABLE shop.t (id INT)")).rejects.toThrow(/denied/);
   client.destroy();
-  const before = await changesOfAccounts();
+  const before = await countAccountChanges();
   await declare(wanted);
-  await sleep(3 * LOOK_MS);
-  expect(await changesOfAccounts()).toBe(before);
+  await sleep(3 * DRIFT_CHECK_INTERVAL_MS);
+  expect(await countAccountChanges()).toBe(before);
 });
 
 test("applies every kind of grant as declared", async () => {
@@ -151,18 +170,18 @@ test("applies every kind of grant as declared", async () => {
       }),
     ],
   });
-  expect(all(report)).toEqual(["applied", "applied", "applied", "applied", "applied"]);
-  expect(await grantsOf("presets")).toEqual([
+  expect(listStates(report)).toEqual(["applied", "applied", "applied", "applied", "applied"]);
+  expect(await readGrants("presets")).toEqual([
     "GRANT USAGE ON *.*",
     "GRANT ALL PRIVILEGES ON `shop`.* WITH GRANT OPTION",
     "GRANT SELECT, SHOW VIEW ON `shop`.`orders`",
   ]);
-  expect(await grantsOf("exporter")).toEqual([
+  expect(await readGrants("exporter")).toEqual([
     "GRANT PROCESS, SHOW DATABASES, REPLICATION CLIENT ON *.*",
     "GRANT SELECT, EXECUTE ON `sys`.*",
     "GRANT SELECT ON `performance\\_schema`.*",
   ]);
-  expect(await grantsOf("single")).toEqual([
+  expect(await readGrants("single")).toEqual([
     "GRANT PROCESS ON *.* WITH GRANT OPTION",
     "GRANT XA_RECOVER_ADMIN ON *.*",
     "GRANT BACKUP_ADMIN ON *.* WITH GRANT OPTION",
@@ -175,7 +194,7 @@ test("treats _ literally and % as a wildcard in a grant's database name", async 
   await leader.sql("CREATE DATABASE aXb");
   await leader.sql("CREATE DATABASE `tenant_1`");
   const grants = ["a_b.*", "tenant%.*"].map((scope) => ({ scope, preset: "readOnly" as const }));
-  expect(all(await declare({ users: [user("reader", { grants })] }))).toEqual(["applied"]);
+  expect(listStates(await declare({ users: [user("reader", { grants })] }))).toEqual(["applied"]);
   const client = (await logIn("reader", "pw"))!;
   await client.query("USE a_b");
   await client.query("USE tenant_1");
@@ -187,24 +206,24 @@ test("removes grants, hosts and users that are no longer declared", async () => 
   const grants = [{ scope: "shop.*", preset: "readOnly" as const }];
   const both = user("moved", { hosts: ["%", "10.1.0.0/255.255.0.0", "App.Example.com"], grants });
   const report = await declare({ users: [both] });
-  expect(all(report)).toEqual(["applied"]);
+  expect(listStates(report)).toEqual(["applied"]);
   expect([...(report.users[0]?.hosts ?? [])].sort()).toEqual([
     "%",
     "10.1.0.0/255.255.0.0",
     "app.example.com",
   ]);
   expect(
-    all(await declare({ users: [{ ...both, hosts: ["10.1.0.0/255.255.0.0", "%"], grants: [] }] })),
+    listStates(await declare({ users: [{ ...both, hosts: ["10.1.0.0/255.255.0.0", "%"], grants: [] }] })),
   ).toEqual(["applied"]);
   expect(await leader.sql("SELECT host host FROM mysql.user WHERE user = 'moved' ORDER BY host")).toEqual([
     { host: "%" },
     { host: "10.1.0.0/255.255.0.0" },
   ]);
   for (const host of ["%", "10.1.0.0/255.255.0.0"])
-    expect(await grantsOf("moved", host)).toEqual(["GRANT USAGE ON *.*"]);
+    expect(await readGrants("moved", host)).toEqual(["GRANT USAGE ON *.*"]);
   const open = (await logIn("moved", "pw"))!;
   const gone = await declare({ users: [{ ...both, present: false, hashes: [] }] });
-  expect(all(gone)).toEqual(["absent"]);
+  expect(listStates(gone)).toEqual(["absent"]);
   await expect(open.query("SELECT 1")).rejects.toThrow();
   expect(await leader.sql("SELECT host FROM mysql.user WHERE user = 'moved'")).toEqual([]);
 });
@@ -215,9 +234,9 @@ test("corrects and reports manual changes to a declared user", async () => {
   await leader.sql("CREATE ROLE IF NOT EXISTS extra");
   const limits = { connections: 5, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   const wanted = user("watched", { limits, grants: [{ scope: "shop.*", preset: "readWrite" }] });
-  expect(all(await declare({ users: [wanted] }))).toEqual(["applied"]);
-  const before = await grantsOf("watched");
-  const byHand: [statement: string, correction: string][] = [
+  expect(listStates(await declare({ users: [wanted] }))).toEqual(["applied"]);
+  const before = await readGrants("watched");
+  const manualChanges: [statement: string, correction: string][] = [
     ["GRANT DROP, SELECT ON shop.* TO watched", "DROP on `shop`.* revoked"],
     ["REVOKE INSERT ON shop.* FROM watched", "INSERT on `shop`.* granted"],
     [
@@ -232,20 +251,20 @@ test("corrects and reports manual changes to a declared user", async () => {
     ["DROP USER watched", "'watched'@'%' created"],
     ["ALTER USER watched IDENTIFIED BY 'another'", "password of 'watched'@'%' set"],
   ];
-  const told = (): string => leader.mysql.declared().users[0]?.corrected?.what ?? "";
-  for (const [statement, expected] of byHand) {
+  const readCorrection = (): string => leader.mysql.declared().users[0]?.corrected?.what ?? "";
+  for (const [statement, expected] of manualChanges) {
     await leader.sql(statement);
-    await waitUntil(`after ${statement}`, () => told().includes(expected));
+    await waitUntil(`after ${statement}`, () => readCorrection().includes(expected));
     await waitUntil("as before", async () => {
-      const found = await grantsOf("watched").catch(() => []);
-      return JSON.stringify(found) === JSON.stringify(before) && (await logsIn("watched", "pw"));
+      const found = await readGrants("watched").catch(() => []);
+      return JSON.stringify(found) === JSON.stringify(before) && (await canLogIn("watched", "pw"));
     });
   }
   expect(leader.logged.join("\n")).not.toMatch(/\$A\$005/);
 });
 
 test("accepts both the old and the new password at each rotation step", async () => {
-  const [one, two, three] = ["one", "two", "three"].map(hashOf) as [string, string, string];
+  const [one, two, three] = ["one", "two", "three"].map(getCachedHash) as [string, string, string];
   const steps: [string[], string[], string[]][] = [
     [[one], ["one"], ["two"]],
     [[two, one], ["one", "two"], ["three"]],
@@ -255,11 +274,11 @@ test("accepts both the old and the new password at each rotation step", async ()
     [[one, two], ["one", "two"], ["three"]],
   ];
   for (const [hashes, good, bad] of steps) {
-    expect(all(await declare({ users: [user("rotated", { hashes })] }))).toEqual(["applied"]);
+    expect(listStates(await declare({ users: [user("rotated", { hashes })] }))).toEqual(["applied"]);
     for (const password of good)
-      expect([password, await logsIn("rotated", password)]).toEqual([password, true]);
+      expect([password, await canLogIn("rotated", password)]).toEqual([password, true]);
     for (const password of bad)
-      expect([password, await logsIn("rotated", password)]).toEqual([password, false]);
+      expect([password, await canLogIn("rotated", password)]).toEqual([password, false]);
   }
 });
 
@@ -274,9 +293,9 @@ test.each([
   "$A$005$",
   "`",
 ])("accepts a password with special characters: %j", async (password) => {
-  const hashes = [hashOf(password)];
-  expect(all(await declare({ users: [user("hostile", { hashes })] }))).toEqual(["applied"]);
-  expect(await logsIn("hostile", password)).toBe(true);
+  const hashes = [getCachedHash(password)];
+  expect(listStates(await declare({ users: [user("hostile", { hashes })] }))).toEqual(["applied"]);
+  expect(await canLogIn("hostile", password)).toBe(true);
 });
 
 test("escapes quotes in user names, hosts and grant scopes", async () => {
@@ -286,7 +305,7 @@ test("escapes quotes in user names, hosts and grant scopes", async () => {
   const report = await declare({
     users: [user(name, { owner: `retail/"x"`, grants }), user("quoted", { hosts: [host] })],
   });
-  expect(all(report)).toEqual(["applied", "applied"]);
+  expect(listStates(report)).toEqual(["applied", "applied"]);
   expect(await leader.sql("SELECT user user FROM mysql.user WHERE user LIKE 'o%hara%'")).toEqual([
     { user: name },
   ]);
@@ -298,36 +317,36 @@ test("MySQL enforces declared account locks, TLS requirements and limits", async
   const locked = user("locked", { locked: true });
   const limits = { connections: 1, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   const users = [locked, user("x509", { require: "x509" }), user("narrow", { limits })];
-  expect(all(await declare({ users }))).toEqual(["applied", "applied", "applied"]);
-  expect(await logsIn("locked", "pw")).toBe(false);
-  expect(await logsIn("x509", "pw")).toBe(false);
+  expect(listStates(await declare({ users }))).toEqual(["applied", "applied", "applied"]);
+  expect(await canLogIn("locked", "pw")).toBe(false);
+  expect(await canLogIn("x509", "pw")).toBe(false);
   const first = await logIn("narrow", "pw");
   expect(first).toBeDefined();
-  expect(await logsIn("narrow", "pw")).toBe(false);
+  expect(await canLogIn("narrow", "pw")).toBe(false);
   first?.destroy();
   await declare({ users: [{ ...locked, locked: false }] });
-  expect(await logsIn("locked", "pw")).toBe(true);
+  expect(await canLogIn("locked", "pw")).toBe(true);
 });
 
 test("roles can be declared in any order and are active at login", async () => {
   const grants = [{ scope: "shop.*", preset: "readOnly" as const }];
   const member = user("member", { roles: ["team"] });
-  const [alone] = all(await declare({ users: [member] }));
+  const [alone] = listStates(await declare({ users: [member] }));
   expect(alone).toMatch(/refused: MySQL rejected a change \(.+\): Unknown authorization ID `team`@`%`/);
   const team = user("team", { locked: true, grants });
-  expect(all(await declare({ users: [member, team] }))).toEqual(["applied", "applied"]);
+  expect(listStates(await declare({ users: [member, team] }))).toEqual(["applied", "applied"]);
   const client = (await logIn("member", "pw"))!;
   await client.query("USE shop");
   client.destroy();
-  expect(all(await declare({ users: [user("member"), team] }))).toEqual(["applied", "applied"]);
-  expect(await grantsOf("member")).toEqual(["GRANT USAGE ON *.*"]);
+  expect(listStates(await declare({ users: [user("member"), team] }))).toEqual(["applied", "applied"]);
+  expect(await readGrants("member")).toEqual(["GRANT USAGE ON *.*"]);
 });
 
 test("leaves existing users and databases alone until adopted, and rejects a second owner", async () => {
   await leader.sql("CREATE USER theirs IDENTIFIED BY 'secret'");
   await leader.sql("CREATE DATABASE theirs");
   const objects = { users: [user("theirs")], databases: [database("theirs")] };
-  expect(all(await declare(objects))).toEqual([
+  expect(listStates(await declare(objects))).toEqual([
     "refused: Database theirs already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.",
     "refused: Account theirs@% already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.",
   ]);
@@ -335,20 +354,20 @@ test("leaves existing users and databases alone until adopted, and rejects a sec
     users: [{ ...user("theirs"), present: false }],
     databases: [{ ...database("theirs"), present: false }],
   });
-  expect(await logsIn("theirs", "secret")).toBe(true);
+  expect(await canLogIn("theirs", "secret")).toBe(true);
   expect(await leader.sql("SHOW DATABASES LIKE 'theirs'")).toHaveLength(1);
   const adopted = {
     users: [user("theirs", { adopt: true })],
     databases: [database("theirs", { adopt: true })],
   };
-  expect(all(await declare(adopted))).toEqual(["applied", "applied"]);
-  expect(await logsIn("theirs", "pw")).toBe(true);
+  expect(listStates(await declare(adopted))).toEqual(["applied", "applied"]);
+  expect(await canLogIn("theirs", "pw")).toBe(true);
   const second = user("theirs", { owner: "sales/theirs", adopt: true });
-  expect(all(await declare({ users: [user("theirs"), second] }))[1]).toBe(
+  expect(listStates(await declare({ users: [user("theirs"), second] }))[1]).toBe(
     "refused: Account theirs@% belongs to MySQLUser retail/theirs.",
   );
   await declare({ users: [user("theirs"), { ...second, present: false }] });
-  expect(await logsIn("theirs", "pw")).toBe(true);
+  expect(await canLogIn("theirs", "pw")).toBe(true);
 });
 
 test("rejects declarations of system accounts and of accounts from the cluster's Secrets", async () => {
@@ -359,35 +378,37 @@ test("rejects declarations of system accounts and of accounts from the cluster's
     expect(report.users.every(({ why }) => why !== undefined)).toBe(true);
   }
   const role = await declare({ users: [user("climber", { roles: ["porpoise_repl"] })] });
-  expect(all(role)).toEqual(["refused: The user name porpoise_repl is reserved. Choose another name."]);
+  expect(listStates(role)).toEqual([
+    "refused: The user name porpoise_repl is reserved. Choose another name.",
+  ]);
   expect(await leader.sql("SELECT user, host, authentication_string FROM mysql.user")).toEqual(before);
 });
 
 test("creates, alters and drops a declared database, including a read-only one", async () => {
   const one = database("stock", { charset: "utf8mb4" });
-  expect(all(await declare({ databases: [one] }))).toEqual(["applied"]);
+  expect(listStates(await declare({ databases: [one] }))).toEqual(["applied"]);
   await leader.sql("CREATE TABLE stock.t (id INT PRIMARY KEY)");
-  expect(all(await declare({ databases: [{ ...one, readOnly: true }] }))).toEqual(["applied"]);
+  expect(listStates(await declare({ databases: [{ ...one, readOnly: true }] }))).toEqual(["applied"]);
   await expect(leader.sql("INSERT INTO stock.t VALUES (1)")).rejects.toThrow(/read only/);
   const next = { ...one, charset: "utf8", collation: "utf8_general_ci", readOnly: true };
-  expect(all(await declare({ databases: [next] }))).toEqual(["applied"]);
-  expect(all(await declare({ databases: [{ ...one, charset: "nonsense" }] }))[0]).toContain(
+  expect(listStates(await declare({ databases: [next] }))).toEqual(["applied"]);
+  expect(listStates(await declare({ databases: [{ ...one, charset: "nonsense" }] }))[0]).toContain(
     "Unknown character set",
   );
-  expect(all(await declare({ databases: [{ ...next, present: false }] }))).toEqual(["absent"]);
+  expect(listStates(await declare({ databases: [{ ...next, present: false }] }))).toEqual(["absent"]);
   expect(await leader.sql("SHOW DATABASES LIKE 'stock'")).toEqual([]);
 });
 
 test("creates 500 users in at most 1,500 statements", async () => {
   const grants = [{ scope: "shop.*", preset: "readWrite" as const }];
   const users = Array.from({ length: 500 }, (_, at) => user(`u${at}`, { grants }));
-  const before = await changesOfAccounts();
+  const before = await countAccountChanges();
   const from = performance.now();
   const report = await declare({ users });
   const seconds = ((performance.now() - from) / 1_000).toFixed(1);
-  const statements = (await changesOfAccounts()) - before;
+  const statements = (await countAccountChanges()) - before;
   console.log(`500 users: ${statements} statements, ${seconds} s, load ${loadavg()[0]?.toFixed(0)}`);
-  expect(new Set(all(report))).toEqual(new Set(["applied"]));
+  expect(new Set(listStates(report))).toEqual(new Set(["applied"]));
   expect(statements).toBeLessThanOrEqual(1_500);
 });
 
@@ -395,8 +416,8 @@ test("a former primary discards the declared accounts document", async () => {
   await declare({ users: [user("api")] });
   await leader.run(2, { verb: "fence" });
   expect(leader.mysql.declared()).toEqual({ isComplete: false, users: [], databases: [] });
-  const wanted = { clusterId: CLUSTER, revision: "x", users: [], databases: [] };
+  const wanted = { clusterId: LAB_CLUSTER_ID, revision: "x", users: [], databases: [] };
   expect(leader.mysql.declare(wanted)).toBe("this member is not the primary, or is not writable yet");
-  await lead(2);
+  await promote(2);
   expect(leader.mysql.declared().revision).toBeUndefined();
 });

@@ -3,34 +3,47 @@
  * tests rotation of the application password without rejected logins.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { PasswordPolicy, WantedAccounts } from "../../../api/wire/users";
-import { passwordHash } from "../../../api/mysql/passwordHash";
+import type { PasswordPolicy, DesiredAccounts } from "../../../api/wire/users";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { accountsMade } from "../firstTerm";
-import { BOOT_MS, CLUSTER, Lab, PATIENT_FENCE, SECRETS, type Member } from "../mysqld";
+import { waitForBuiltInAccounts } from "../firstTerm";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  LAB_SECRETS,
+  type LabMember,
+} from "../mysqld";
 
-const LOOK_MS = 1_000;
+const DRIFT_CHECK_INTERVAL_MS = 1_000;
 
-let lab: Lab;
-let leader: Member;
+let lab: MysqldLab;
+let leader: LabMember;
 let revision = 0;
 
 beforeAll(async () => {
-  lab = await Lab.open();
-  const limits = { declaredMs: LOOK_MS, filesMs: 200, mountsMs: 200, ...PATIENT_FENCE };
+  lab = await MysqldLab.open();
+  const limits = { declaredMs: DRIFT_CHECK_INTERVAL_MS, filesMs: 200, mountsMs: 200, ...LONG_FENCE_TIMEOUTS };
   leader = await (await lab.member(1, { limits })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await leader.run(1, { verb: "drain" });
   await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: CLUSTER });
+  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(1, { verb: "open" });
-  await accountsMade(leader);
+  await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
 
 /** Declares the settings and waits until they have been reconciled. */
-async function declare(more: Partial<Pick<WantedAccounts, "policy" | "logins">>): Promise<void> {
-  const wanted = { clusterId: CLUSTER, revision: String((revision += 1)), users: [], databases: [], ...more };
+async function declare(more: Partial<Pick<DesiredAccounts, "policy" | "logins">>): Promise<void> {
+  const wanted = {
+    clusterId: LAB_CLUSTER_ID,
+    revision: String((revision += 1)),
+    users: [],
+    databases: [],
+    ...more,
+  };
   expect(leader.mysql.declare(wanted)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
 }
@@ -46,7 +59,7 @@ async function logIn(username: string, password: string): Promise<unknown> {
   }
 }
 
-const termsOf = async (user: string): Promise<string> => {
+const readPasswordOptions = async (user: string): Promise<string> => {
   const [row] = await leader.sql(`SHOW CREATE USER ${user}`);
   return String(Object.values(row ?? {})[0]).replace(/^.*?(?=PASSWORD EXPIRE)/, "");
 };
@@ -61,15 +74,19 @@ const POLICY: PasswordPolicy = {
 test("applies the password policy to manually created accounts", async () => {
   await leader.sql("CREATE USER anna IDENTIFIED BY 'short'");
   await declare({ policy: POLICY });
-  const asked =
+  const expectedOptions =
     /^PASSWORD EXPIRE INTERVAL 90 DAY .* HISTORY 3 .* INTERVAL 30 DAY .* FAILED_LOGIN_ATTEMPTS 2 PASSWORD_LOCK_TIME 1/;
-  expect(await termsOf("anna")).toMatch(asked);
+  expect(await readPasswordOptions("anna")).toMatch(expectedOptions);
   await expect(leader.sql("CREATE USER bob IDENTIFIED BY 'elevenchars'")).rejects.toThrow(/policy/);
   await leader.sql("CREATE USER bob IDENTIFIED BY 'twelve chars'");
-  await waitUntil("the policy to apply to the new account", async () => asked.test(await termsOf("bob")));
+  await waitUntil("the policy to apply to the new account", async () =>
+    expectedOptions.test(await readPasswordOptions("bob")),
+  );
   await declare({ policy: {} });
-  expect(await termsOf("anna")).toMatch(/^PASSWORD EXPIRE DEFAULT .* HISTORY DEFAULT .* INTERVAL DEFAULT /);
-  expect(await termsOf("anna")).not.toContain("FAILED_LOGIN_ATTEMPTS");
+  expect(await readPasswordOptions("anna")).toMatch(
+    /^PASSWORD EXPIRE DEFAULT .* HISTORY DEFAULT .* INTERVAL DEFAULT /,
+  );
+  expect(await readPasswordOptions("anna")).not.toContain("FAILED_LOGIN_ATTEMPTS");
   await leader.sql("CREATE USER carl IDENTIFIED BY 'short'");
 });
 
@@ -77,15 +94,19 @@ test("failed logins lock a manually created account, but never the application o
   await declare({ policy: POLICY });
   for (const user of ["anna", "app", "root"])
     for (let at = 0; at < 3; at += 1) expect(await logIn(user, "wrong")).not.toBe("ok");
-  const ends = [await logIn("anna", "short"), await logIn("app", "app-pw"), await logIn("root", "root-pw")];
-  expect(ends).toEqual([3955, "ok", "ok"]);
+  const results = [
+    await logIn("anna", "short"),
+    await logIn("app", "app-pw"),
+    await logIn("root", "root-pw"),
+  ];
+  expect(results).toEqual([3955, "ok", "ok"]);
   expect(
     await leader.sql("SELECT user FROM mysql.component, mysql.user WHERE component_urn LIKE '%validate%'"),
   ).toEqual([]);
 });
 
 test("the new application password works before it reaches the Secret, and the old one until rotation ends", async () => {
-  const [first, next] = [passwordHash("app-pw"), passwordHash("next-pw")];
+  const [first, next] = [hashMysqlPassword("app-pw"), hashMysqlPassword("next-pw")];
   const login = (...hashes: string[]) => ({ logins: [{ owner: "Secret shop-app", name: "app", hashes }] });
   const both = async (): Promise<unknown[]> => [await logIn("app", "app-pw"), await logIn("app", "next-pw")];
   await declare(login(first, next));
@@ -94,7 +115,7 @@ test("the new application password works before it reaches the Secret, and the o
   await declare(login(next, first));
   // The kubelet updates the mounted files later.
   leader.logged.splice(0);
-  leader.has({ ...SECRETS, app: { ...SECRETS.app, password: "next-pw" } });
+  leader.setSecrets({ ...LAB_SECRETS, app: { ...LAB_SECRETS.app, password: "next-pw" } });
   await waitUntil("the agent has seen it", () =>
     leader.logged.some((line) => /^provisioned the account .*app:app/.test(line)),
   );
@@ -104,8 +125,8 @@ test("the new application password works before it reaches the Secret, and the o
 });
 
 test("applies a manual Secret change while the controller is unavailable", async () => {
-  leader.has({ ...SECRETS, app: { ...SECRETS.app, password: "by hand" } });
+  leader.setSecrets({ ...LAB_SECRETS, app: { ...LAB_SECRETS.app, password: "by hand" } });
   await waitUntil("the new one", async () => (await logIn("app", "by hand")) === "ok");
-  await sleep(3 * LOOK_MS);
+  await sleep(3 * DRIFT_CHECK_INTERVAL_MS);
   expect([await logIn("app", "by hand"), await logIn("app", "next-pw")]).toEqual(["ok", 1045]);
 });

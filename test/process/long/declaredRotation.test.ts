@@ -9,13 +9,13 @@ import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { Declared, User } from "../../../capabilities/users/kind";
-import { run } from "../../../sandbox/run";
-import { rootOf } from "../../../testkit/applications/packages";
-import { Service } from "../../../testkit/applications/service";
-import { Cluster, PORTS } from "../../../testkit/process/cluster";
-import { DeclaredController } from "../../../testkit/process/declaredController";
-import { PATIENT } from "../../../testkit/process/options";
+import type { AccountResource, UserResource } from "../../../capabilities/users/kind";
+import { runHostCommand } from "../../../sandbox/run";
+import { prepareDebianChroot } from "../../../testkit/applications/packages";
+import { LoopbackService } from "../../../testkit/applications/service";
+import { LoopbackCluster, LOOPBACK_PORTS } from "../../../testkit/process/cluster";
+import { LoopbackAccountsController } from "../../../testkit/process/declaredController";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
 const PROGRAMS = join(__dirname, "drivers");
@@ -31,16 +31,16 @@ interface Counts {
   readonly others: number;
 }
 
-let cluster: Cluster;
-let controller: DeclaredController;
-let service: Service;
+let cluster: LoopbackCluster;
+let controller: LoopbackAccountsController;
+let service: LoopbackService;
 let scratch: string;
 let mounts: string;
 let startedAt = 0;
 const applications = new Map<string, { readonly child: ChildProcess; counts: Counts }>();
 const timers: NodeJS.Timeout[] = [];
 
-const password = (): string => controller.secret("api-mysql")?.["password"] ?? "";
+const password = (): string => controller.readSecret("api-mysql")?.["password"] ?? "";
 
 /** Replaces the password file atomically, as the kubelet does. */
 function mount(pod: number): void {
@@ -69,20 +69,25 @@ beforeAll(async () => {
   copyFileSync(join(PROGRAMS, "logins.go.txt"), join(scratch, "main.go"));
   writeFileSync(join(scratch, "go.mod"), "module logins\n\ngo 1.24\n");
   const options = { cwd: scratch, timeoutMs: 900_000 };
-  await run("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
-  await run("go", ["build", "-o", "logins", "."], options);
-  const root = await rootOf("login", ["php-cli", "php-mysql", "python3-pymysql", "python3-sqlalchemy"]);
+  await runHostCommand("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
+  await runHostCommand("go", ["build", "-o", "logins", "."], options);
+  const root = await prepareDebianChroot("login", [
+    "php-cli",
+    "php-mysql",
+    "python3-pymysql",
+    "python3-sqlalchemy",
+  ]);
   mounts = mkdtempSync(join(root, "tmp", "pods-"));
   copyFileSync(join(PROGRAMS, "logins.py"), join(mounts, "logins.py"));
-  cluster = await Cluster.start({ net: 144, template: true, ...PATIENT });
-  await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 144, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  controller = new DeclaredController(cluster);
-  controller.user("api", { rotate: "1h", grants: [{ scope: "app.*", preset: "readWrite" }] });
-  await controller.ready("MySQLUser", "api");
-  service = await Service.open(async () => {
+  controller = new LoopbackAccountsController(cluster);
+  controller.applyUser("api", { rotate: "1h", grants: [{ scope: "app.*", preset: "readWrite" }] });
+  await controller.waitUntilReady("MySQLUser", "api");
+  service = await LoopbackService.open(async () => {
     const endpoint = await cluster.endpoint().catch(() => undefined);
-    return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
   });
   for (let pod = 0; pod < PODS; pod += 1) {
     mount(pod);
@@ -114,23 +119,23 @@ afterAll(async () => {
   for (const folder of [scratch, mounts]) rmSync(folder, { recursive: true, force: true });
 });
 
-function ask(): void {
-  const stored = controller.find("MySQLUser", "api") as Declared;
+function requestRotation(): void {
+  const stored = controller.find("MySQLUser", "api") as AccountResource;
   const annotations = { [ANNOTATION.rotate]: controller.now().toISOString() };
   controller.kube.put({ ...stored, metadata: { ...stored.metadata, annotations } });
 }
 
 async function failover(): Promise<void> {
-  const primary = await cluster.settled({ limitMs: 300_000 });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   process.kill(await primary.mysqldPid(), "SIGKILL");
 }
 
 const changedAt = (): string | undefined =>
-  (controller.find("MySQLUser", "api") as User | undefined)?.status?.passwordChangedAt;
+  (controller.find("MySQLUser", "api") as UserResource | undefined)?.status?.passwordChangedAt;
 
 test.each<{ way: string; replace: () => void | Promise<void> }>([
   { way: "by age", replace: () => void (controller.aheadMs += HOUR_MS) },
-  { way: "on request, while the primary is killed", replace: () => (ask(), failover()) },
+  { way: "on request, while the primary is killed", replace: () => (requestRotation(), failover()) },
   {
     way: "by an edit of the Secret",
     replace: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),

@@ -10,10 +10,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Secret } from "../../../kube/objects";
-import { Cluster, PORTS } from "../../../testkit/process/cluster";
-import { DeclaredController } from "../../../testkit/process/declaredController";
-import { PATIENT } from "../../../testkit/process/options";
-import { query } from "../../../testkit/process/query";
+import { LoopbackCluster, LOOPBACK_PORTS } from "../../../testkit/process/cluster";
+import { LoopbackAccountsController } from "../../../testkit/process/declaredController";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { queryOnNewConnection } from "../../../testkit/process/query";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
 const GIVEN = [
@@ -32,8 +32,8 @@ const EDITED = [
 ];
 const HOUR_MS = 3_600_000;
 
-let cluster: Cluster;
-let controller: DeclaredController;
+let cluster: LoopbackCluster;
+let controller: LoopbackAccountsController;
 let scratch: string;
 /** Sampled running and completed statements, and the command lines of all processes. */
 const seen = new Set<string>();
@@ -41,7 +41,7 @@ const passwords = new Set<string>();
 let sampling: Promise<void> | undefined;
 let isOver = false;
 
-const passwordOf = (user: string): string => controller.secret(`${user}-mysql`)?.["password"] ?? "";
+const readPassword = (user: string): string => controller.readSecret(`${user}-mysql`)?.["password"] ?? "";
 const changedAt = (name: string): unknown =>
   (controller.find("MySQLUser", name)?.status as { passwordChangedAt?: string } | undefined)
     ?.passwordChangedAt;
@@ -69,10 +69,10 @@ async function sample(): Promise<void> {
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "porpoise-secrecy-"));
   const config = { performance_schema_consumer_events_statements_history_long: "ON" };
-  cluster = await Cluster.start({ net: 146, template: true, config, ...PATIENT });
-  await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 146, template: true, config, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  controller = new DeclaredController(cluster);
+  controller = new LoopbackAccountsController(cluster);
   const keepSampling = async (): Promise<void> => {
     while (!isOver) {
       await sample();
@@ -90,47 +90,50 @@ afterAll(async () => {
 });
 
 async function logIn(user: string): Promise<void> {
-  const { host } = await cluster.settled();
+  const { host } = await cluster.waitForPrimary();
   const ssl = { rejectUnauthorized: false };
-  await query({ host, port: PORTS.mysql, user, password: passwordOf(user), ssl }, "SELECT 1");
+  await queryOnNewConnection(
+    { host, port: LOOPBACK_PORTS.mysql, user, password: readPassword(user), ssl },
+    "SELECT 1",
+  );
 }
 
 test("twenty supplied, generated, edited and rotated passwords all work", async () => {
   const given = GIVEN.map((password, at) => ({ name: `given-${at}`, password }));
-  const made = EDITED.map((password, at) => ({ name: `made-${at}`, password }));
+  const generated = EDITED.map((password, at) => ({ name: `made-${at}`, password }));
   for (const { name, password } of given) {
     controller.putSecret(`${name}-own`, { password }, name);
-    controller.user(name, { password: { secretName: `${name}-own` } });
+    controller.applyUser(name, { password: { secretName: `${name}-own` } });
   }
-  for (const { name } of made) controller.user(name, { rotate: "1h" });
-  const note = async (names: readonly { readonly name: string }[]): Promise<void> => {
+  for (const { name } of generated) controller.applyUser(name, { rotate: "1h" });
+  const recordPasswords = async (names: readonly { readonly name: string }[]): Promise<void> => {
     for (const { name } of names) {
-      await controller.ready("MySQLUser", name);
+      await controller.waitUntilReady("MySQLUser", name);
       await logIn(name);
-      passwords.add(passwordOf(name));
+      passwords.add(readPassword(name));
     }
   };
-  await note([...given, ...made]);
-  const anew = async (begin: () => void): Promise<void> => {
-    const before = made.map(({ name }) => changedAt(name));
+  await recordPasswords([...given, ...generated]);
+  const changePasswords = async (begin: () => void): Promise<void> => {
+    const before = generated.map(({ name }) => changedAt(name));
     begin();
     await waitUntil(
       "new passwords",
-      () => made.every(({ name }, at) => changedAt(name) !== before[at]),
+      () => generated.every(({ name }, at) => changedAt(name) !== before[at]),
       300_000,
     );
-    await note(made);
+    await recordPasswords(generated);
   };
-  await anew(() =>
-    made.forEach(({ name, password }) => controller.editSecret(`${name}-mysql`, { password })),
+  await changePasswords(() =>
+    generated.forEach(({ name, password }) => controller.editSecret(`${name}-mysql`, { password })),
   );
-  await anew(() => void (controller.aheadMs += HOUR_MS));
+  await changePasswords(() => void (controller.aheadMs += HOUR_MS));
   expect([...passwords]).toEqual(expect.arrayContaining([...GIVEN, ...EDITED]));
   expect(passwords.size).toBe(20);
 });
 
 /** Returns the password as plain text, JSON, hex and base64 at each of the three alignments. */
-function forms(password: string): string[] {
+function listEncodings(password: string): string[] {
   const bytes = Buffer.from(password);
   const shifted = [0, 1, 2].map((shift) => {
     const text = Buffer.concat([Buffer.alloc(shift), bytes])
@@ -142,7 +145,7 @@ function forms(password: string): string[] {
   return [password, JSON.stringify(password).slice(1, -1), hex, hex.toUpperCase(), ...shifted];
 }
 
-async function filesWith(texts: readonly string[], folder: string): Promise<string[]> {
+async function findFilesContaining(texts: readonly string[], folder: string): Promise<string[]> {
   const needles = join(scratch, "needles");
   writeFileSync(needles, texts.join("\n"));
   const search = promisify(execFile)("grep", ["-raFl", "-f", needles, folder], {
@@ -155,25 +158,25 @@ async function filesWith(texts: readonly string[], folder: string): Promise<stri
 
 test("no password appears outside its own Secret", async () => {
   await sample();
-  const all = [...passwords].flatMap(forms);
+  const all = [...passwords].flatMap(listEncodings);
   const isOwn = ({ kind, metadata }: { kind: string; metadata: { name: string } }): boolean =>
     kind === "Secret" && /^(given|made)-\d-(own|mysql)$/.test(metadata.name);
   const objects = [...controller.kube.objects.values()].filter((object) => !isOwn(object));
   const kinds = new Set(objects.map(({ kind }) => kind));
   expect([...kinds].sort()).toEqual(["Event", "MySQLCluster", "MySQLUser", "Secret"]);
-  const told = [...objects.map((object) => JSON.stringify(object)), ...controller.logged, ...seen];
-  expect(all.filter((form) => told.some((text) => text.includes(form)))).toEqual([]);
-  expect(told.join("\n")).toContain("ALTER USER"); // Proves that sampling caught the statements.
+  const outputs = [...objects.map((object) => JSON.stringify(object)), ...controller.logged, ...seen];
+  expect(all.filter((form) => outputs.some((text) => text.includes(form)))).toEqual([]);
+  expect(outputs.join("\n")).toContain("ALTER USER"); // Proves that sampling caught the statements.
   // Logs, data, redo, binary and relay logs of all members.
-  const names = await filesWith(["given-3", "event loop", "mysqld"], cluster.directory);
+  const names = await findFilesContaining(["given-3", "event loop", "mysqld"], cluster.directory);
   for (const kind of [/binlog\.\d+$/, /relay/, /\.log$/, /#innodb_redo/, /mysql\.ibd$/])
     expect(
       names.some((file) => kind.test(file)),
       `${kind} was read`,
     ).toBe(true);
-  expect(await filesWith(all, cluster.directory)).toEqual([]);
+  expect(await findFilesContaining(all, cluster.directory)).toEqual([]);
   console.log(
-    `${passwords.size} passwords in ${all.length} forms: in none of ${told.length} texts, nor in a file`,
+    `${passwords.size} passwords in ${all.length} forms: in none of ${outputs.length} texts, nor in a file`,
   );
 });
 
@@ -181,9 +184,9 @@ test("the Secret contains the password and mysql.user contains only hashes", asy
   const own = controller.kube
     .all("Secret")
     .find(({ metadata }) => metadata.name === "made-1-mysql") as Secret;
-  expect(forms(passwordOf("made-1")).some((form) => JSON.stringify(own).includes(form))).toBe(true);
+  expect(listEncodings(readPassword("made-1")).some((form) => JSON.stringify(own).includes(form))).toBe(true);
   const rows = await (
-    await cluster.settled()
+    await cluster.waitForPrimary()
   ).sql(
     "SELECT authentication_string hash, user_attributes more FROM mysql.user WHERE user LIKE 'given%' OR user LIKE 'made%'",
   );

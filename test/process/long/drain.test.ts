@@ -1,26 +1,26 @@
 /** Tests a new primary that has a large relay log to apply before it can accept writes. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { Lab, SECRETS, type Member } from "../mysqld";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
-import { firstTerm } from "../firstTerm";
+import { startFirstTerm } from "../firstTerm";
 
 const STALL_MS = 500;
 
-let lab: Lab;
-let a: Member;
-let b: Member;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
   b = await (await lab.member(2, { limits: { drainStallMs: STALL_MS } })).fromTemplate();
-  await firstTerm(a, [b]);
+  await startFirstTerm(a, [b]);
 }, 300_000);
 afterAll(() => lab.close());
 
 test("draining applies one long transaction to completion without treating it as a stall", async () => {
-  const app = await a.connect(SECRETS.app);
+  const app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v VARCHAR(100))");
   await app.query("SET SESSION cte_max_recursion_depth = 1000000");
   await app.query(
@@ -44,6 +44,6 @@ test("draining applies one long transaction to completion without treating it as
   const took = performance.now() - started;
   expect(took, "the transaction must outlast the stall timeout").toBeGreaterThan(2 * STALL_MS);
   // The agent's write probe may have added later transactions.
-  expect(containsGtid(parseGtidSet(await b.executed()), parseGtidSet(executed))).toBe(true);
+  expect(containsGtidSet(parseGtidSet(await b.executed()), parseGtidSet(executed))).toBe(true);
   expect(await b.sql("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'")).toEqual([{ n: 300_000 }]);
 });

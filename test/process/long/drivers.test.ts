@@ -3,27 +3,31 @@
  * switchover and a freeze of the primary. None may lose an acknowledged row, exit or stall for long.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connectionValues } from "../../../capabilities/users/connection";
-import { appValues } from "../../../capabilities/credentials/secrets";
-import { longestSilence, type Entry } from "../../../testkit/clients/outage";
-import { loopback } from "../../../testkit/applications/loopback";
-import { FAULTS, type Target } from "../../../testkit/applications/target";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildConnectionSecretValues } from "../../../capabilities/users/connection";
+import { buildAppSecretValues } from "../../../capabilities/credentials/secrets";
+import { findLongestWriteGap, type WriteLogEntry } from "../../../testkit/clients/outage";
+import { startLoopbackTarget } from "../../../testkit/applications/loopback";
+import { APPLICATION_FAULTS, type ApplicationTestCluster } from "../../../testkit/applications/target";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep } from "../../../testkit/waits";
-import { Drivers, ROWS, TABLES } from "../drivers";
+import { DriverSuite, SELECT_DRIVER_ROWS, CREATE_DRIVER_TABLES } from "../drivers";
 
 /** The host name in the Secrets under test. */
 const SERVICE = "shop.retail.svc.cluster.local";
-const CALM_MS = 3_000;
+const SETTLE_MS = 3_000;
 
-let target: Target;
-let drivers: Drivers;
+let target: ApplicationTestCluster;
+let drivers: DriverSuite;
 
 beforeAll(async () => {
-  drivers = await Drivers.of("drivers");
+  drivers = await DriverSuite.of("drivers");
   await drivers.prepare();
-  target = await loopback({ ...PATIENT, net: 173, config: { require_secure_transport: "ON" } });
-  for (const table of TABLES) await target.query(table);
+  target = await startLoopbackTarget({
+    ...RELAXED_FAILOVER_TIMING,
+    net: 173,
+    config: { require_secure_transport: "ON" },
+  });
+  for (const table of CREATE_DRIVER_TABLES) await target.query(table);
   await drivers.start(target.login, { hosts: [SERVICE] });
 });
 afterAll(async () => {
@@ -32,14 +36,14 @@ afterAll(async () => {
 });
 
 /** Allows for the 5 s read timeout, the 1 s connect timeout and a slow machine. */
-const STANDSTILL_MS = 15_000;
+const MAX_STALL_MS = 15_000;
 
 test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", async () => {
   const { username, password, database, port, ca } = target.login;
   const place = { host: SERVICE, port, replicasHost: SERVICE };
-  const application = appValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
+  const application = buildAppSecretValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
-  const ofUser = connectionValues({
+  const ofUser = buildConnectionSecretValues({
     username,
     password,
     database,
@@ -59,34 +63,34 @@ test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", a
   }
 });
 
-test.each(FAULTS)("every driver resumes writing after the fault: %s", async (fault) => {
-  await target.whole();
-  await sleep(CALM_MS);
+test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s", async (fault) => {
+  await target.waitUntilHealthy();
+  await sleep(SETTLE_MS);
   const from = Date.now();
   const undo = await target.inject(fault);
   await undo();
-  await target.whole();
-  await sleep(CALM_MS);
+  await target.waitUntilHealthy();
+  await sleep(SETTLE_MS);
   for (const { name, lines, gaveUp } of drivers.writers) {
     expect(gaveUp).toBeUndefined();
-    const entries = lines.map(({ at, n = 0 }): Entry => ({
+    const entries = lines.map(({ at, n = 0 }): WriteLogEntry => ({
       writer: 0,
       seq: n,
       at,
       outcome: n > 0 ? "ok" : "unknown",
     }));
-    const silence = longestSilence(entries, { from, to: Date.now() });
+    const silence = findLongestWriteGap(entries, { from, to: Date.now() });
     const errors = new Set(
       lines.flatMap(({ at, error }) => (at >= from && error !== undefined ? [error] : [])),
     );
     console.log(`${fault}, ${name}: ${silence?.ms} ms; ${[...errors].join("; ")}`);
-    expect(silence?.ms, name).toBeLessThan(STANDSTILL_MS);
+    expect(silence?.ms, name).toBeLessThan(MAX_STALL_MS);
   }
 });
 
 test("every row acknowledged to a driver exists and was written over TLS", async () => {
   drivers.stop();
   expect(await target.query("SELECT @@require_secure_transport only")).toEqual([{ only: 1 }]);
-  const there = new Set((await target.query(ROWS)).map(({ id }) => String(id)));
+  const there = new Set((await target.query(SELECT_DRIVER_ROWS)).map(({ id }) => String(id)));
   expect(drivers.acknowledged().filter((row) => !there.has(row))).toEqual([]);
 });

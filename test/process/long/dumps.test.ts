@@ -8,17 +8,29 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { backupPath, type DumpConfig, type JobResult } from "../../../api/wire/backups";
-import { parseManifest } from "../../../backup/catalog/manifest";
-import { backupConfig, leftIn, restoreConfig, startJob, type Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildBackupPath, type DumpJobConfig, type BackupJobResult } from "../../../api/wire/backups";
+import { parseBackupManifest } from "../../../backup/catalog/manifest";
+import {
+  prepareBackupJobConfig,
+  listLeftoverFiles,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { bitsOf, MEASURES, type Contents } from "../../dumps/contents";
-import { mysql, Server } from "../../dumps/servers";
-import { SHOP } from "../../dumps/shop";
-import { commandsOf } from "../../samples/page";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { readContentsWithChecksums, BIT_EXACT_VALUES_SQL, type DatabaseContents } from "../../dumps/contents";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../dumps/servers";
+import { SHOP_FIXTURE_STATEMENTS } from "../../dumps/shop";
+import { readDocCommands } from "../../samples/page";
 
 const KEY = "0123456789abcdef".repeat(4);
 const MIB = 2 ** 20;
@@ -26,45 +38,47 @@ const NEW_ID = "7d3c1a52-0000-4000-8000-000000000071";
 const EVENTS =
   "SELECT event_schema db, event_name name, status status FROM information_schema.events ORDER BY 1, 2";
 
-let cluster: Cluster;
-let primary: Instance;
-let source: Instance;
-let clients: DumpConfig["clients"];
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let source: LoopbackInstance;
+let clients: DumpJobConfig["clients"];
 
-const storeOf = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const getStore = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
-const connectAsSystem = (instance: Instance, database?: string): Promise<Connection> => {
-  const { username: user, password } = ACCOUNTS.system;
+const connectAsSystem = (instance: LoopbackInstance, database?: string): Promise<Connection> => {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(instance.directory, "run/mysqld.sock");
   return createConnection({ socketPath, user, password, database });
 };
 
-async function contents(instance: Instance, database: string): Promise<Contents> {
+async function contents(instance: LoopbackInstance, database: string): Promise<DatabaseContents> {
   const connection = await connectAsSystem(instance, database);
   try {
-    return await bitsOf(connection);
+    return await readContentsWithChecksums(connection);
   } finally {
     connection.destroy();
   }
 }
 
 beforeAll(async () => {
-  clients = await clientPrograms();
-  cluster = await Cluster.start({ net: 71, template: true, members: 2, ...PATIENT });
-  await cluster.settled({ limitMs: 300_000 });
+  clients = await resolveMysqlClientCommands();
+  cluster = await LoopbackCluster.start({ net: 71, template: true, members: 2, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the application's account", async () => {
-    primary = await cluster.settled();
-    (await connectApp(primary.host)).destroy();
+    primary = await cluster.waitForPrimary();
+    (await connectAsApplication(primary.host)).destroy();
     return true;
   });
   const admin = await connectAsSystem(primary);
   // ROW_FORMAT=FIXED is specific to MyISAM, and the cluster creates all tables as InnoDB.
-  const shop = SHOP.map((each) => (typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each));
+  const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
+    typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
+  );
   for (const statement of shop)
     await (typeof statement === "string" ? admin.query(statement) : admin.query(...statement));
   for (const statement of [
-    ...MEASURES,
+    ...BIT_EXACT_VALUES_SQL,
     // This database is loaded before the database that its view depends on.
     "CREATE DATABASE `a-b c`",
     "CREATE VIEW `a-b c`.people AS SELECT id, name, shop.twice(id) doubled FROM shop.customers",
@@ -90,19 +104,24 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => cluster.close());
 
-const dumpJob = (uid: string, more: Partial<DumpConfig> = {}) => {
-  const path = backupPath(cluster.intent.clusterId, new Date(), uid, "dump");
-  const config = { ...backupConfig(cluster, source, { store: storeOf(), uid }), path, clients, ...more };
-  return { config, job: startJob(cluster.directory, "dump", config) };
+const dumpJob = (uid: string, more: Partial<DumpJobConfig> = {}) => {
+  const path = buildBackupPath(cluster.intent.clusterId, new Date(), uid, "dump");
+  const config = {
+    ...prepareBackupJobConfig(cluster, source, { store: getStore(), uid }),
+    path,
+    clients,
+    ...more,
+  };
+  return { config, job: startBackupJobProcess(cluster.directory, "dump", config) };
 };
 
-async function succeeds(job: Job): Promise<Extract<JobResult, { path: string }>> {
+async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
   const { code, result } = await job.ended;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<JobResult, { path: string }>;
+  return result as Extract<BackupJobResult, { path: string }>;
 }
 
-async function failsWith(job: Job, reason: RegExp): Promise<void> {
+async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
   const { code, result } = await job.ended;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
 }
@@ -114,7 +133,7 @@ const PAIRS = `SELECT (SELECT COUNT(*) FROM app.left_side l JOIN app.right_side 
 
 /** Commits pairs of rows until `until` returns true. Returns the number of acknowledged pairs. */
 async function writePairs(until: () => boolean): Promise<number> {
-  const app = await connectApp(primary.host);
+  const app = await connectAsApplication(primary.host);
   let id = 0;
   for (; !until(); id += 1) {
     await app.query("START TRANSACTION");
@@ -135,42 +154,45 @@ describe("an encrypted dump of all databases", () => {
     let isOver = false;
     const writing = writePairs(() => isOver);
     const { config, job } = dumpJob("11111111", { key: key() });
-    const result = await succeeds(job).finally(() => (isOver = true));
+    const result = await expectJobSuccess(job).finally(() => (isOver = true));
     path = result.path;
     expect(await writing).toBeGreaterThan(0);
-    expect(leftIn(join(storeOf().path, path)).sort()).toEqual([
+    expect(listLeftoverFiles(join(getStore().path, path)).sort()).toEqual([
       "accounts.0000.sql.zst",
       "databases",
       "grants.0000.sql.zst",
       "manifest.json",
       "structure.0000.sql.zst",
     ]);
-    expect([leftIn(config.scratch), leftIn(join(cluster.directory, "tmp"))]).toEqual([[], []]);
-    const text = readFileSync(join(storeOf().path, path, "manifest.json"), "utf8");
-    expect(() => parseManifest(path, text)).toThrow(/describes a logical backup \(SQL dump\)/);
+    expect([listLeftoverFiles(config.scratch), listLeftoverFiles(join(cluster.directory, "tmp"))]).toEqual([
+      [],
+      [],
+    ]);
+    const text = readFileSync(join(getStore().path, path, "manifest.json"), "utf8");
+    expect(() => parseBackupManifest(path, text)).toThrow(/describes a logical backup \(SQL dump\)/);
   });
 
   test("bootstraps a new cluster with identical contents", async () => {
     const data = join(cluster.directory, "volume");
-    const config = restoreConfig(cluster, { store: storeOf(), path, data, key: key() });
-    await succeeds(startJob(cluster.directory, "restore", { ...config, clients }));
-    expect(leftIn(data).sort()).toEqual(["mysql", "restored.json"]);
-    const restored = await Cluster.start({
+    const config = prepareRestoreJobConfig(cluster, { store: getStore(), path, data, key: key() });
+    await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", { ...config, clients }));
+    expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
+    const restored = await LoopbackCluster.start({
       net: 81,
       template: true,
       members: 2,
       restored: data,
       clusterId: NEW_ID,
-      ...PATIENT,
+      ...RELAXED_FAILOVER_TIMING,
     });
     try {
-      await restored.settled({ ready: 1, limitMs: 300_000 });
+      await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
       await restored.putIntent({ initialised: true });
-      await restored.configured(
+      await restored.waitForVoters(
         restored.instances.map(({ name }) => name),
         400_000,
       );
-      const first = await restored.settled({ limitMs: 120_000 });
+      const first = await restored.waitForPrimary({ limitMs: 120_000 });
       const second = restored.instances.find((each) => each !== first) ?? first;
       for (const member of [first, second]) {
         // Events are disabled on a replica.
@@ -191,9 +213,9 @@ describe("an encrypted dump of all databases", () => {
   });
 
   test("loads into a plain mysqld with the documented commands", async () => {
-    const lines = commandsOf("load encrypted", "manual-restore.md");
+    const lines = readDocCommands("load encrypted", "manual-restore.md");
     await inPlainServer(path, lines, async (connection) => {
-      expect(await bitsOf(connection)).toEqual(await contents(primary, "shop"));
+      expect(await readContentsWithChecksums(connection)).toEqual(await contents(primary, "shop"));
       const [rows] = await connection.query(PAIRS);
       expect(rows).toEqual([{ pairs: expect.any(Number), alone: 0 }]);
     });
@@ -205,11 +227,11 @@ describe("a dump of selected databases", () => {
 
   test("contains only the selected database and loads without the others", async () => {
     const { config, job } = dumpJob("22222222", { databases: ["shop"] });
-    ({ path: onePath } = await succeeds(job));
-    expect(leftIn(join(storeOf().path, config.path, "databases"))).toEqual(["shop.0000.sql.zst"]);
-    const lines = ["load all", "load one"].flatMap((mark) => commandsOf(mark, "dumps.md"));
+    ({ path: onePath } = await expectJobSuccess(job));
+    expect(listLeftoverFiles(join(getStore().path, config.path, "databases"))).toEqual(["shop.0000.sql.zst"]);
+    const lines = ["load all", "load one"].flatMap((mark) => readDocCommands(mark, "dumps.md"));
     await inPlainServer(config.path, lines, async (connection) => {
-      expect(await bitsOf(connection)).toEqual(await contents(primary, "shop"));
+      expect(await readContentsWithChecksums(connection)).toEqual(await contents(primary, "shop"));
       const [rows] = await connection.query("SHOW DATABASES WHERE `Database` NOT LIKE '%s%'");
       expect(rows).toEqual([]);
     });
@@ -224,32 +246,40 @@ describe("a dump of selected databases", () => {
     const env = {
       ...process.env,
       PATH: `${programs}:${process.env["PATH"]}`,
-      DUMP: join(storeOf().path, onePath),
+      DUMP: join(getStore().path, onePath),
     };
-    const lines = commandsOf("volume fetch", "dumps.md").join("\n");
+    const lines = readDocCommands("volume fetch", "dumps.md").join("\n");
     execFileSync("bash", ["-euo", "pipefail", "-c", lines], { cwd: fetched, env });
-    expect(leftIn(String(fetched)).sort()).toEqual(leftIn(join(storeOf().path, onePath)).sort());
+    expect(listLeftoverFiles(String(fetched)).sort()).toEqual(
+      listLeftoverFiles(join(getStore().path, onePath)).sort(),
+    );
   });
 
   test("reports an unknown database and lists the existing ones", async () => {
     const { config, job } = dumpJob("33333333", { databases: ["shop", "sales"] });
-    await failsWith(job, /^database sales does not exist\. Available databases: a-b c, app, shop$/);
-    expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
+    await expectJobFailure(job, /^database sales does not exist\. Available databases: a-b c, app, shop$/);
+    expect([
+      listLeftoverFiles(join(getStore().path, config.path)),
+      listLeftoverFiles(config.scratch),
+    ]).toEqual([[], []]);
   });
 });
 
 test("a dump fails promptly, names the source and leaves no files when the source crashes", async () => {
   const { config, job } = dumpJob("44444444", { bytesPerSecond: MIB });
-  await job.reaches("copying");
+  await job.waitForPhase("copying");
   const killed = performance.now();
   process.kill(await source.mysqldPid(), "SIGKILL");
-  await failsWith(job, new RegExp(`^failed to clone ${source.name}: `));
+  await expectJobFailure(job, new RegExp(`^failed to clone ${source.name}: `));
   expect(performance.now() - killed).toBeLessThan(60_000);
-  expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
+  expect([listLeftoverFiles(join(getStore().path, config.path)), listLeftoverFiles(config.scratch)]).toEqual([
+    [],
+    [],
+  ]);
 });
 
 /** Asserts that user-created accounts keep their passwords and privileges. */
-async function assertAccounts(restored: Instance): Promise<void> {
+async function assertAccounts(restored: LoopbackInstance): Promise<void> {
   for (const account of ["joe@'%'", "legacy@'10.%'", "reader@'%'", "app@'%'"]) {
     const grants = `SHOW GRANTS FOR ${account}`;
     expect(await restored.sql(grants)).toEqual(await primary.sql(grants));
@@ -259,7 +289,7 @@ async function assertAccounts(restored: Instance): Promise<void> {
       "Grants for ann@%": `GRANT ${right} TO \`ann\`@\`%\``,
     })),
   );
-  const joe = { host: restored.host, port: PORTS.mysql, user: "joe", password: "Joe's-1" };
+  const joe = { host: restored.host, port: LOOPBACK_PORTS.mysql, user: "joe", password: "Joe's-1" };
   const connection = await createConnection({ ...joe, ssl: { rejectUnauthorized: false } });
   const [rows] = await connection.query("SELECT shop.twice(COUNT(*)) twice FROM shop.`group`");
   connection.destroy();
@@ -274,9 +304,9 @@ async function assertAccounts(restored: Instance): Promise<void> {
 async function inPlainServer(
   path: string,
   lines: readonly string[],
-  look: (connection: Connection) => Promise<void>,
+  check: (connection: Connection) => Promise<void>,
 ): Promise<void> {
-  const server = await Server.start(mysql("/usr/sbin/mysqld"));
+  const server = await DumpSourceServer.start(buildMysqlServerCommands("/usr/sbin/mysqld"));
   try {
     const programs = join(cluster.directory, `programs-${path.slice(-8)}`);
     mkdirSync(programs);
@@ -284,10 +314,10 @@ async function inPlainServer(
     const client = `exec ${clients?.mysql?.join(" ") ?? ""} --no-defaults --socket="${server.socket}" "\${@/--password/--skip-password}"`;
     writeFileSync(join(programs, "mysql"), `#!/bin/bash\n${client}\n`, { mode: 0o755 });
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };
-    const cwd = join(storeOf().path, path);
+    const cwd = join(getStore().path, path);
     execFileSync("bash", ["-euo", "pipefail", "-c", lines.join("\n")], { cwd, env });
     const connection = await server.connect("shop");
-    await look(connection);
+    await check(connection);
     connection.destroy();
   } finally {
     await server.close();

@@ -7,21 +7,26 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { backupPath, type DumpConfig, type InitConfig } from "../../../api/wire/backups";
-import { Service } from "../../../testkit/applications/service";
+import { buildBackupPath, type DumpJobConfig, type InitJobConfig } from "../../../api/wire/backups";
+import { LoopbackService } from "../../../testkit/applications/service";
 import {
-  backupConfig,
-  encryptionOf,
-  mysqldScript,
-  restoreConfig,
-  startJob,
+  prepareBackupJobConfig,
+  buildJobEncryptionConfig,
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
 } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { declareLogin } from "../restoreLogin";
-import { textIn } from "../textIn";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { declareRestoreAccount } from "../restoreLogin";
+import { findFilesContainingText } from "../textIn";
 
 const KEY = "a key that nobody guesses";
 const LONG_MS = 300_000;
@@ -29,37 +34,43 @@ const LONG_MS = 300_000;
 const TEXT = "known-text-0123456789";
 const done = { code: 0, result: { path: expect.any(String) as string } };
 
-let encrypted: Cluster;
-let plain: Cluster;
-let service: Service;
+let encrypted: LoopbackCluster;
+let plain: LoopbackCluster;
+let service: LoopbackService;
 let login = "";
-let clients: DumpConfig["clients"];
+let clients: DumpJobConfig["clients"];
 
-async function open(net: number, more: object): Promise<Cluster> {
-  const cluster = await Cluster.start({ ...PATIENT, net, template: true, members: 1, ...more });
-  await cluster.settled({ limitMs: LONG_MS });
+async function open(net: number, more: object): Promise<LoopbackCluster> {
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net,
+    template: true,
+    members: 1,
+    ...more,
+  });
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
   await cluster.putIntent({ initialised: true });
   return cluster;
 }
 
 /** Runs statements as the system account. */
-async function run(cluster: Cluster, ...statements: readonly string[]): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
-  const socketPath = join((await cluster.settled()).directory, "run/mysqld.sock");
+async function run(cluster: LoopbackCluster, ...statements: readonly string[]): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const socketPath = join((await cluster.waitForPrimary()).directory, "run/mysqld.sock");
   const connection = await createConnection({ socketPath, user, password });
   for (const statement of statements) await connection.query(statement);
   connection.destroy();
 }
 
 beforeAll(async () => {
-  clients = await clientPrograms();
+  clients = await resolveMysqlClientCommands();
   encrypted = await open(214, { encryptionKey: KEY });
-  service = await Service.open(async () => {
+  service = await LoopbackService.open(async () => {
     const endpoint = await encrypted.endpoint();
-    return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
   });
   const shop = { owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false };
-  login = await declareLogin(encrypted, service.port, [{ ...shop, encrypted: true }]);
+  login = await declareRestoreAccount(encrypted, service.port, [{ ...shop, encrypted: true }]);
   await run(
     encrypted,
     "CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT) PARTITION BY HASH (id) PARTITIONS 2",
@@ -79,75 +90,89 @@ afterAll(async () => {
   await encrypted?.close();
 });
 
-const storeOf = ({ directory }: Cluster) => ({ kind: "directory", path: join(directory, "store") }) as const;
-const jobKeys = (cluster: Cluster, job: string): object =>
-  cluster === encrypted ? { encryption: encryptionOf(encrypted, job) } : {};
+const getStore = ({ directory }: LoopbackCluster) =>
+  ({ kind: "directory", path: join(directory, "store") }) as const;
+const jobKeys = (cluster: LoopbackCluster, job: string): object =>
+  cluster === encrypted ? { encryption: buildJobEncryptionConfig(encrypted, job) } : {};
 
 /** Takes a backup and returns its path in the cluster's store. */
-async function backUp(cluster: Cluster, method: "backup" | "dump"): Promise<string> {
+async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Promise<string> {
   const uid = method === "dump" ? "11111111" : "22222222";
-  const source = await cluster.settled();
+  const source = await cluster.waitForPrimary();
   const config = {
-    ...backupConfig(cluster, source, { store: storeOf(cluster), uid, ...jobKeys(cluster, method) }),
+    ...prepareBackupJobConfig(cluster, source, {
+      store: getStore(cluster),
+      uid,
+      ...jobKeys(cluster, method),
+    }),
 
     clients,
-    path: backupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
+    path: buildBackupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
   };
-  expect(await startJob(cluster.directory, method, config).ended).toMatchObject(done);
+  expect(await startBackupJobProcess(cluster.directory, method, config).ended).toMatchObject(done);
   return config.path;
 }
 
 /** Restores a backup onto a volume with the encryption settings of `to`. */
-async function fill(to: Cluster, from: Cluster, path: string) {
+async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string) {
   const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.net}`);
-  const config = restoreConfig(to, { store: storeOf(from), path, data, ...jobKeys(to, "restore") });
-  return { data, ...(await startJob(to.directory, "restore", { ...config, clients }).ended) };
+  const config = prepareRestoreJobConfig(to, {
+    store: getStore(from),
+    path,
+    data,
+    ...jobKeys(to, "restore"),
+  });
+  return { data, ...(await startBackupJobProcess(to.directory, "restore", { ...config, clients }).ended) };
 }
 
 /** Starts a cluster on the restored data with the encryption settings of `to`. */
-async function begun<T>(to: Cluster, restored: string, look: (first: Instance) => Promise<T>): Promise<T> {
+async function withRestoredCluster<T>(
+  to: LoopbackCluster,
+  restored: string,
+  check: (first: LoopbackInstance) => Promise<T>,
+): Promise<T> {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000216";
   const key = to === encrypted ? { encryptionKey: KEY } : {};
   const cluster = await open(216, { restored, clusterId, ...key });
   try {
-    return await look(await cluster.settled());
+    return await check(await cluster.waitForPrimary());
   } finally {
     await cluster.close();
   }
 }
 
 const notes = [{ note: TEXT }, { note: " /*!80016 ENCRYPTION='Y' */" }];
-const notesOn = (instance: Instance) => instance.sql("SELECT note FROM shop.notes ORDER BY id");
-const CLEAR =
+const notesOn = (instance: LoopbackInstance) => instance.sql("SELECT note FROM shop.notes ORDER BY id");
+const SELECT_UNENCRYPTED =
   "SELECT name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND name NOT IN ('innodb_system', 'innodb_temporary')";
 
 /** Asserts that the rows exist and that no file contains them in plain text. */
-async function assertEncrypted(instance: Instance): Promise<void> {
+async function assertEncrypted(instance: LoopbackInstance): Promise<void> {
   expect(await notesOn(instance)).toEqual(notes);
-  expect(await instance.sql(CLEAR)).toEqual([]);
-  expect(await textIn(join(instance.directory, "data"), TEXT)).toEqual([]);
+  expect(await instance.sql(SELECT_UNENCRYPTED)).toEqual([]);
+  expect(await findFilesContainingText(join(instance.directory, "data"), TEXT)).toEqual([]);
 }
 
 test("a dump of an encrypted cluster loads into both encrypted and unencrypted clusters", async () => {
   const path = await backUp(encrypted, "dump");
-  const kept = await fill(encrypted, encrypted, path);
+  const kept = await restoreVolume(encrypted, encrypted, path);
   expect(kept).toMatchObject(done);
-  expect(await textIn(kept.data, TEXT)).toEqual([]);
-  await begun(encrypted, kept.data, assertEncrypted);
-  const opened = await fill(plain, encrypted, path);
+  expect(await findFilesContainingText(kept.data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, kept.data, assertEncrypted);
+  const opened = await restoreVolume(plain, encrypted, path);
   expect(opened).toMatchObject(done);
-  await begun(plain, opened.data, async (first) => expect(await notesOn(first)).toEqual(notes));
+  await withRestoredCluster(plain, opened.data, async (first) => expect(await notesOn(first)).toEqual(notes));
 });
 
 test("a dump of an unencrypted cluster is encrypted when loaded into an encrypted one", async () => {
-  const { data, ...ended } = await fill(encrypted, plain, await backUp(plain, "dump"));
+  const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "dump"));
   expect(ended).toMatchObject(done);
-  expect(await textIn(data, TEXT)).toEqual([]);
-  await begun(encrypted, data, assertEncrypted);
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, data, assertEncrypted);
 });
 
 test("restoring an encrypted physical backup without its key fails and gives the remedy", async () => {
-  const { code, result } = await fill(plain, encrypted, await backUp(encrypted, "backup"));
+  const { code, result } = await restoreVolume(plain, encrypted, await backUp(encrypted, "backup"));
   expect({ code, result }).toEqual({
     code: 1,
     result: { error: expect.stringMatching(/data is encrypted at rest\. Set spec.encryption/) },
@@ -166,9 +191,9 @@ test("an unencrypted physical backup is fully encrypted before clients can conne
     "CREATE TABLE closed.t (id INT PRIMARY KEY)",
     "ALTER DATABASE closed READ ONLY = 1",
   );
-  const { data, ...ended } = await fill(encrypted, plain, await backUp(plain, "backup"));
+  const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "backup"));
   expect(ended).toMatchObject(done);
-  await begun(encrypted, data, async (first) => {
+  await withRestoredCluster(encrypted, data, async (first) => {
     await assertEncrypted(first);
     expect(
       await first.sql(
@@ -193,33 +218,46 @@ test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async (
   writeFileSync(join(folder, "shop.sql"), `${dump.join("\n")}\n`);
   const data = join(encrypted.directory, "volume-sql");
   mkdirSync(data);
-  const config: InitConfig = {
+  const config: InitJobConfig = {
     data,
     options: {},
-    database: ACCOUNTS.app.database,
-    owner: ACCOUNTS.app.username,
+    database: TEST_MYSQL_ACCOUNTS.app.database,
+    owner: TEST_MYSQL_ACCOUNTS.app.username,
     clients,
     sql: [{ title: "ConfigMap sql", folder }],
-    encryption: encryptionOf(encrypted, "init"),
-    mysqld: [mysqldScript(encrypted.directory, encrypted.install)],
+    encryption: buildJobEncryptionConfig(encrypted, "init"),
+    mysqld: [writeMysqldWrapperScript(encrypted.directory, encrypted.install)],
   };
-  expect(await startJob(encrypted.directory, "init", config).ended).toEqual({ code: 0, result: {} });
-  expect(await textIn(data, TEXT)).toEqual([]);
-  await begun(encrypted, data, assertEncrypted);
+  expect(await startBackupJobProcess(encrypted.directory, "init", config).ended).toEqual({
+    code: 0,
+    result: {},
+  });
+  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  await withRestoredCluster(encrypted, data, assertEncrypted);
 });
 
 test("a database restored into a running encrypted cluster is encrypted", async () => {
   const path = await backUp(encrypted, "backup");
   await run(encrypted, "DELETE FROM shop.notes");
   const data = join(encrypted.directory, "scratch-databases");
-  const wanted = { store: storeOf(encrypted), path, data, ...jobKeys(encrypted, "databases") };
-  const config = { ...restoreConfig(encrypted, wanted), id: "aaaaaaaa", databases: ["shop"], login, clients };
-  expect(await startJob(encrypted.directory, "databases", config).ended).toMatchObject(done);
+  const wanted = { store: getStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
+  const config = {
+    ...prepareRestoreJobConfig(encrypted, wanted),
+    id: "aaaaaaaa",
+    databases: ["shop"],
+    login,
+    clients,
+  };
+  expect(await startBackupJobProcess(encrypted.directory, "databases", config).ended).toMatchObject(done);
   for (const step of ["take", "accept"]) {
-    const ended = await startJob(encrypted.directory, "exchange", { step, id: "aaaaaaaa", login }).ended;
+    const ended = await startBackupJobProcess(encrypted.directory, "exchange", {
+      step,
+      id: "aaaaaaaa",
+      login,
+    }).ended;
     expect(ended.result).toEqual({ refused: [] });
   }
-  await assertEncrypted(await encrypted.settled());
+  await assertEncrypted(await encrypted.waitForPrimary());
 });
 
 test("re-enables default encryption on a declared database after it is disabled manually", async () => {
@@ -227,7 +265,7 @@ test("re-enables default encryption on a declared database after it is disabled 
   await waitUntil(
     "the default",
     async () => {
-      const [row] = await (await encrypted.settled()).sql("SHOW CREATE DATABASE shop");
+      const [row] = await (await encrypted.waitForPrimary()).sql("SHOW CREATE DATABASE shop");
       return /DEFAULT ENCRYPTION='Y'/.test(JSON.stringify(row));
     },
     120_000,

@@ -5,30 +5,30 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { random } from "../../../testkit/random";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { createSeededRandom } from "../../../testkit/random";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { CLEAN, prepareTable, verdict, Writer } from "../writers";
+import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
 const LONG_MS = 300_000;
 const seed = Number(process.env["SEED"] ?? Date.now() % 100_000);
-const next = random(seed);
+const next = createSeededRandom(seed);
 
-let cluster: Cluster;
-let writers: readonly Writer[] = [];
+let cluster: LoopbackCluster;
+let writers: readonly UniqueIdWriter[] = [];
 beforeAll(async () => {
   console.log(`SEED=${seed}`);
-  cluster = await Cluster.start({
-    ...PATIENT,
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
     net: 211,
     template: true,
     encryptionKey: "a key of some length",
   });
-  await cluster.settled({ limitMs: LONG_MS });
+  await cluster.waitForPrimary({ limitMs: LONG_MS });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  writers = [1, 2].map((each) => new Writer(cluster, `w${each}`, 20));
+  await createWriterTable(cluster);
+  writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 20));
 });
 afterAll(async () => {
   await Promise.all(writers.map((writer) => writer.stop()));
@@ -36,27 +36,27 @@ afterAll(async () => {
 });
 
 /** Simulates node loss: kills the agent and mysqld and deletes the in-memory files. */
-async function lose(instance: Instance): Promise<void> {
+async function killPod(instance: LoopbackInstance): Promise<void> {
   await instance.end();
   await rm(instance.memory, { recursive: true, force: true });
 }
 
-const sealedOf = ({ directory }: Instance): Promise<string> =>
+const readSealedKeyring = ({ directory }: LoopbackInstance): Promise<string> =>
   readFile(join(directory, "data/mysql/keyring.sealed"), "utf8");
 
 /** Restarts the member, killing it once or twice within seconds of the new keys reaching the volume. */
-async function restartWithDeaths(instance: Instance, keyRotation: string): Promise<void> {
-  await lose(instance);
+async function restartWithCrashes(instance: LoopbackInstance, keyRotation: string): Promise<void> {
+  await killPod(instance);
   for (let left = 1 + Math.floor(next() * 2); left > 0; left -= 1) {
-    const before = await sealedOf(instance);
+    const before = await readSealedKeyring(instance);
     await instance.start();
     const hasNew = async (): Promise<boolean> => {
-      const now = await sealedOf(instance);
+      const now = await readSealedKeyring(instance);
       return now !== before || now.includes(keyRotation); // The rotation may have finished already.
     };
     await waitUntil("new keys on the volume", hasNew, LONG_MS);
     await sleep(next() ** 2 * 6_000);
-    await lose(instance);
+    await killPod(instance);
   }
   await instance.start();
 }
@@ -66,8 +66,8 @@ test("two master key rotations complete although members are killed during each"
     const keyRotation = `${year}-01-01T00:00:00Z`;
     await cluster.putIntent({ keyRotation });
     for (const instance of cluster.instances) {
-      await restartWithDeaths(instance, keyRotation);
-      await cluster.settled({ limitMs: LONG_MS });
+      await restartWithCrashes(instance, keyRotation);
+      await cluster.waitForPrimary({ limitMs: LONG_MS });
       expect((await instance.status()).keyring?.rotation).toBe(keyRotation);
     }
   }
@@ -76,10 +76,10 @@ test("two master key rotations complete although members are killed during each"
 });
 
 test("after key rotation, all members recover every row from a simultaneous crash", async () => {
-  await Promise.all(cluster.instances.map(lose));
+  await Promise.all(cluster.instances.map(killPod));
   await Promise.all(cluster.instances.map((instance) => instance.start()));
-  const primary = await cluster.settled({ limitMs: LONG_MS });
-  expect(await verdict(cluster, primary, writers)).toEqual(CLEAN);
+  const primary = await cluster.waitForPrimary({ limitMs: LONG_MS });
+  expect(await checkDataIntegrity(cluster, primary, writers)).toEqual(NO_DATA_LOSS);
   for (const { logFile } of cluster.instances)
     expect(await readFile(logFile, "utf8")).not.toContain("mysqld failed to start");
 });

@@ -7,32 +7,32 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { escapeId } from "mysql2";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Mysqld, type Program } from "../../../backup/copy/mysqld";
-import { load } from "../../../backup/dump/load";
-import { keep, prove } from "../../../backup/dump/proof";
-import { dumpOf, type Source } from "../../../backup/dump/read";
-import { mysqldScript } from "../../../testkit/process/backupJob";
-import { mysqlPackage } from "../../../testkit/process/mysqlPackage";
-import { random } from "../../../testkit/random";
-import { clientPrograms } from "../../dumps/clients";
-import { extremes } from "../../dumps/extremes";
+import { JobMysqld, type JobMysqldConfig } from "../../../backup/copy/mysqld";
+import { loadSqlStream } from "../../../backup/dump/load";
+import { compressSchemaScript, verifyDumpSchema } from "../../../backup/dump/proof";
+import { streamDatabaseDump, type DumpSourceServer } from "../../../backup/dump/read";
+import { writeMysqldWrapperScript } from "../../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { createSeededRandom } from "../../../testkit/random";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { buildExtremeValueStatements } from "../../dumps/extremes";
 
 let directory: string;
-let program: Program;
-let clients: Source["clients"];
-let [source, target]: readonly Mysqld[] = [];
+let program: JobMysqldConfig;
+let clients: DumpSourceServer["clients"];
+let [source, target]: readonly JobMysqld[] = [];
 const { signal } = new AbortController();
 
-async function serve(name: string): Promise<Mysqld> {
+async function serve(name: string): Promise<JobMysqld> {
   const datadir = join(directory, name);
-  await Mysqld.initialise(program, datadir, {});
-  return Mysqld.start(program, datadir, { max_allowed_packet: "1G" });
+  await JobMysqld.initialise(program, datadir, {});
+  return JobMysqld.start(program, datadir, { max_allowed_packet: "1G" });
 }
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "exact-"));
-  clients = await clientPrograms();
-  program = { command: [mysqldScript(directory, mysqlPackage())], signal };
+  clients = await resolveMysqlClientCommands();
+  program = { command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())], signal };
   [source, target] = [await serve("source"), await serve("target")];
 });
 afterAll(async () => {
@@ -43,38 +43,42 @@ afterAll(async () => {
 /** Lets one session store values that the default SQL mode rejects. */
 const LENIENT = "SET SESSION sql_mode='ALLOW_INVALID_DATES,NO_AUTO_VALUE_ON_ZERO', time_zone='+00:00'";
 
-async function make(server: Mysqld, database: string, statements: readonly string[]): Promise<void> {
-  await server.inOneSession(async (ask) => {
+async function createDatabase(
+  server: JobMysqld,
+  database: string,
+  statements: readonly string[],
+): Promise<void> {
+  await server.inOneSession(async (execute) => {
     for (const each of [`CREATE DATABASE ${database}`, `USE ${database}`, LENIENT, ...statements])
-      await ask(each);
+      await execute(each);
   });
 }
 
 /** Values inside JSON documents have their own types. Signed and unsigned integers count as equal. */
-const typesOf = (column: string, path: string): string =>
+const selectJsonTypes = (column: string, path: string): string =>
   `(SELECT GROUP_CONCAT(REPLACE(JSON_TYPE(v),'UNSIGNED ','')) FROM JSON_TABLE(${column},'${path}' COLUMNS (v JSON PATH '$')) x)`;
-const DOCUMENTS = `SELECT CAST(c0 AS CHAR) text, JSON_TYPE(c0) type, ${typesOf("c0", "$**.*")} members, ${typesOf("c0", "$**[*]")} cells FROM documents ORDER BY 1, 2, 3, 4`;
+const DOCUMENTS = `SELECT CAST(c0 AS CHAR) text, JSON_TYPE(c0) type, ${selectJsonTypes("c0", "$**.*")} members, ${selectJsonTypes("c0", "$**[*]")} cells FROM documents ORDER BY 1, 2, 3, 4`;
 
 /** Returns the definition and checksum of every table in the database. */
-const told = (server: Mysqld, database: string): Promise<object> =>
-  server.inOneSession(async (ask) => {
-    await ask(`USE ${database}`);
-    await ask("SET SESSION character_set_results=binary, group_concat_max_len=1000000");
-    const tables = (await ask("SHOW TABLES")).map((row) => String(Object.values(row)[0]));
+const describeTables = (server: JobMysqld, database: string): Promise<object> =>
+  server.inOneSession(async (execute) => {
+    await execute(`USE ${database}`);
+    await execute("SET SESSION character_set_results=binary, group_concat_max_len=1000000");
+    const tables = (await execute("SHOW TABLES")).map((row) => String(Object.values(row)[0]));
     const all = [];
     for (const table of tables)
-      for (const question of ["SHOW CREATE TABLE", "CHECKSUM TABLE"])
+      for (const command of ["SHOW CREATE TABLE", "CHECKSUM TABLE"])
         all.push(
-          (await ask(`${question} ${escapeId(table, true)}`)).map((row) => Object.values(row).map(String)),
+          (await execute(`${command} ${escapeId(table, true)}`)).map((row) => Object.values(row).map(String)),
         );
-    return tables.includes("documents") ? [...all, await ask(DOCUMENTS)] : all;
+    return tables.includes("documents") ? [...all, await execute(DOCUMENTS)] : all;
   });
 
-async function comesBack(database: string): Promise<void> {
+async function expectRoundTrip(database: string): Promise<void> {
   if (source === undefined || target === undefined) throw new Error("no servers");
-  const statements = dumpOf({ server: source, signal, clients }, [database]);
-  await load({ socket: target.socket, user: "root", signal, clients }, statements);
-  expect(await told(target, database)).toEqual(await told(source, database));
+  const statements = streamDatabaseDump({ server: source, signal, clients }, [database]);
+  await loadSqlStream({ socket: target.socket, user: "root", signal, clients }, statements);
+  expect(await describeTables(target, database)).toEqual(await describeTables(source, database));
 }
 
 test.each(process.env["SEED"] === undefined ? [1, 2, 3, 4] : [Number(process.env["SEED"])])(
@@ -82,14 +86,18 @@ test.each(process.env["SEED"] === undefined ? [1, 2, 3, 4] : [Number(process.env
   async (seed) => {
     if (source === undefined) throw new Error("no server");
     const charsets = (await source.query("SHOW CHARACTER SET")).map((row) => String(row["Charset"]));
-    await make(source, `seed_${seed}`, extremes(random(seed), charsets));
-    await comesBack(`seed_${seed}`);
+    await createDatabase(
+      source,
+      `seed_${seed}`,
+      buildExtremeValueStatements(createSeededRandom(seed), charsets),
+    );
+    await expectRoundTrip(`seed_${seed}`);
   },
 );
 
 test("a dump preserves four-byte characters in ENUMs, defaults and expressions, and generated columns", async () => {
   if (source === undefined) throw new Error("no server");
-  await make(source, "definitions", [
+  await createDatabase(source, "definitions", [
     `CREATE TABLE lists (e ENUM('a','🐬') DEFAULT '🐬', s SET('b','🐳','é') DEFAULT 'b,🐳', q ENUM('?','🐬','🐳') NOT NULL)`,
     "INSERT INTO lists (q) VALUES (1), (2), (3)",
     `CREATE TABLE expressions (id INT PRIMARY KEY, v VARCHAR(10) DEFAULT '🦬', x VARCHAR(20) DEFAULT (CONCAT('🐟', 'x')),
@@ -113,20 +121,27 @@ test("a dump preserves four-byte characters in ENUMs, defaults and expressions, 
     "CREATE TABLE vacant (id INT)",
     "CREATE VIEW seen AS SELECT '🐬' a FROM lists",
   ]);
-  await comesBack("definitions");
+  await expectRoundTrip("definitions");
 });
 
 test("schema verification names a table whose dumped definition MySQL rejects, and cleans up", async () => {
   const text =
     "CREATE DATABASE s;\nUSE `s`;\n-- Table structure for table `odd`\nCREATE TABLE `odd` (e ENUM('a','?') DEFAULT 0xF09F90AC);\n";
-  const told = async function* (): AsyncGenerator<Buffer> {
+  const streamDump = async function* (): AsyncGenerator<Buffer> {
     yield Buffer.from(text);
   };
-  const scripts = [await keep({ holds: "structure" }, told())];
+  const scripts = [await compressSchemaScript({ holds: "structure" }, streamDump())];
   const scratch = join(directory, "scratch");
   mkdirSync(scratch);
-  const proving = prove(scripts, { program, options: {}, scratch, lostDefiners: [], clients, signal });
-  await expect(proving).rejects.toThrow(
+  const verification = verifyDumpSchema(scripts, {
+    program,
+    options: {},
+    scratch,
+    lostDefiners: [],
+    clients,
+    signal,
+  });
+  await expect(verification).rejects.toThrow(
     /^the dump cannot be reloaded, because MySQL rejects its own definition of table s\.odd: ERROR 1067 /,
   );
   expect(readdirSync(scratch)).toEqual([]);

@@ -4,49 +4,51 @@
  */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { asideName, type Aside } from "../../../api/wire/setAside";
-import { discard, exchange } from "../../../backup/databases/exchange";
-import type { Ask } from "../../../backup/databases/primary";
-import { beginRecord, type BroughtDatabases } from "../../../backup/databases/record";
-import { setApart } from "../../../backup/databases/setApart";
-import type { Row } from "../../../backup/copy/mysqld";
-import { contentsOf, type Contents } from "../../dumps/contents";
-import { mysql, Server } from "../../dumps/servers";
-import { SHOP } from "../../dumps/shop";
+import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../api/wire/setAside";
+import { dropSetAsideDatabases, swapDatabases } from "../../../backup/databases/exchange";
+import type { SqlQueryFunction } from "../../../backup/databases/primary";
+import { createDatabaseRestoreRecord, type DatabaseRestoreRecord } from "../../../backup/databases/record";
+import { renameDatabasesForStaging } from "../../../backup/databases/setApart";
+import type { SqlResultRow } from "../../../backup/copy/mysqld";
+import { readDatabaseContents, type DatabaseContents } from "../../dumps/contents";
+import { buildMysqlServerCommands, DumpSourceServer } from "../../dumps/servers";
+import { SHOP_FIXTURE_STATEMENTS } from "../../dumps/shop";
 
 const ID = "aaaaaaaa";
 const NAMES = ["shop", "stock"];
 
-let server: Server;
-let record: BroughtDatabases;
+let server: DumpSourceServer;
+let record: DatabaseRestoreRecord;
 /** The contents of the restored databases and of the databases that they replace. */
-let restored: readonly Contents[] = [];
-let former: readonly Contents[] = [];
+let restored: readonly DatabaseContents[] = [];
+let former: readonly DatabaseContents[] = [];
 
-const askOn =
-  (connection: Connection): Ask =>
+const createExecutor =
+  (connection: Connection): SqlQueryFunction =>
   async (statement) => {
     const [rows] = await connection.query(statement);
-    return Array.isArray(rows) ? (rows as Row[]) : [];
+    return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];
   };
 
 /** Uses a separate session, as each Job does. */
-async function inSession<T>(work: (ask: Ask, connection: Connection) => Promise<T>): Promise<T> {
+async function inSession<T>(
+  work: (execute: SqlQueryFunction, connection: Connection) => Promise<T>,
+): Promise<T> {
   const connection = await server.connect();
-  return work(askOn(connection), connection).finally(() => connection.destroy());
+  return work(createExecutor(connection), connection).finally(() => connection.destroy());
 }
 
 const run = (...statements: readonly string[]): Promise<void> =>
-  inSession(async (ask) => {
-    for (const statement of statements) await ask(statement);
+  inSession(async (execute) => {
+    for (const statement of statements) await execute(statement);
   });
 
-const look = (): Promise<Contents[]> =>
+const readContents = (): Promise<DatabaseContents[]> =>
   Promise.all(
     NAMES.map((name) =>
-      inSession(async (ask, connection) => {
-        await ask(`USE ${name}`);
-        return contentsOf(connection);
+      inSession(async (execute, connection) => {
+        await execute(`USE ${name}`);
+        return readDatabaseContents(connection);
       }),
     ),
   );
@@ -54,7 +56,7 @@ const look = (): Promise<Contents[]> =>
 /** Creates databases with nested views, triggers, events and a cross-database foreign key. */
 async function makeDatabases(): Promise<void> {
   await inSession(async (_, connection) => {
-    for (const each of SHOP)
+    for (const each of SHOP_FIXTURE_STATEMENTS)
       await (typeof each === "string"
         ? connection.query(
             each
@@ -88,53 +90,53 @@ const MISTAKES = [
 ];
 
 beforeAll(async () => {
-  server = await Server.start(mysql("/usr/sbin/mysqld"));
+  server = await DumpSourceServer.start(buildMysqlServerCommands("/usr/sbin/mysqld"));
   await run("CREATE DATABASE porpoise", "CREATE USER joe");
   await makeDatabases();
-  restored = await look();
-  record = await inSession((ask) => setApart(ask, ID, NAMES));
+  restored = await readContents();
+  record = await inSession((execute) => renameDatabasesForStaging(execute, ID, NAMES));
   await run("DROP DATABASE stock", "DROP DATABASE shop");
   await makeDatabases();
   await run(...MISTAKES);
-  former = await look();
-  await inSession((ask) => beginRecord(ask, ID, record));
+  former = await readContents();
+  await inSession((execute) => createDatabaseRestoreRecord(execute, ID, record));
 }, 300_000);
 afterAll(() => server.close());
 beforeEach(async () => {
-  expect(await look()).toEqual(former);
+  expect(await readContents()).toEqual(former);
 });
 
-const take = (aside: Aside): Promise<readonly string[]> =>
-  inSession((ask) => exchange(ask, { id: ID, take: aside }));
+const swapIn = (aside: StagingDatabaseRole): Promise<readonly string[]> =>
+  inSession((execute) => swapDatabases(execute, { id: ID, take: aside }));
 
 test("swaps in complete databases, keeps routine privileges and can swap back", async () => {
-  expect(await take("restored")).toEqual([]);
-  expect(await look()).toEqual(restored);
-  expect(await take("restored")).toEqual([]);
-  const grants = await inSession((ask) => ask("SHOW GRANTS FOR joe"));
+  expect(await swapIn("restored")).toEqual([]);
+  expect(await readContents()).toEqual(restored);
+  expect(await swapIn("restored")).toEqual([]);
+  const grants = await inSession((execute) => execute("SHOW GRANTS FOR joe"));
   expect(JSON.stringify(grants)).toContain("GRANT EXECUTE ON FUNCTION `shop`.`twice`");
-  const [aside] = await inSession((ask) =>
-    ask(`SELECT COUNT(*) count FROM ${asideName(ID, "former", "shop")}.later`),
+  const [aside] = await inSession((execute) =>
+    execute(`SELECT COUNT(*) count FROM ${buildStagingDatabaseName(ID, "former", "shop")}.later`),
   );
   expect(aside).toEqual({ count: 0 });
-  expect(await take("former")).toEqual([]);
+  expect(await swapIn("former")).toEqual([]);
 });
 
 test("the swap waits for open transactions without blocking other sessions for long", async () => {
-  await inSession(async (ask) => {
-    await ask("START TRANSACTION");
-    await ask("SELECT * FROM shop.later");
-    const taking = take("restored");
+  await inSession(async (execute) => {
+    await execute("START TRANSACTION");
+    await execute("SELECT * FROM shop.later");
+    const taking = swapIn("restored");
     const began = performance.now();
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     await run("SELECT * FROM shop.visits", "INSERT INTO shop.visits (id) VALUES (90)");
     expect(performance.now() - began).toBeLessThan(20_000);
     await run("DELETE FROM shop.visits WHERE id = 90");
-    await ask("COMMIT");
+    await execute("COMMIT");
     expect(await taking).toEqual([]);
   });
-  expect(await look()).toEqual(restored);
-  await take("former");
+  expect(await readContents()).toEqual(restored);
+  await swapIn("former");
 }, 120_000);
 
 test("the swap is rejected when another database has gained a foreign key into it", async () => {
@@ -142,7 +144,7 @@ test("the swap is rejected when another database has gained a foreign key into i
     "CREATE DATABASE other",
     "CREATE TABLE other.likes (customer INT UNSIGNED, CONSTRAINT who FOREIGN KEY (customer) REFERENCES shop.customers (id))",
   );
-  await expect(take("restored")).rejects.toThrow(
+  await expect(swapIn("restored")).rejects.toThrow(
     /who from other.likes to shop.customers. Include those databases in the restore/,
   );
   await run("DROP DATABASE other");
@@ -150,56 +152,64 @@ test("the swap is rejected when another database has gained a foreign key into i
 
 test("a RENAME lock timeout loses no triggers", async () => {
   let isFirst = true;
-  await inSession(async (ask) => {
-    const impatient: Ask = async (statement) => {
-      if (!statement.startsWith("RENAME") || !isFirst) return ask(statement);
+  await inSession(async (execute) => {
+    const timeOutOnce: SqlQueryFunction = async (statement) => {
+      if (!statement.startsWith("RENAME") || !isFirst) return execute(statement);
       isFirst = false;
       throw Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205, sqlState: "HY000" });
     };
-    expect(await exchange(impatient, { id: ID, take: "restored" })).toEqual([]);
+    expect(await swapDatabases(timeOutOnce, { id: ID, take: "restored" })).toEqual([]);
   });
-  expect([isFirst, await look()]).toEqual([false, restored]);
-  await take("former");
-  expect(await look()).toEqual(former);
+  expect([isFirst, await readContents()]).toEqual([false, restored]);
+  await swapIn("former");
+  expect(await readContents()).toEqual(former);
 });
 
 /** Destroys the connection just before or after the modifying statement number `at`. */
-const mortal =
-  (ask: Ask, connection: Connection, { at, when }: { readonly at: number; readonly when: string }): Ask =>
+const disconnectAtChange =
+  (
+    execute: SqlQueryFunction,
+    connection: Connection,
+    { at, when }: { readonly at: number; readonly when: string },
+  ): SqlQueryFunction =>
   async (statement) => {
     const isChange = !/^(SELECT|SHOW|SET|USE|UNLOCK)/.test(statement);
     if (isChange) changes += 1;
     const isLast = isChange && changes === at;
     if (isLast && when === "before") connection.destroy();
-    const rows = await ask(statement);
+    const rows = await execute(statement);
     if (isLast) connection.destroy();
     return rows;
   };
 let changes = 0;
 
 test("a retry completes a swap that was killed at any statement", async () => {
-  for (let at = 1, most = at; at <= most; at += 1)
+  for (let at = 1, changeCount = at; at <= changeCount; at += 1)
     for (const when of ["before", "after"])
       for (const aside of ["restored", "former"] as const) {
         changes = 0;
-        await inSession((ask, connection) =>
-          exchange(mortal(ask, connection, { at, when }), { id: ID, take: aside }),
+        await inSession((execute, connection) =>
+          swapDatabases(disconnectAtChange(execute, connection, { at, when }), { id: ID, take: aside }),
         ).catch(() => undefined);
-        most = Math.max(most, changes + 1);
-        expect(await take(aside)).toEqual([]);
-        expect([at, when, await look()]).toEqual([at, when, aside === "restored" ? restored : former]);
+        changeCount = Math.max(changeCount, changes + 1);
+        expect(await swapIn(aside)).toEqual([]);
+        expect([at, when, await readContents()]).toEqual([
+          at,
+          when,
+          aside === "restored" ? restored : former,
+        ]);
       }
 }, 1_200_000);
 
 test("discards the staging databases only if the swap record exists", async () => {
-  await take("restored");
+  await swapIn("restored");
   await run(`RENAME TABLE porpoise.restore_${ID}_served TO porpoise.hidden`);
-  await expect(inSession((ask) => discard(ask, ID))).rejects.toThrow(
+  await expect(inSession((execute) => dropSetAsideDatabases(execute, ID))).rejects.toThrow(
     /^table porpoise.restore_aaaaaaaa_served, .* has been deleted.* porpoise_former_aaaaaaaa_shop, /,
   );
   await run(`RENAME TABLE porpoise.hidden TO porpoise.restore_${ID}_served`);
-  await take("former");
-  await inSession((ask) => discard(ask, ID));
-  const left = await inSession((ask) => ask("SHOW DATABASES LIKE 'porpoise%'"));
+  await swapIn("former");
+  await inSession((execute) => dropSetAsideDatabases(execute, ID));
+  const left = await inSession((execute) => execute("SHOW DATABASES LIKE 'porpoise%'"));
   expect(left.map((row) => Object.values(row)[0])).toEqual(["porpoise"]);
 });

@@ -7,30 +7,30 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { setLoginDelays } from "../../../agent/replication/acknowledgers/loginDelays";
+import { buildSetLoginDelaysSql } from "../../../agent/replication/acknowledgers/loginDelays";
 import { listUnfixedRisks } from "../../../api/wire/safetyFixes";
 import {
   BINLOG_PASSWORD,
   BinlogClient,
-  createBinlogAccount,
+  buildBinlogAccountStatements,
   type BinlogClientOptions,
 } from "../../../testkit/clients/binlogClient";
-import { Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../testkit/process/releasedAgents";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { OutsideMysql } from "../outsideServer";
+import { ExternalTestServer } from "../outsideServer";
 
 const INIT_CONNECT = "SET @greeting = 'a;b'";
 let directory: string;
-let external: OutsideMysql;
-let cluster: Cluster;
-let primary: Instance;
+let external: ExternalTestServer;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "porpoise-external-"));
-  external = await OutsideMysql.start(TESTED_SERIES, { directory, port: 23_461 });
+  external = await ExternalTestServer.start(TESTED_MYSQL_SERIES, { directory, port: 23_461 });
   await external.run([
     "INSTALL PLUGIN rpl_semi_sync_replica SONAME 'semisync_replica.so'",
     "SET GLOBAL enforce_gtid_consistency=ON",
@@ -45,12 +45,12 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-const replicate = (source: Instance, semiSync: "ON" | "OFF", user = "cdc") =>
+const replicate = (source: LoopbackInstance, semiSync: "ON" | "OFF", user = "cdc") =>
   external.run([
     "STOP REPLICA",
     "RESET REPLICA ALL",
     `SET GLOBAL rpl_semi_sync_replica_enabled=${semiSync}`,
-    `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source.host}', SOURCE_PORT=${PORTS.mysql}, SOURCE_SSL=1,
+    `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source.host}', SOURCE_PORT=${LOOPBACK_PORTS.mysql}, SOURCE_SSL=1,
       SOURCE_USER='${user}', SOURCE_PASSWORD='${BINLOG_PASSWORD}', SOURCE_AUTO_POSITION=1, SOURCE_CONNECT_RETRY=1`,
     "START REPLICA IO_THREAD",
   ]);
@@ -75,7 +75,7 @@ async function expectReceiverToStop() {
   expect((await receiverStatus()).error).toContain("fatal error 1236");
 }
 
-const semiSyncClients = async (instance: Instance) =>
+const semiSyncClients = async (instance: LoopbackInstance) =>
   Number((await instance.sql("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_clients'"))[0]?.["Value"]);
 const reportedUsers = async () =>
   ((await primary.status()).externalAcknowledgers ?? []).map(({ user }) => user);
@@ -96,7 +96,7 @@ async function commitsWithoutVoters(withinMs: number): Promise<boolean> {
 }
 
 function connectClient(options: Omit<BinlogClientOptions, "host" | "port">): BinlogClient {
-  const client = new BinlogClient({ host: primary.host, port: PORTS.mysql, ...options });
+  const client = new BinlogClient({ host: primary.host, port: LOOPBACK_PORTS.mysql, ...options });
   onTestFinished(() => client.close());
   return client;
 }
@@ -115,16 +115,16 @@ async function waitUntilAccepted(client: BinlogClient): Promise<void> {
 
 describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
   beforeAll(async () => {
-    cluster = await Cluster.start({
-      ...PATIENT,
+    cluster = await LoopbackCluster.start({
+      ...RELAXED_FAILOVER_TIMING,
       net: 140,
       template: true,
       programs: await buildReleasedPrograms(RELEASE_0_3_0),
       config: { performance_schema: performanceSchema },
     });
-    primary = await cluster.settled();
+    primary = await cluster.waitForPrimary();
     await cluster.putIntent({ initialised: true });
-    const accounts = ["cdc", "stubborn", "together", "promoted"].flatMap(createBinlogAccount);
+    const accounts = ["cdc", "stubborn", "together", "promoted"].flatMap(buildBinlogAccountStatements);
     const table = ["CREATE DATABASE shop", "CREATE TABLE shop.items (id SERIAL PRIMARY KEY)"];
     for (const statement of [...accounts, ...table]) await primary.sql(statement);
   });
@@ -148,7 +148,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     await expectReceiverToStop();
     expect(await commitsWithoutVoters(1_500)).toBe(false);
     expect(await reportedUsers()).toEqual(["cdc"]);
-    const metrics = await (await fetch(`http://${primary.host}:${PORTS.health}/metrics`)).text();
+    const metrics = await (await fetch(`http://${primary.host}:${LOOPBACK_PORTS.health}/metrics`)).text();
     expect(metrics).toMatch(/^porpoise_external_acknowledger\{account="cdc",address="127\.[\d.]+"\} 1$/m);
     await waitUntilAccepted(cdc);
     expect(cdc.streams, "a CDC client with the same account and address").toHaveLength(connections);
@@ -168,8 +168,8 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     await replicate(successor, "ON", "promoted");
     await waitUntil("the external replica streams", async () => (await receiverStatus()).gtids !== "");
     const { term } = await primary.status();
-    await primary.ask("POST", "/v1/transfer", { to: successor.name, reason: "test" });
-    primary = await cluster.settled({ above: term });
+    await primary.requestAgent("POST", "/v1/transfer", { to: successor.name, reason: "test" });
+    primary = await cluster.waitForPrimary({ above: term });
     await expectReceiverToStop();
     expect(await reportedUsers()).toEqual(["promoted"]);
     expect(await commitsWithoutVoters(1_500)).toBe(false);
@@ -201,7 +201,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     const application = await primary.connect();
     onTestFinished(() => application.destroy());
     expect((await application.query("SELECT @greeting greeting"))[0]).toEqual([{ greeting: "a;b" }]);
-    await primary.sql(setLoginDelays([]));
+    await primary.sql(buildSetLoginDelaysSql([]));
     expect(await isSet()).toBe(true);
   });
 });

@@ -5,50 +5,50 @@
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtid, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
-import type { Elected, Verb } from "../../../agent/raft/types";
-import { lastLog, overwrite, rowsIn } from "../binaryLogs";
-import { sumsAtRest } from "../checksums";
-import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
+import { containsGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import type { ElectedLeaderInfo, MysqldAction } from "../../../agent/raft/types";
+import { readLastBinlogName, overwriteWithZeros, decodeDiscardedBinlog } from "../binaryLogs";
+import { readStableChecksums } from "../checksums";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 
-let lab: Lab;
-let a: Member;
-let b: Member;
-let c: Member;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
+let c: LabMember;
 const phases: Record<string, number> = {};
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   a = await (await lab.member(1)).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
   c = await (await lab.member(3, { limits: { replayTransactions: 5 } })).fromTemplate();
 }, 300_000);
 afterAll(() => lab.close());
 
-interface Led {
-  leader: Member;
-  followers: Member[];
+interface Promotion {
+  leader: LabMember;
+  followers: LabMember[];
   term: number;
   electedSet: GtidText;
 }
 
 /** Promotes the election winner until it accepts writes, and repoints the followers to it. */
-async function promote({ leader, followers, term, electedSet }: Led): Promise<void> {
+async function promote({ leader, followers, term, electedSet }: Promotion): Promise<void> {
   const started = performance.now();
   const lap = (name: string): void =>
     void (phases[`${term} ${name}`] = Math.round(performance.now() - started));
   await leader.run(term, { verb: "drain" });
   lap("drained");
   await leader.run(term, { verb: "arm", k: 1 });
-  const verb = await toFollow(leader, electedSet);
+  const verb = await buildFollowAction(leader, electedSet);
   await Promise.all(
     followers.map(async (follower) =>
       expect(await follower.run(term, verb)).toEqual({ type: "followed", term }),
     ),
   );
   lap("followed");
-  await leader.run(term, { verb: "barrier", clusterId: CLUSTER });
+  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   lap("barrier");
   await leader.mysql.watchdog(true);
   leader.mysql.beat(performance.now() + 600_000);
@@ -57,29 +57,31 @@ async function promote({ leader, followers, term, electedSet }: Led): Promise<vo
 }
 
 /** Builds the election result that a member receives from its leader. */
-const elected = async (leader: Member, electedSet: GtidText): Promise<Elected> => ({
+const describeElection = async (leader: LabMember, electedSet: GtidText): Promise<ElectedLeaderInfo> => ({
   leader: leader.id,
   electedSet,
   leaderUuid: await leader.uuid(),
-  clusterId: CLUSTER,
+  clusterId: LAB_CLUSTER_ID,
   markers: "",
 });
-const toFollow = async (leader: Member, electedSet: GtidText): Promise<Verb> => ({
+const buildFollowAction = async (leader: LabMember, electedSet: GtidText): Promise<MysqldAction> => ({
   verb: "follow",
-  ...(await elected(leader, electedSet)),
+  ...(await describeElection(leader, electedSet)),
   acknowledge: true,
 });
 
-async function caughtUp(leader: Member, followers: Member[]): Promise<void> {
+async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promise<void> {
   const wanted = parseGtidSet(await leader.executed());
   for (const follower of followers)
     await waitUntil(`${follower.id} to catch up`, async () =>
-      containsGtid(parseGtidSet(await follower.executed()), wanted),
+      containsGtidSet(parseGtidSet(await follower.executed()), wanted),
     );
 }
 
 test("three empty members start fenced and without GTIDs", async () => {
-  const boots = await Promise.all([a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));
+  const boots = await Promise.all(
+    [a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+  );
   for (const ready of boots) expect(ready).toMatchObject({ type: "mysqldReady", received: "" });
   const row = (
     await a.sql("SELECT @@super_read_only r, @@offline_mode o, @@rpl_semi_sync_source_enabled s")
@@ -91,16 +93,16 @@ test("three empty members start fenced and without GTIDs", async () => {
 
 test("the first primary commits its barrier, accepts writes and replicates the built-in accounts", async () => {
   await promote({ leader: a, followers: [b, c], term: 1, electedSet: "" });
-  expect(parseGtidSet(await a.executed()).get(CLUSTER)).toEqual([[1, 1]]);
+  expect(parseGtidSet(await a.executed()).get(LAB_CLUSTER_ID)).toEqual([[1, 1]]);
   await waitUntil("the application's account", async () => {
     const rows = await c.sql("SELECT 1 FROM mysql.user WHERE user = 'app'");
     return rows.length > 0;
   });
-  const app = await a.connect(SECRETS.app);
+  const app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.t (id INT PRIMARY KEY, v VARCHAR(20))");
   await app.query("INSERT INTO app.t VALUES (1, 'one')");
   app.destroy();
-  const root = await a.connect(SECRETS.root, true);
+  const root = await a.connect(LAB_SECRETS.root, true);
   await expect(root.query("SET GLOBAL rpl_semi_sync_source_enabled=OFF")).rejects.toThrow(/Access denied/);
   await expect(root.query("SET GLOBAL read_only=ON")).rejects.toThrow(/Access denied/);
   await root.query("CREATE USER 'by_root'@'%' IDENTIFIED BY 'x'");
@@ -109,26 +111,30 @@ test("the first primary commits its barrier, accepts writes and replicates the b
 });
 
 test("a barrier transaction is never attempted twice in one term", async () => {
-  const end = await a.tryRun(1, { verb: "barrier", clusterId: CLUSTER });
+  const end = await a.tryRun(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   expect(end).toMatchObject({ type: "failed", reason: expect.stringMatching(/has already been executed/) });
   // The session must not be left with a foreign GTID.
   expect(
-    await a.run(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000001` }),
+    await a.run(1, { verb: "mark", to: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` }),
   ).toMatchObject({ type: "marked" });
 });
 
 test("a replica that has caught up contains the marker transaction", async () => {
-  const marked = await a.run(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000002` });
+  const marked = await a.run(1, {
+    verb: "mark",
+    to: b.id,
+    marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000002`,
+  });
   if (marked.type !== "marked") throw new Error("no marker");
   expect(marked.marker).toMatch(/^[0-9a-f-]{36}:\d+$/);
-  await caughtUp(a, [b]);
-  expect(containsGtid(parseGtidSet(await b.executed()), parseGtidSet(marked.marker))).toBe(true);
+  await waitForCatchUp(a, [b]);
+  expect(containsGtidSet(parseGtidSet(await b.executed()), parseGtidSet(marked.marker))).toBe(true);
 });
 
 test("I1, I2: after a crash with waiting commits, the new primary has exactly the acknowledged transactions", async () => {
   // Both receivers stop, as they do before voting, so later commits are not acknowledged.
   await Promise.all([b, c].map((member) => member.run(2, { verb: "stopReceiver" })));
-  const app = await a.connect(SECRETS.app);
+  const app = await a.connect(LAB_SECRETS.app);
   let answer = "none";
   const hanging = app.query("INSERT INTO app.t VALUES (666, 'tail')").then(
     () => (answer = "OK"),
@@ -146,7 +152,7 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
   const stopped = await b.run(2, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   await promote({ leader: b, followers: [c], term: 2, electedSet: stopped.received });
-  const writer = await b.connect(SECRETS.app);
+  const writer = await b.connect(LAB_SECRETS.app);
   await writer.query("INSERT INTO app.t VALUES (2, 'two')");
   const [rows] = await writer.query("SELECT id FROM app.t ORDER BY id");
   expect(rows).toEqual([{ id: 1 }, { id: 2 }]);
@@ -154,7 +160,7 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
 });
 
 test("the former primary discards and reports unacknowledged transactions, then replicates with a new server UUID", async () => {
-  const electedSet = (await c.executed()).includes(":") ? await electedSetOf(b) : "";
+  const electedSet = (await c.executed()).includes(":") ? await getElectedSet(b) : "";
   const auto = await readFile(join(a.directory, "mysql/auto.cnf"), "utf8");
   const rewound = await a.run(2, { verb: "rewind", electedSet });
   expect(rewound).toMatchObject({ type: "rewound", result: "ok" });
@@ -166,13 +172,13 @@ test("the former primary discards and reports unacknowledged transactions, then 
     gtids: rewound.errant,
   });
   expect(auto).not.toContain(await a.uuid());
-  expect(await a.run(2, await toFollow(b, electedSet))).toEqual({ type: "followed", term: 2 });
-  await caughtUp(b, [a, c]);
+  expect(await a.run(2, await buildFollowAction(b, electedSet))).toEqual({ type: "followed", term: 2 });
+  await waitForCatchUp(b, [a, c]);
   expect(await a.sql("SELECT id FROM app.t ORDER BY id")).toEqual([{ id: 1 }, { id: 2 }]);
 });
 
-async function expectEqual(members: Member[]): Promise<void> {
-  const [want, ...got] = await sumsAtRest(members);
+async function expectEqual(members: LabMember[]): Promise<void> {
+  const [want, ...got] = await readStableChecksums(members);
   expect(want?.length).toBeGreaterThan(2);
   for (const sums of got) expect(sums).toEqual(want);
 }
@@ -183,25 +189,32 @@ test("I10: all members have equal checksums once writes stop", async () => {
 
 test("a wiped member replays a long history only if no donor can provide a clone", async () => {
   await empty(c);
-  await c.run(2, { verb: "startMysqld" }, BOOT_MS);
-  const verb = { verb: "follow", ...(await elected(b, await electedSetOf(b))), acknowledge: false } as const;
+  await c.run(2, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const verb = {
+    verb: "follow",
+    ...(await describeElection(b, await getElectedSet(b))),
+    acknowledge: false,
+  } as const;
   expect(await c.run(2, verb)).toEqual({ type: "receiverLost", term: 2, purged: true });
   expect(await c.run(2, { ...verb, replay: true })).toEqual({ type: "followed", term: 2 });
-  await caughtUp(b, [c]);
+  await waitForCatchUp(b, [c]);
   await expectEqual([b, c]);
 });
 
 test("a wiped member is cloned and replicates with a new server UUID", async () => {
   const before = await c.uuid();
-  const known = await elected(b, await electedSetOf(b));
-  expect(await c.run(2, { verb: "clone", donor: a.id, ...known }, 60_000)).toEqual({
+  const election = await describeElection(b, await getElectedSet(b));
+  expect(await c.run(2, { verb: "clone", donor: a.id, ...election }, 60_000)).toEqual({
     type: "cloned",
     term: 2,
     complete: true,
   });
   expect(c.events.filter(({ type }) => type === "discarded")).toEqual([]);
   expect(await c.uuid()).not.toBe(before);
-  expect(await c.run(2, await toFollow(b, await electedSetOf(b)))).toEqual({ type: "followed", term: 2 });
+  expect(await c.run(2, await buildFollowAction(b, await getElectedSet(b)))).toEqual({
+    type: "followed",
+    term: 2,
+  });
   await expectEqual([b, c]);
 });
 
@@ -211,23 +224,27 @@ test("I9: a member with an errant transaction is diverged and serves no reads", 
   await c.sql("INSERT INTO app.t VALUES (777, 'by hand')");
   await c.sql("SET GLOBAL super_read_only=ON");
   const errant = `${await c.uuid()}:1`;
-  expect(await c.run(2, await toFollow(b, await electedSetOf(b)))).toEqual({
+  expect(await c.run(2, await buildFollowAction(b, await getElectedSet(b)))).toEqual({
     type: "diverged",
     term: 2,
     errant,
   });
   expect((await c.sql("SELECT @@offline_mode o"))[0]).toEqual({ o: 1 });
-  await expect(c.connect(SECRETS.app)).rejects.toThrow(/offline mode/);
+  await expect(c.connect(LAB_SECRETS.app)).rejects.toThrow(/offline mode/);
 });
 
 test("errant transactions are saved and reported before a clone overwrites them", async () => {
   const gtids = `${await c.uuid()}:1`;
-  const known = await elected(b, await electedSetOf(b));
-  const told = { type: "discarded", gtids, kept: expect.stringMatching(/^kept in discarded\/.*\.binlog$/) };
+  const election = await describeElection(b, await getElectedSet(b));
+  const discarded = {
+    type: "discarded",
+    gtids,
+    kept: expect.stringMatching(/^kept in discarded\/.*\.binlog$/),
+  };
   // An automatic rebuild requires the transactions to be saved, which this file prevents.
-  const inTheWay = join(c.directory, "discarded");
-  await writeFile(inTheWay, "");
-  const byPolicy = { verb: "clone", donor: a.id, onlyIfKept: true, ...known } as const;
+  const blockingFile = join(c.directory, "discarded");
+  await writeFile(blockingFile, "");
+  const byPolicy = { verb: "clone", donor: a.id, onlyIfKept: true, ...election } as const;
   expect(await c.tryRun(2, byPolicy)).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(/^not kept: E/),
@@ -236,10 +253,10 @@ test("errant transactions are saved and reported before a clone overwrites them"
     { id: 777, closed: 1 },
   ]);
   expect(c.events.filter(({ type }) => type === "discarded")).toEqual([]);
-  await rm(inTheWay);
+  await rm(blockingFile);
   // The donor is unreachable: the data stays, and the transactions have been reported.
   const gone = "m-9.00000000";
-  expect(await c.tryRun(2, { verb: "clone", donor: gone, ...known, leader: gone })).toMatchObject({
+  expect(await c.tryRun(2, { verb: "clone", donor: gone, ...election, leader: gone })).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(/^failed to clone from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND)/),
   });
@@ -250,7 +267,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   // The donor responds but cannot serve a clone. The clone limits have been set by then.
   await a.sql("SET GLOBAL super_read_only=OFF");
   await a.sql("UNINSTALL PLUGIN clone");
-  expect(await c.tryRun(2, { verb: "clone", donor: a.id, ...known })).toMatchObject({
+  expect(await c.tryRun(2, { verb: "clone", donor: a.id, ...election })).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(/^failed to clone from /),
   });
@@ -260,18 +277,18 @@ test("errant transactions are saved and reported before a clone overwrites them"
   expect(await c.sql("SELECT id FROM app.t WHERE id = 777")).toHaveLength(1);
   await a.sql("INSTALL PLUGIN clone SONAME 'mysql_clone.so'");
   await a.sql("SET GLOBAL super_read_only=ON");
-  await c.run(2, { verb: "clone", donor: a.id, ...known }, 60_000);
+  await c.run(2, { verb: "clone", donor: a.id, ...election }, 60_000);
   const [first, again] = c.events.filter(({ type }) => type === "discarded");
-  expect(first).toMatchObject(told);
+  expect(first).toMatchObject(discarded);
   expect(again).toEqual(first);
   expect(await c.sql("SELECT id FROM app.t WHERE id = 777")).toEqual([]);
-  expect(await rowsIn(c, first)).toContain("'by hand'");
+  expect(await decodeDiscardedBinlog(c, first)).toContain("'by hand'");
 });
 
 test("unacknowledged transactions committed by crash recovery cannot be rewound and are saved before a clone", async () => {
   const stopped = await a.run(3, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
-  const app = await b.connect(SECRETS.app);
+  const app = await b.connect(LAB_SECRETS.app);
   const hanging = app.query("INSERT INTO app.t VALUES (888, 'never acknowledged')").catch(() => undefined);
   await waitUntil("a waiting commit", async () =>
     (await b.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
@@ -282,13 +299,13 @@ test("unacknowledged transactions committed by crash recovery cannot be rewound 
   expect(await b.sql("SELECT id FROM app.t WHERE id = 888")).toHaveLength(1);
   await killMysqld(b);
 
-  const known = await elected(a, stopped.received);
+  const election = await describeElection(a, stopped.received);
   const rewound = await b.run(3, { verb: "rewind", electedSet: stopped.received });
   expect(rewound).toMatchObject({ type: "rewound", result: "impossible" });
-  await b.run(3, { verb: "clone", donor: a.id, ...known }, 60_000);
-  const told = b.events.find(({ type }) => type === "discarded");
-  expect(told).toMatchObject({ gtids: (rewound as { errant?: string }).errant });
-  expect(await rowsIn(b, told)).toContain("'never acknowledged'");
+  await b.run(3, { verb: "clone", donor: a.id, ...election }, 60_000);
+  const discarded = b.events.find(({ type }) => type === "discarded");
+  expect(discarded).toMatchObject({ gtids: (rewound as { errant?: string }).errant });
+  expect(await decodeDiscardedBinlog(b, discarded)).toContain("'never acknowledged'");
   expect(await b.sql("SELECT id FROM app.t WHERE id = 888")).toEqual([]);
 });
 
@@ -307,30 +324,34 @@ test("saves and reports the transactions that precede the damage in a corrupt bi
   for (const id of [998, 999]) await b.sql(`INSERT INTO app.t VALUES (${id}, 'lost ${id}')`);
   const gtids = `${await b.uuid()}:1-3`;
   await killMysqld(b);
-  await overwrite(join(b.directory, "mysql", await lastLog(b)), -150);
+  await overwriteWithZeros(join(b.directory, "mysql", await readLastBinlogName(b)), -150);
 
   const electedSet = await a.executed();
   expect(await b.run(3, { verb: "rewind", electedSet })).toMatchObject({ result: "impossible", errant: "" });
-  await b.run(3, { verb: "clone", donor: a.id, ...(await elected(a, electedSet)) }, BOOT_MS);
-  const told = b.events.filter(({ type }) => type === "discarded").slice(-2);
+  await b.run(
+    3,
+    { verb: "clone", donor: a.id, ...(await describeElection(a, electedSet)) },
+    MYSQLD_BOOT_TIMEOUT_MS,
+  );
+  const discarded = b.events.filter(({ type }) => type === "discarded").slice(-2);
   const kept = expect.stringMatching(
     /^kept in part in \S+: 1 of 3 transactions missing or incomplete: binlog\.\d+ is corrupt at offset \d+/,
   );
   // Reported twice: from the logs before mysqld starts, then from the server, which has less information.
-  expect(told).toEqual([told[0], told[0]]);
-  expect(told[0]).toMatchObject({ gtids, kept });
-  expect(await rowsIn(b, told[0])).toMatch(/'lost 997'[^]*'lost 998'/);
+  expect(discarded).toEqual([discarded[0], discarded[0]]);
+  expect(discarded[0]).toMatchObject({ gtids, kept });
+  expect(await decodeDiscardedBinlog(b, discarded[0])).toMatch(/'lost 997'[^]*'lost 998'/);
 });
 
 test("a member is cloned even if mysqld cannot start on its data", async () => {
   await killMysqld(b);
-  await overwrite(join(b.directory, "mysql", await lastLog(b)), 200);
-  await overwrite(join(b.directory, "mysql/ibdata1"), 1_000_000);
+  await overwriteWithZeros(join(b.directory, "mysql", await readLastBinlogName(b)), 200);
+  await overwriteWithZeros(join(b.directory, "mysql/ibdata1"), 1_000_000);
   const from = b.events.length;
-  const known = await elected(a, await a.executed());
-  await b.run(3, { verb: "clone", donor: a.id, ...known }, BOOT_MS);
-  const told = b.events.slice(from).filter(({ type }) => type === "discarded");
-  expect(told).toMatchObject([
+  const election = await describeElection(a, await a.executed());
+  await b.run(3, { verb: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
+  const discarded = b.events.slice(from).filter(({ type }) => type === "discarded");
+  expect(discarded).toMatchObject([
     { gtids: "", kept: expect.stringMatching(/^not kept: binlog\.\d+ is not a binary log/) },
   ]);
   expect(b.logged.some((line) => line.includes("starting on an empty data directory"))).toBe(true);
@@ -340,17 +361,19 @@ test("a member is cloned even if mysqld cannot start on its data", async () => {
 
 test("never clones from a donor whose volume was emptied, and falls back to the primary", async () => {
   await empty(c);
-  await c.run(3, { verb: "startMysqld" }, BOOT_MS);
-  const known = await elected(a, await a.executed());
-  const fromNobody = { verb: "clone", ...known, donor: c.id, leader: c.id } as const;
-  expect(await b.tryRun(3, fromNobody)).toMatchObject({
+  await c.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const election = await describeElection(a, await a.executed());
+  const cloneFromEmptyDonor = { verb: "clone", ...election, donor: c.id, leader: c.id } as const;
+  expect(await b.tryRun(3, cloneFromEmptyDonor)).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(
       /^failed to clone from \S+: its data is older than this member's \(election term 0, compared with \d\)$/,
     ),
   });
   await expectEqual([a, b]);
-  expect(await b.run(3, { verb: "clone", donor: c.id, ...known }, BOOT_MS)).toMatchObject({ complete: true });
+  expect(await b.run(3, { verb: "clone", donor: c.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+    complete: true,
+  });
   await expectEqual([a, b]);
 });
 
@@ -358,12 +381,12 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
   await empty(c);
   const limits = "clone_max_data_bandwidth = 1\nclone_max_concurrency = 1\n";
   await writeFile(join(c.directory, "user.cnf"), limits);
-  await c.run(3, { verb: "startMysqld" }, BOOT_MS);
-  const known = await elected(a, await a.executed());
+  await c.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const election = await describeElection(a, await a.executed());
   // Start this member first: on a slow machine, initialisation takes as long as the clone.
   await empty(b);
-  await b.run(3, { verb: "startMysqld" }, BOOT_MS);
-  const cloned = c.run(3, { verb: "clone", donor: a.id, ...known }, BOOT_MS);
+  await b.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const cloned = c.run(3, { verb: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
   const limit = async (): Promise<unknown> =>
     (await c.sql("SELECT @@clone_max_data_bandwidth mib"))[0]?.["mib"];
   await waitUntil("the clone to start copying", async () => {
@@ -371,7 +394,7 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
     return (await c.sql(sql))[0]?.["state"] === "In Progress";
   });
   expect(await limit()).toBe(1);
-  expect(await b.run(3, { verb: "clone", donor: a.id, ...known })).toMatchObject({
+  expect(await b.run(3, { verb: "clone", donor: a.id, ...election })).toMatchObject({
     type: "cloneAborted",
     busy: true,
   });
@@ -380,13 +403,13 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
   await cloned;
 });
 
-async function empty(member: Member): Promise<void> {
+async function empty(member: LabMember): Promise<void> {
   await member.mysql.stop({ clean: false, limitMs: 1_000 });
   await rm(join(member.directory, "mysql"), { recursive: true });
 }
 
 /** Kills mysqld as the OOM killer would. */
-async function killMysqld(member: Member): Promise<void> {
+async function killMysqld(member: LabMember): Promise<void> {
   const from = member.events.length;
   process.kill(await member.pid(), "SIGKILL");
   await member.exited(from);
@@ -398,7 +421,7 @@ test("promotion completes within 10 seconds", () => {
 });
 
 /** Returns the GTID set that the leader had when it was elected. */
-async function electedSetOf(leader: Member): Promise<GtidText> {
+async function getElectedSet(leader: LabMember): Promise<GtidText> {
   const stopped = leader.events.filter((event) => event.type === "receiverStopped").at(-1);
   if (stopped?.type !== "receiverStopped") throw new Error("never stopped");
   return stopped.received;

@@ -1,25 +1,31 @@
 /** Declares generated grants and checks that MySQL permits exactly what they specify. */
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { WantedGrant, WantedUser } from "../../../api/wire/users";
-import { fits } from "../../../api/mysql/like";
-import { passwordHash } from "../../../api/mysql/passwordHash";
+import type { DesiredGrant, DesiredUser } from "../../../api/wire/users";
+import { matchesLikePattern } from "../../../api/mysql/like";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import { waitUntil } from "../../../testkit/waits";
-import { accountsMade } from "../firstTerm";
-import { BOOT_MS, CLUSTER, Lab, PATIENT_FENCE, type Member } from "../mysqld";
+import { waitForBuiltInAccounts } from "../firstTerm";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  type LabMember,
+} from "../mysqld";
 
-let lab: Lab;
-let leader: Member;
+let lab: MysqldLab;
+let leader: LabMember;
 
 beforeAll(async () => {
-  lab = await Lab.open();
-  leader = await (await lab.member(1, { limits: PATIENT_FENCE })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, BOOT_MS);
+  lab = await MysqldLab.open();
+  leader = await (await lab.member(1, { limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
+  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await leader.run(1, { verb: "drain" });
   await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: CLUSTER });
+  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(1, { verb: "open" });
-  await accountsMade(leader);
+  await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -34,7 +40,7 @@ test("database patterns match exactly as MySQL's LIKE does", async () => {
   const hex = (one: string): string => `_utf8mb4 0x${Buffer.from(one).toString("hex")}`;
   const columns = pairs.map(([pattern, name]) => `(${hex(name)} COLLATE utf8mb4_bin LIKE ${hex(pattern)})`);
   const [row] = await leader.sql(`SELECT CONCAT(${columns.join()}) answers`);
-  const expected = pairs.map(([pattern, name]) => Number(fits(pattern, name))).join("");
+  const expected = pairs.map(([pattern, name]) => Number(matchesLikePattern(pattern, name))).join("");
   expect(row?.["answers"]).toBe(expected);
 });
 
@@ -54,11 +60,11 @@ const GRANT = fc.record({
 type Grant = typeof GRANT extends fc.Arbitrary<infer T> ? T : never;
 
 /** `_` is literal and `%` is a wildcard. The database name in a table grant is not a pattern. */
-const gives = ({ name, table }: Grant, database: string): boolean =>
+const coversDatabase = ({ name, table }: Grant, database: string): boolean =>
   name === "*" ||
   (table === "*" ? new RegExp(`^${name.replaceAll("%", ".*")}$`).test(database) : name === database);
 
-function userOf(grants: readonly Grant[], at: number): WantedUser {
+function buildUser(grants: readonly Grant[], at: number): DesiredUser {
   const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   return {
     owner: `retail/u${at}`,
@@ -71,13 +77,13 @@ function userOf(grants: readonly Grant[], at: number): WantedUser {
     roles: [],
     limits,
     locked: false,
-    grants: grants.map(({ name, table, privilege }): WantedGrant => ({
+    grants: grants.map(({ name, table, privilege }): DesiredGrant => ({
       scope: name === "*" ? "*.*" : `${name}.${table}`,
       privileges: [privilege],
     })),
   };
 }
-const HASH = passwordHash("pw");
+const HASH = hashMysqlPassword("pw");
 
 test("overlapping grants add up, whichever one MySQL picks for a database", async () => {
   for (const name of DATABASES) {
@@ -85,12 +91,14 @@ test("overlapping grants add up, whichever one MySQL picks for a database", asyn
     await leader.sql(`CREATE TABLE ${name}.t (id INT AUTO_INCREMENT PRIMARY KEY)`);
   }
   const all = fc.sample(fc.array(GRANT, { minLength: 2, maxLength: 5 }), { seed: SEED, numRuns: 150 });
-  const users = all.map(userOf);
-  expect(leader.mysql.declare({ clusterId: CLUSTER, revision: "1", users, databases: [] })).toBeUndefined();
+  const users = all.map(buildUser);
+  expect(
+    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "1", users, databases: [] }),
+  ).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
-  const said = leader.mysql.declared().users.map(({ state, why }) => why ?? state);
+  const states = leader.mysql.declared().users.map(({ state, why }) => why ?? state);
   // MySQL rejects a grant on a table that does not exist.
-  expect(said.filter((one) => one !== "applied" && !/doesn't exist/.test(one))).toEqual([]);
+  expect(states.filter((one) => one !== "applied" && !/doesn't exist/.test(one))).toEqual([]);
   for (const [at, grants] of all.entries()) {
     const client = await leader.connect({ username: `u${at}`, password: "pw" });
     const allowed: string[] = [];
@@ -102,9 +110,9 @@ test("overlapping grants add up, whichever one MySQL picks for a database", asyn
         );
     client.destroy();
     const written = DATABASES.flatMap((database) =>
-      PRIVILEGES.filter((one) => grants.some((each) => each.privilege === one && gives(each, database))).map(
-        (privilege) => `${privilege} ${database}`,
-      ),
+      PRIVILEGES.filter((one) =>
+        grants.some((each) => each.privilege === one && coversDatabase(each, database)),
+      ).map((privilege) => `${privilege} ${database}`),
     );
     expect({ grants, allowed }).toEqual({ grants, allowed: written });
   }
@@ -117,8 +125,10 @@ test("the monitor preset combines with write grants, including patterns that mat
     [{ scope: "*.*", preset: "monitor" as const }, ...scopes.slice(0, 1)],
     scopes,
   ];
-  const users = all.map((grants, at) => ({ ...userOf([], at), grants }));
-  expect(leader.mysql.declare({ clusterId: CLUSTER, revision: "3", users, databases: [] })).toBeUndefined();
+  const users = all.map((grants, at) => ({ ...buildUser([], at), grants }));
+  expect(
+    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "3", users, databases: [] }),
+  ).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
   expect(leader.mysql.declared().users.map(({ state, why }) => why ?? state)).toEqual(
     all.map(() => "applied"),
@@ -126,7 +136,7 @@ test("the monitor preset combines with write grants, including patterns that mat
 });
 
 /** Statements with which an account could escalate its privileges. */
-const CLIMBING = [
+const ESCALATING_STATEMENTS = [
   "INSERT INTO mysql.global_grants VALUES ('everywhere', '%', 'SYSTEM_VARIABLES_ADMIN', 'N')",
   "UPDATE mysql.user SET super_priv = 'Y' WHERE user = 'everywhere'",
   "DELETE FROM mysql.plugin",
@@ -135,7 +145,7 @@ const CLIMBING = [
   "UPDATE porpoise.term SET term = 99",
   "DROP DATABASE porpoise",
 ];
-const ORDINARY = [
+const APPLICATION_STATEMENTS = [
   "CREATE DATABASE wiki",
   "CREATE TABLE wiki.page (id INT PRIMARY KEY)",
   "INSERT INTO wiki.page VALUES (1)",
@@ -150,16 +160,19 @@ const ORDINARY = [
 ];
 
 test("an account with the owner preset on *.* works normally but cannot escalate its privileges", async () => {
-  const wanted = { ...userOf([], 0), owner: "retail/everywhere", name: "everywhere" };
+  const wanted = { ...buildUser([], 0), owner: "retail/everywhere", name: "everywhere" };
   const users = [{ ...wanted, grants: [{ scope: "*.*", preset: "owner" as const }] }];
   // Create the account as an earlier release left it.
   await leader.sql('CREATE USER everywhere ATTRIBUTE \'{"porpoise": "retail/everywhere"}\'');
   await leader.sql("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON *.* TO everywhere");
-  expect(leader.mysql.declare({ clusterId: CLUSTER, revision: "2", users, databases: [] })).toBeUndefined();
+  expect(
+    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "2", users, databases: [] }),
+  ).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
   expect(leader.mysql.declared().users[0]?.state).toBe("applied");
   const client = await leader.connect({ username: "everywhere", password: "pw" });
-  for (const statement of ORDINARY) await client.query(statement);
-  for (const statement of CLIMBING) await expect(client.query(statement)).rejects.toThrow(/denied/);
+  for (const statement of APPLICATION_STATEMENTS) await client.query(statement);
+  for (const statement of ESCALATING_STATEMENTS)
+    await expect(client.query(statement)).rejects.toThrow(/denied/);
   client.destroy();
 });

@@ -8,34 +8,46 @@ import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { bundle } from "../../../images/bundle";
-import { Started } from "../../../testkit/monitoring/processes";
-import { ACCOUNTS, PORTS, type Cluster, type Instance } from "../../../testkit/process/cluster";
-import { HAPROXY } from "../../../testkit/proxy/packages";
-import { ready, startProxy, type ProxyPod } from "../../../testkit/proxy/processes";
+import { bundlePodPrograms } from "../../../images/bundle";
+import { TestProcessGroup } from "../../../testkit/monitoring/processes";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LOOPBACK_PORTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { HAPROXY_PACKAGES } from "../../../testkit/proxy/packages";
+import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../../testkit/proxy/processes";
 import { waitUntil } from "../../../testkit/waits";
-import { connected, whoAnswers as memberBehind } from "../answering";
-import { doorsOf } from "../crowd";
-import { Knocking, type Door } from "../knocking";
-import { CLUSTER, crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
+import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../answering";
+import { listProxyPortNames } from "../crowd";
+import { ReconnectingWriters, type ClientEndpoint } from "../knocking";
+import {
+  PROXY_TEST_CLUSTER_ID,
+  expectProxyClientsFailOver,
+  waitForNextPrimary,
+  waitForWritableCluster,
+  PROXY_TEST_TIMEOUT_MS,
+  startProxyTestCluster,
+} from "../proxied";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 5);
 
-let cluster: Cluster;
-let primary: Instance;
-let started: Started;
-let pod: ProxyPod;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
+let pod: LoopbackProxyPod;
 
-const through = (port: number): Door => ({ host: pod.host, port });
-const { username: user, password, database } = ACCOUNTS.app;
+const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
+const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 
-const whoAnswers = (port: number): Promise<string> => memberBehind(cluster, through(port));
+const identifyBackend = (port: number): Promise<string> => memberBehind(cluster, proxyAddress(port));
 
 beforeAll(async () => {
-  await HAPROXY.install();
-  await bundle();
-  started = new Started(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
-}, SLOW_MS);
+  await HAPROXY_PACKAGES.install();
+  await bundlePodPrograms();
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
+}, PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
   await started.close();
   await cluster?.close();
@@ -46,19 +58,19 @@ test(
   "HAProxy starts before MySQL and routes to the first primary automatically",
   async () => {
     const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
-    const intent = { clusterId: CLUSTER } as Cluster["intent"];
-    pod = await startProxy(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
-    await ready(pod);
-    cluster = await startCluster(61);
-    primary = await opened(cluster);
-    expect(await whoAnswers(PROXY_PORTS.write)).toBe(primary.name);
+    const intent = { clusterId: PROXY_TEST_CLUSTER_ID } as LoopbackCluster["intent"];
+    pod = await startProxyPod(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
+    await waitForProxyReady(pod);
+    cluster = await startProxyTestCluster(61);
+    primary = await waitForWritableCluster(cluster);
+    expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
   },
-  2 * SLOW_MS,
+  2 * PROXY_TEST_TIMEOUT_MS,
 );
 
 test("HAProxy balances read connections across the replicas", async () => {
   await waitUntil("both replicas to receive reads", async () => {
-    const names = new Set([await whoAnswers(PROXY_PORTS.read), await whoAnswers(PROXY_PORTS.read)]);
+    const names = new Set([await identifyBackend(PROXY_PORTS.read), await identifyBackend(PROXY_PORTS.read)]);
     return names.size === 2 && !names.has(primary.name);
   });
 });
@@ -68,44 +80,44 @@ test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
     user,
     password,
     database,
-    stream: await Knocking.announced(through(PROXY_PORTS.announced)),
+    stream: await ReconnectingWriters.openProxyProtocolSocket(proxyAddress(PROXY_PORTS.announced)),
   });
   expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
   connection.destroy();
 });
 
 test("HAProxy routes to the primary after either it or its sidecar restarts", async () => {
-  const connection = await connected(through(PROXY_PORTS.write));
+  const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.write));
   pod.guide.kill("SIGKILL");
-  expect(await whoAnswers(PROXY_PORTS.write)).toBe(primary.name);
+  expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
   pod.startGuide();
-  await ready(pod);
+  await waitForProxyReady(pod);
   expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
   connection.destroy();
   pod.haproxy.kill("SIGKILL");
   await waitUntil("HAProxy is gone", async () => !(await pod.isReady()));
   pod.startHaproxy();
   await waitUntil("HAProxy to route to the primary again", async () => {
-    const name = await whoAnswers(PROXY_PORTS.write).catch(() => undefined);
+    const name = await identifyBackend(PROXY_PORTS.write).catch(() => undefined);
     return name === primary.name;
   });
 });
 
 /** Measures the write downtime of direct and proxied clients during the same fault. */
-async function incidents(what: string, cause: () => Promise<void>): Promise<void> {
+async function compareWriteGaps(what: string, cause: () => Promise<void>): Promise<void> {
   const gaps: { direct: number; proxy: number }[] = [];
   for (let round = 0; round < ROUNDS; round += 1) {
-    primary = await cluster.settled({ limitMs: SLOW_MS });
+    primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
     const { term } = await primary.status();
-    const direct = new Knocking(async () => ({
+    const direct = new ReconnectingWriters(async () => ({
       host: (await cluster.endpoint())?.ip ?? primary.host,
-      port: PORTS.mysql,
+      port: LOOPBACK_PORTS.mysql,
     }));
-    const proxied = new Knocking(async () => through(PROXY_PORTS.write));
-    await Promise.all([direct.begun(), proxied.begun()]);
+    const proxied = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+    await Promise.all([direct.waitForFirstCommits(), proxied.waitForFirstCommits()]);
     await cause();
-    await nextPrimary(cluster, term);
-    await Promise.all([direct.written(20), proxied.written(20)]);
+    await waitForNextPrimary(cluster, term);
+    await Promise.all([direct.waitForCommits(20), proxied.waitForCommits(20)]);
     const [one, other] = await Promise.all([direct.stop(), proxied.stop()]);
     gaps.push({ direct: one.gapMs, proxy: other.gapMs });
     console.log(what, { direct: one, proxy: other });
@@ -121,28 +133,30 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
 
 test(
   "HAProxy misroutes no write when the primary's mysqld is killed",
-  () => incidents("SIGKILL", async () => void process.kill(await primary.mysqldPid(), "SIGKILL")),
-  2 * SLOW_MS,
+  () => compareWriteGaps("SIGKILL", async () => void process.kill(await primary.mysqldPid(), "SIGKILL")),
+  2 * PROXY_TEST_TIMEOUT_MS,
 );
 
 test(
   "HAProxy misroutes no write during a switchover",
   () =>
-    incidents("switchover", async () => {
-      const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
+    compareWriteGaps("switchover", async () => {
+      const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
       expect(answer.status).toBe(200);
     }),
-  2 * SLOW_MS,
+  2 * PROXY_TEST_TIMEOUT_MS,
 );
 
 test(
   "HAProxy leaves none of 337 connections per port on the wrong member after a failover",
-  () => crowdFailsOver(cluster, pod.host, doorsOf("haproxy")),
-  2 * SLOW_MS,
+  () => expectProxyClientsFailOver(cluster, pod.host, listProxyPortNames("haproxy")),
+  2 * PROXY_TEST_TIMEOUT_MS,
 );
 
 test("HAProxy disconnects clients gradually during shutdown", async () => {
-  const all = await Promise.all(Array.from({ length: 20 }, () => connected(through(PROXY_PORTS.write))));
+  const all = await Promise.all(
+    Array.from({ length: 20 }, () => connectToEndpoint(proxyAddress(PROXY_PORTS.write))),
+  );
   const gone: number[] = [];
   for (const connection of all) connection.on("error", () => gone.push(performance.now()));
   const ended = new Promise((resolve) => pod.guide.once("exit", resolve));

@@ -3,24 +3,24 @@
  * after a failover.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
 const DIGESTS = [
   { md5: "0cc175b9c0f1b6a831c399e269772661", sha1: "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8" },
 ];
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 63, template: true, ...PATIENT });
-  await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 63, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
 });
 afterAll(() => cluster.close());
 
-async function asApplication(instance: Instance, statement: string): Promise<unknown> {
+async function asApplication(instance: LoopbackInstance, statement: string): Promise<unknown> {
   const client = await instance.connect();
   try {
     return (await client.query(statement))[0];
@@ -30,7 +30,7 @@ async function asApplication(instance: Instance, statement: string): Promise<unk
 }
 
 test("MD5() and SHA1() work in queries and in views on every member", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   await waitUntil("the application's account", () => asApplication(primary, "SELECT 1").then(() => true));
   expect(await asApplication(primary, "SELECT MD5('a') md5, SHA1('a') sha1")).toEqual(DIGESTS);
   await asApplication(primary, "CREATE VIEW digests AS SELECT MD5('a') md5, SHA1('a') sha1");
@@ -42,10 +42,10 @@ test("MD5() and SHA1() work in queries and in views on every member", async () =
 });
 
 test("MD5() and SHA1() work on the new primary after a failover", async () => {
-  const former = await cluster.settled();
+  const former = await cluster.waitForPrimary();
   const { term } = await former.status();
   process.kill(await former.mysqldPid(), "SIGKILL");
-  const next = await cluster.settled({ above: term });
+  const next = await cluster.waitForPrimary({ above: term });
   expect(next.name).not.toBe(former.name);
   expect(await asApplication(next, "SELECT md5, sha1 FROM digests")).toEqual(DIGESTS);
 });

@@ -2,78 +2,86 @@
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { ACCOUNTS, Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { prepareTable } from "../writers";
+import { createWriterTable } from "../writers";
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 const releases: (() => void)[] = [];
-const goOn = () => releases.splice(0).forEach((release) => release());
+const releaseAll = () => releases.splice(0).forEach((release) => release());
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 174, template: true, ...PATIENT });
-  await cluster.settled();
-  await prepareTable(cluster);
+  cluster = await LoopbackCluster.start({ net: 174, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary();
+  await createWriterTable(cluster);
 }, 300_000);
-afterEach(goOn);
+afterEach(releaseAll);
 afterAll(() => cluster.close());
 
 /** Returns the outcome of a connection's first statement. */
-const firstOf = (connection: Connection): Promise<string> =>
+const runFirstStatement = (connection: Connection): Promise<string> =>
   connection
     .query<RowDataPacket[]>("SELECT @@read_only ro")
     .then(([[row]]) => (row?.["ro"] === 1 ? "reads only" : "writes"))
     .catch(() => "cut off")
     .finally(() => connection.destroy());
 
-const atLogin = async (member: Instance) => (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
+const readInitConnect = async (member: LoopbackInstance) =>
+  (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
 
 /** Holds a table lock that blocks `read_only`. Fencing does not disconnect the system account. */
-async function keepOpen({ directory }: Instance): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
+async function blockReadOnly({ directory }: LoopbackInstance): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const holder = await createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password });
   releases.push(() => holder.destroy());
   await holder.query("LOCK TABLES porpoise.term WRITE");
 }
 
 /** Starts a switchover in which the primary cannot become read-only, and connects a client to the target. */
-async function halfWay(ask = firstOf): Promise<{ successor: Instance; first: Promise<string> }> {
+async function startBlockedSwitchover(
+  runQuery = runFirstStatement,
+): Promise<{ successor: LoopbackInstance; first: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
-    const leader = await cluster.settled();
-    const successor = cluster.instances.find((one) => one !== leader) as Instance;
+    const leader = await cluster.waitForPrimary();
+    const successor = cluster.instances.find((one) => one !== leader) as LoopbackInstance;
     const { term } = await leader.status();
-    await keepOpen(leader);
-    await leader.ask("POST", "/v1/transfer", { to: successor.name, reason: "a test" });
-    for (let looks = 0; looks < 60; looks += 1, await sleep(10)) {
+    await blockReadOnly(leader);
+    await leader.requestAgent("POST", "/v1/transfer", { to: successor.name, reason: "a test" });
+    for (let polls = 0; polls < 60; polls += 1, await sleep(10)) {
       const isHeld = await successor.sql("SELECT @@init_connect <> '' AND NOT @@offline_mode held").then(
         ([row]) => row?.["held"] === 1,
         () => false,
       );
-      if (isHeld) return { successor, first: ask(await connectApp(successor.host)) };
+      if (isHeld) return { successor, first: runQuery(await connectAsApplication(successor.host)) };
     }
     // On a busy machine the replicas may be repointed too slowly.
-    goOn();
-    await cluster.settled({ above: term });
+    releaseAll();
+    await cluster.waitForPrimary({ above: term });
   }
   throw new Error("the successor never held logins");
 }
 
 test("a client held during a switchover runs its first statement on a writable primary", async () => {
-  const { successor, first } = await halfWay();
-  goOn();
+  const { successor, first } = await startBlockedSwitchover();
+  releaseAll();
   expect(await first).toBe("writes");
-  expect(await cluster.settled()).toBe(successor);
-  expect(await atLogin(successor)).toBe("");
+  expect(await cluster.waitForPrimary()).toBe(successor);
+  expect(await readInitConnect(successor)).toBe("");
   const applier = async () => (await successor.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
   await waitUntil("its idle applier is stopped", async () => (await applier()) === "No");
 });
 
 test("a client held during a switchover is subject to max_binlog_cache_size", async () => {
   await cluster.putIntent({ onlineConfig: { max_binlog_cache_size: String(2 ** 20) } });
-  const maker = await connectApp((await cluster.settled()).host);
+  const maker = await connectAsApplication((await cluster.waitForPrimary()).host);
   await maker.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => maker.destroy());
-  const { first } = await halfWay(async (connection) => {
+  const { first } = await startBlockedSwitchover(async (connection) => {
     const insert = (rows: number) =>
       connection.query(`INSERT INTO app.large VALUES ${Array(rows).fill("(REPEAT('x', 7000))").join()}`);
     await insert(1);
@@ -84,37 +92,37 @@ test("a client held during a switchover is subject to max_binlog_cache_size", as
       )
       .finally(() => connection.destroy());
   });
-  goOn();
+  releaseAll();
   expect(await first).toBe("error 1197");
 });
 
 test.each(["SIGKILL", "SIGSTOP"])(
   "held clients are disconnected when the target's agent receives %s",
   async (signal) => {
-    const { successor, first } = await halfWay();
+    const { successor, first } = await startBlockedSwitchover();
     const agent = await successor.agentPid();
     process.kill(agent, signal);
     if (signal === "SIGSTOP") releases.push(() => process.kill(agent, "SIGCONT"));
     expect(await first).toBe("cut off");
-    goOn();
-    await cluster.settled();
+    releaseAll();
+    await cluster.waitForPrimary();
     await waitUntil(
       "it serves again",
-      async () => (await firstOf(await connectApp(successor.host))) !== "cut off",
+      async () => (await runFirstStatement(await connectAsApplication(successor.host))) !== "cut off",
     );
-    expect(await atLogin(successor)).toBe("");
+    expect(await readInitConnect(successor)).toBe("");
   },
 );
 
 test("a switchover preserves the user's init_connect", async () => {
   const text = "SET @here = 1";
   await cluster.putIntent({ onlineConfig: { init_connect: text } });
-  const all = () => Promise.all(cluster.instances.map(atLogin));
+  const all = () => Promise.all(cluster.instances.map(readInitConnect));
   await waitUntil("it is set", async () => (await all()).every((one) => one === text));
-  const leader = await cluster.settled();
+  const leader = await cluster.waitForPrimary();
   const { term } = await leader.status();
-  await leader.ask("POST", "/v1/transfer", { reason: "a test" });
-  const next = await cluster.settled({ above: term });
-  const [[row]] = await (await connectApp(next.host)).query<RowDataPacket[]>("SELECT @here here");
+  await leader.requestAgent("POST", "/v1/transfer", { reason: "a test" });
+  const next = await cluster.waitForPrimary({ above: term });
+  const [[row]] = await (await connectAsApplication(next.host)).query<RowDataPacket[]>("SELECT @here here");
   expect([row?.["here"], ...(await all())]).toEqual([1, text, text, text]);
 });

@@ -8,10 +8,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { bundle, bundleOne } from "../../../images/bundle";
-import { NODE } from "../../../images/node";
-import { testAuthority } from "../../../testkit/certificates";
-import type { Played } from "../../../testkit/stores/identities.main";
+import { bundlePodPrograms, bundleEntryPoint } from "../../../images/bundle";
+import { POD_NODEJS_BINARY } from "../../../images/node";
+import { createTestCa } from "../../../testkit/certificates";
+import type { CloudIdentityScenario } from "../../../testkit/stores/identities.main";
 
 const ROOT = join(__dirname, "../../..");
 const folder = mkdtempSync(join(tmpdir(), "identities-"));
@@ -47,9 +47,9 @@ const WORKLOAD = {
 };
 
 beforeAll(async () => {
-  await bundle();
-  await bundleOne(ROOT, "testkit/stores/identities.main.ts", at("played.js"));
-  const authority = await testAuthority("a cloud");
+  await bundlePodPrograms();
+  await bundleEntryPoint(ROOT, "testkit/stores/identities.main.ts", at("played.js"));
+  const authority = await createTestCa("a cloud");
   const { certificate, key } = await authority.issue(["127.0.0.1"], ["127.0.0.1"]);
   const files = { "ca.crt": authority.certificate, "tls.crt": certificate, "tls.key": key };
   for (const [name, content] of Object.entries(files)) writeFileSync(at(name), content);
@@ -59,15 +59,15 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Returns the output of `backup.js list` for each case. */
-function answers(cases: Played["cases"]): unknown[] {
-  const played: Played = {
+function listBackups(cases: CloudIdentityScenario["cases"]): unknown[] {
+  const played: CloudIdentityScenario = {
     folder,
     cases,
     program: join(ROOT, "dist/agent/backup.js"),
     tls: { key: at("tls.key"), cert: at("tls.crt") },
   };
   writeFileSync(at("played.json"), JSON.stringify(played));
-  const inside = `ip link set lo up && exec "${NODE}" "${at("played.js")}" "${at("played.json")}"`;
+  const inside = `ip link set lo up && exec "${POD_NODEJS_BINARY}" "${at("played.js")}" "${at("played.json")}"`;
   const output = execFileSync("unshare", ["--net", "sh", "-c", inside], { encoding: "utf8" });
   return output
     .trim()
@@ -76,7 +76,7 @@ function answers(cases: Played["cases"]): unknown[] {
 }
 
 test("IRSA, EKS Pod Identity, GKE and Azure Workload Identity authenticate to a store", () => {
-  const all = answers([
+  const all = listBackups([
     { store: S3, env: IRSA },
     { store: S3, env: POD_IDENTITY },
     { store: GCS, env: { GCE_METADATA_HOST: "@HOST" } },
@@ -87,7 +87,7 @@ test("IRSA, EKS Pod Identity, GKE and Azure Workload Identity authenticate to a 
 
 test("a credentials error names the identity and the endpoint that were tried", () => {
   const other = { AWS_WEB_IDENTITY_TOKEN_FILE: at("other"), AZURE_FEDERATED_TOKEN_FILE: at("other") };
-  const errors = answers([
+  const errors = listBackups([
     { store: S3, env: { ...IRSA, ...other } },
     { store: S3, env: { ...POD_IDENTITY, AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: at("other") } },
     { store: S3, env: {} },

@@ -5,109 +5,116 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { sample } from "../../../testkit/controller/fakes";
-import { PlayedRestores } from "../../../testkit/controller/playedRestores";
-import { backupConfig, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { controllerAgents } from "../../../testkit/process/controllerAgents";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildSampleCluster } from "../../../testkit/controller/fakes";
+import { RestoreTestHarness } from "../../../testkit/controller/playedRestores";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { createLoopbackAgentClient } from "../../../testkit/process/controllerAgents";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { prepareTable } from "../writers";
+import { createWriterTable } from "../writers";
 
 /** Shorter than the test timeout, so that a failure reports what it was waiting for. */
-const PATIENCE_MS = 570_000;
+const TIMEOUT_MS = 570_000;
 
-let cluster: Cluster;
-let w: PlayedRestores;
+let cluster: LoopbackCluster;
+let harness: RestoreTestHarness;
 let path = "";
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
 /** Looks up the primary each time, because it may change on a busy machine. */
 async function write(sql: string): Promise<void> {
-  const app = await (await cluster.settled({ limitMs: 300_000 })).connect();
+  const app = await (await cluster.waitForPrimary({ limitMs: 300_000 })).connect();
   await app.query(sql);
   app.destroy();
 }
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 193, template: true, ...PATIENT });
-  const primary = await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 193, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster); // Also waits for the application account.
+  await createWriterTable(cluster); // Also waits for the application account.
   await write("CREATE TABLE app.sales (id INT PRIMARY KEY)");
   await write("INSERT INTO app.sales VALUES (1), (2), (3)");
-  const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
+  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
   ({ path } = config);
-  expect((await startJob(cluster.directory, "backup", config).ended).code).toBe(0);
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
   await write("INSERT INTO app.sales VALUES (4), (5)");
   await write("DELETE FROM app.sales WHERE id < 4");
-  w = new PlayedRestores();
-  w.ports = { ...w.ports, agents: controllerAgents(cluster) };
+  harness = new RestoreTestHarness();
+  harness.ports = { ...harness.ports, agents: createLoopbackAgentClient(cluster) };
   const spec = {
     failover: { heartbeat: "200ms", electionTimeout: "4s" },
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   };
-  const made = sample(spec, { creationTimestamp: new Date().toISOString() });
+  const made = buildSampleCluster(spec, { creationTimestamp: new Date().toISOString() });
   const { clusterId } = cluster.intent;
   const known = { [ANNOTATION.clusterId]: clusterId, [ANNOTATION.initialised]: "true" };
   const annotations = { ...made.metadata.annotations, ...known };
-  w.kube.put({ ...made, metadata: { ...made.metadata, annotations } });
-  await run();
-  w.kubernetes();
+  harness.kube.put({ ...made, metadata: { ...made.metadata, annotations } });
+  await reconcile();
+  harness.syncStatefulSets();
 });
 afterAll(() => cluster.close());
 
-async function run(): Promise<void> {
-  w.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
-  await w.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
+async function reconcile(): Promise<void> {
+  harness.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
+  await harness.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
 }
 
 /** Runs each Job on the volume that its pod would mount. */
 async function runJobs(): Promise<void> {
-  w.startJobs();
-  for (const job of w.jobs()) {
-    const { instance = "" } = w.stored("back").status ?? {};
+  harness.startJobs();
+  for (const job of harness.jobs()) {
+    const { instance = "" } = harness.getRestore("back").status ?? {};
     const data = join(cluster.instance(instance).directory, "data");
-    const config = restoreConfig(cluster, { ...w.configOf(job), store: store(), data });
-    const { code, result } = await startJob(cluster.directory, "restore", config).ended;
-    w.end(job.metadata.name, result, code ?? 1);
+    const config = prepareRestoreJobConfig(cluster, { ...harness.getJobConfig(job), store: store(), data });
+    const { code, result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+    harness.finishJob(job.metadata.name, result, code ?? 1);
   }
 }
 
-async function reaches(phase: string): Promise<void> {
-  const until = Date.now() + PATIENCE_MS;
-  let told = "";
-  while (w.stored("back").status?.phase !== phase) {
-    if (Date.now() > until || /^Failed/.test(told))
+async function waitForPhase(phase: string): Promise<void> {
+  const until = Date.now() + TIMEOUT_MS;
+  let statusText = "";
+  while (harness.getRestore("back").status?.phase !== phase) {
+    if (Date.now() > until || /^Failed/.test(statusText))
       throw new Error(
-        [`the restore did not reach phase ${phase}: ${told}`, ...(await cluster.logTails(30))].join("\n"),
+        [`the restore did not reach phase ${phase}: ${statusText}`, ...(await cluster.logTails(30))].join(
+          "\n",
+        ),
       );
-    await run();
-    if (w.told("back") !== told) console.log((told = w.told("back")));
+    await reconcile();
+    if (harness.describeRestore("back") !== statusText)
+      console.log((statusText = harness.describeRestore("back")));
     await runJobs();
     await sleep(500);
   }
 }
 
-const rowsOf = async (instance: Instance): Promise<string> =>
+const readRowIds = async (instance: LoopbackInstance): Promise<string> =>
   (await instance.sql("SELECT id FROM app.sales ORDER BY id")).map(({ id }) => String(id)).join();
 
 /** Returns each member's rows once all members are ready. */
 async function rows(): Promise<string[]> {
-  const isWhole = async (): Promise<boolean> => {
-    await run(); // Instructs the other members to clone the restored data.
+  const areAllReady = async (): Promise<boolean> => {
+    await reconcile(); // Instructs the other members to clone the restored data.
     const all = await Promise.all(cluster.instances.map((each) => each.status().catch(() => undefined)));
     return all.every((status) => status?.ready);
   };
-  await waitUntil("every member to follow", isWhole, PATIENCE_MS);
-  return Promise.all(cluster.instances.map(rowsOf));
+  await waitUntil("every member to follow", areAllReady, TIMEOUT_MS);
+  return Promise.all(cluster.instances.map(readRowIds));
 }
 
 test("a MySQLRestore results in a primary that serves the restored rows", async () => {
-  w.restore("back", { path });
-  await reaches("AwaitingConclusion");
-  const { instance = "" } = w.stored("back").status ?? {};
-  expect(await rowsOf(cluster.instance(instance))).toBe("1,2,3");
+  harness.createRestore("back", { path });
+  await waitForPhase("AwaitingConclusion");
+  const { instance = "" } = harness.getRestore("back").status ?? {};
+  expect(await readRowIds(cluster.instance(instance))).toBe("1,2,3");
 });
 
 test("the other members clone the restored data", async () => {
@@ -115,8 +122,8 @@ test("the other members clone the restored data", async () => {
 });
 
 test("conclude: revert moves the MySQLRestore to Reverted", async () => {
-  w.changeRestore("back", { conclude: "revert" });
-  await reaches("Reverted");
+  harness.changeRestore("back", { conclude: "revert" });
+  await waitForPhase("Reverted");
 });
 
 test("every member has the previous rows after the revert", async () => {

@@ -6,25 +6,33 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { WantedUser } from "../../../api/wire/users";
-import { passwordHash } from "../../../api/mysql/passwordHash";
-import { documentOf } from "../../../capabilities/users/document";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import type { DesiredUser } from "../../../api/wire/users";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
+import { buildAccountsDocument } from "../../../capabilities/users/document";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
-const [FIRST, SECOND] = ["a first password of é", "the second one"];
-const HASHES = { [FIRST]: passwordHash(FIRST), [SECOND]: passwordHash(SECOND) };
+const [FIRST_PASSWORD, SECOND_PASSWORD] = ["a first password of é", "the second one"];
+const HASHES = {
+  [FIRST_PASSWORD]: hashMysqlPassword(FIRST_PASSWORD),
+  [SECOND_PASSWORD]: hashMysqlPassword(SECOND_PASSWORD),
+};
 const LIMIT_MS = 120_000;
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 181, template: true, ...PATIENT });
-  await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 181, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary({ limitMs: 300_000 });
 }, 400_000);
 afterAll(() => cluster?.close());
 
-const USER: WantedUser = {
+const USER: DesiredUser = {
   owner: "retail/api",
   name: "api",
   present: true,
@@ -33,14 +41,14 @@ const USER: WantedUser = {
   require: "none",
   roles: [],
   locked: false,
-  hashes: [HASHES[FIRST] ?? ""],
+  hashes: [HASHES[FIRST_PASSWORD] ?? ""],
   grants: [],
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 };
 
 /** Returns "in" or the error code. */
-async function plain({ host }: Instance, user: string, password: string): Promise<string> {
-  const login = { host, port: PORTS.mysql, user, password };
+async function logInWithoutTls({ host }: LoopbackInstance, user: string, password: string): Promise<string> {
+  const login = { host, port: LOOPBACK_PORTS.mysql, user, password };
   const connection = await createConnection(login).catch((error: { code?: string }) => String(error.code));
   if (typeof connection === "string") return connection;
   connection.on("error", () => undefined);
@@ -48,18 +56,18 @@ async function plain({ host }: Instance, user: string, password: string): Promis
   return "in";
 }
 
-async function admin({ directory }: Instance, statement: string): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
+async function admin({ directory }: LoopbackInstance, statement: string): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const socketPath = join(directory, "run/mysqld.sock");
   const connection = await createConnection({ socketPath, user, password });
   await connection.query(statement).finally(() => connection.destroy());
 }
 
-const everywhere = (what: string, user: string, password: string): Promise<void> =>
+const waitForLoginOnAll = (what: string, user: string, password: string): Promise<void> =>
   waitUntil(
     what,
     async () => {
-      const all = await Promise.all(cluster.instances.map((one) => plain(one, user, password)));
+      const all = await Promise.all(cluster.instances.map((one) => logInWithoutTls(one, user, password)));
       return all.every((each) => each === "in");
     },
     LIMIT_MS,
@@ -69,39 +77,39 @@ const everywhere = (what: string, user: string, password: string): Promise<void>
 async function declare(...passwords: readonly string[]): Promise<void> {
   const { clusterId } = cluster.intent;
   const hashes = passwords.map((password) => HASHES[password] ?? "");
-  const leader = await cluster.settled({ limitMs: LIMIT_MS });
-  const wanted = documentOf(clusterId, { users: [{ ...USER, hashes }] });
-  expect((await leader.ask("PUT", "/v1/accounts", wanted)).status).toBe(200);
-  const told = { clusterId, passwords: Object.fromEntries(passwords.map((one) => [HASHES[one], one])) };
+  const leader = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
+  const wanted = buildAccountsDocument(clusterId, { users: [{ ...USER, hashes }] });
+  expect((await leader.requestAgent("PUT", "/v1/accounts", wanted)).status).toBe(200);
+  const request = { clusterId, passwords: Object.fromEntries(passwords.map((one) => [HASHES[one], one])) };
   for (const member of cluster.instances)
-    expect((await member.ask("POST", "/v1/passwords", told)).status).toBe(200);
+    expect((await member.requestAgent("POST", "/v1/passwords", request)).status).toBe(200);
 }
 
 test("the application logs in to every member without TLS", async () => {
-  const { username, password } = ACCOUNTS.app;
-  await everywhere("the application to log in to every member", username, password);
+  const { username, password } = TEST_MYSQL_ACCOUNTS.app;
+  await waitForLoginOnAll("the application to log in to every member", username, password);
 });
 
 test("a declared user logs in without TLS with both passwords, also after FLUSH PRIVILEGES", async () => {
-  await declare(FIRST);
-  await everywhere("logins with the first password", USER.name, FIRST);
-  await declare(SECOND, FIRST);
-  await everywhere("logins with the new password", USER.name, SECOND);
-  await everywhere("logins with the previous password", USER.name, FIRST);
-  await admin(await cluster.settled({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
-  await everywhere("logins after FLUSH PRIVILEGES", USER.name, SECOND);
+  await declare(FIRST_PASSWORD);
+  await waitForLoginOnAll("logins with the first password", USER.name, FIRST_PASSWORD);
+  await declare(SECOND_PASSWORD, FIRST_PASSWORD);
+  await waitForLoginOnAll("logins with the new password", USER.name, SECOND_PASSWORD);
+  await waitForLoginOnAll("logins with the previous password", USER.name, FIRST_PASSWORD);
+  await admin(await cluster.waitForPrimary({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
+  await waitForLoginOnAll("logins after FLUSH PRIVILEGES", USER.name, SECOND_PASSWORD);
 });
 
 test("a new primary accepts logins without TLS immediately", async () => {
-  const before = await cluster.settled({ limitMs: LIMIT_MS });
+  const before = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   const { term } = await before.status();
-  expect((await before.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
-  const after = await cluster.settled({ above: term, limitMs: LIMIT_MS });
-  expect(await plain(after, USER.name, SECOND)).toBe("in");
+  expect((await before.requestAgent("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
+  const after = await cluster.waitForPrimary({ above: term, limitMs: LIMIT_MS });
+  expect(await logInWithoutTls(after, USER.name, SECOND_PASSWORD)).toBe("in");
 });
 
 test("a restarted mysqld accepts logins without TLS", async () => {
-  const leader = await cluster.settled({ limitMs: LIMIT_MS });
+  const leader = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   const replica = cluster.instances.find((one) => one !== leader)!;
   const pid = (await replica.status()).pid?.mysqld;
   process.kill(Number(pid), "SIGKILL");
@@ -110,20 +118,20 @@ test("a restarted mysqld accepts logins without TLS", async () => {
     async () => ![pid, undefined].includes((await replica.status()).pid?.mysqld),
     LIMIT_MS,
   );
-  await everywhere("every member", USER.name, SECOND);
+  await waitForLoginOnAll("every member", USER.name, SECOND_PASSWORD);
 });
 
 test("rejects invalid password requests and logs no password", async () => {
   const { clusterId } = cluster.intent;
-  const leader = await cluster.settled({ limitMs: LIMIT_MS });
-  const other = { clusterId: "another", passwords: { [HASHES[FIRST] ?? ""]: FIRST } };
-  expect((await leader.ask("POST", "/v1/passwords", other)).status).toBe(409);
-  const wrong = { clusterId, passwords: { nonsense: FIRST } };
-  const { status, body } = await leader.ask("POST", "/v1/passwords", wrong);
-  expect([status, body.includes(FIRST)]).toEqual([400, false]);
+  const leader = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
+  const other = { clusterId: "another", passwords: { [HASHES[FIRST_PASSWORD] ?? ""]: FIRST_PASSWORD } };
+  expect((await leader.requestAgent("POST", "/v1/passwords", other)).status).toBe(409);
+  const wrong = { clusterId, passwords: { nonsense: FIRST_PASSWORD } };
+  const { status, body } = await leader.requestAgent("POST", "/v1/passwords", wrong);
+  expect([status, body.includes(FIRST_PASSWORD)]).toEqual([400, false]);
   for (const { logFile, directory } of cluster.instances) {
     const files = [logFile, join(directory, "run/my.cnf")];
     const text = (await Promise.all(files.map((file) => readFile(file, "utf8").catch(() => "")))).join("\n");
-    expect([FIRST, SECOND].filter((one) => text.includes(one))).toEqual([]);
+    expect([FIRST_PASSWORD, SECOND_PASSWORD].filter((one) => text.includes(one))).toEqual([]);
   }
 });

@@ -3,25 +3,36 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { linkAccountStatements } from "../../../agent/systemAccounts/linkAccount";
-import { isAboutOwnAccounts } from "../../../api/mysql/events";
-import { linkLogin } from "../../../api/mysql/linkAccount";
-import type { CloneConfig } from "../../../api/wire/clone";
-import { mysqldScript, startJob } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildLinkAccountStatements } from "../../../agent/systemAccounts/linkAccount";
+import { isInternalAccountStatement } from "../../../api/mysql/events";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
+import type { CloneJobConfig } from "../../../api/wire/clone";
+import { writeMysqldWrapperScript, startBackupJobProcess } from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
-const LINK = linkLogin(ACCOUNTS.system.password);
+const LINK = deriveLinkLogin(TEST_MYSQL_ACCOUNTS.system.password);
 
-let cluster: Cluster;
-let primary: Instance;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
 
 /** Returns "OK" or the name of MySQL's error. */
 async function runAs({ username: user, password }: typeof LINK, statement = "DO 0"): Promise<string> {
   try {
     const ssl = { rejectUnauthorized: false };
-    const connection = await createConnection({ host: primary.host, port: PORTS.mysql, user, password, ssl });
+    const connection = await createConnection({
+      host: primary.host,
+      port: LOOPBACK_PORTS.mysql,
+      user,
+      password,
+      ssl,
+    });
     await connection.query(statement).finally(() => connection.destroy());
     return "OK";
   } catch (error) {
@@ -30,15 +41,15 @@ async function runAs({ username: user, password }: typeof LINK, statement = "DO 
 }
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 142, members: 1, template: true, ...PATIENT });
-  primary = await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 142, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary();
   await waitUntil("the link account", async () => (await runAs(LINK)) === "OK");
 });
 afterAll(() => cluster.close());
 
 test("the link account cannot write, end other sessions or log in as a member", async () => {
   const sessions = await primary.sql("SHOW PROCESSLIST");
-  const agent = sessions.find(({ User }) => User === ACCOUNTS.system.username);
+  const agent = sessions.find(({ User }) => User === TEST_MYSQL_ACCOUNTS.system.username);
   expect(await runAs(LINK, `KILL QUERY ${Number(agent?.["Id"])}`)).toBe("ER_KILL_DENIED_ERROR");
   expect(await runAs(LINK, "DELETE FROM porpoise.nudge")).toBe("ER_TABLEACCESS_DENIED_ERROR");
   expect(await runAs({ ...LINK, username: "porpoise_repl" })).toBe("ER_ACCESS_DENIED_ERROR");
@@ -50,28 +61,28 @@ test("the link account is sufficient for the first copy of a replica cluster", a
   for (const folder of [account, data]) mkdirSync(folder);
   writeFileSync(join(account, "repl-username"), LINK.username);
   writeFileSync(join(account, "repl-password"), LINK.password);
-  const address = { host: primary.host, port: PORTS.mysql };
-  const config: CloneConfig = {
+  const address = { host: primary.host, port: LOOPBACK_PORTS.mysql };
+  const config: CloneJobConfig = {
     source: { ...address, instance: primary.name, serves: "primary" },
     primary: address,
     clusterId: cluster.intent.clusterId,
     tls: join(cluster.directory, "agent-tls"),
-    mysqld: [mysqldScript(cluster.directory, cluster.install)],
+    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)],
     account,
     data,
   };
-  const { code, result } = await startJob(join(cluster.directory, "job"), "clone", config).ended;
+  const { code, result } = await startBackupJobProcess(join(cluster.directory, "job"), "clone", config).ended;
   expect(code, JSON.stringify(result)).toBe(0);
 });
 
 test("the previous password survives a rotation, and no password survives a restore", async () => {
-  const [rotated, restored] = [linkLogin("rotated"), linkLogin("restored")];
+  const [rotated, restored] = [deriveLinkLogin("rotated"), deriveLinkLogin("restored")];
   const accepted = () =>
     Promise.all([LINK, rotated, restored].map(async (one) => (await runAs(one)) === "OK"));
-  for (const statement of linkAccountStatements(rotated, true)) await primary.sql(statement);
+  for (const statement of buildLinkAccountStatements(rotated, true)) await primary.sql(statement);
   expect(await accepted()).toEqual([true, true, false]);
   await primary.sql("ALTER USER porpoise_link ACCOUNT LOCK");
-  for (const statement of linkAccountStatements(restored, false)) await primary.sql(statement);
+  for (const statement of buildLinkAccountStatements(restored, false)) await primary.sql(statement);
   expect(await accepted()).toEqual([false, false, true]);
 });
 
@@ -83,5 +94,5 @@ test("links recognise every logged statement about the account, and so keep it f
     ))
       if (type === "Query" && String(text).includes(LINK.username)) statements.push(String(text));
   expect(statements.length).toBeGreaterThan(5);
-  expect(statements.filter((text) => !isAboutOwnAccounts(text, []))).toEqual([]);
+  expect(statements.filter((text) => !isInternalAccountStatement(text, []))).toEqual([]);
 });

@@ -3,17 +3,17 @@
  * agent must never run both at the same time.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Lab, type Member } from "../mysqld";
+import { MysqldLab, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
-import { openLeader } from "../openLeader";
-import type { Follow } from "../firstTerm";
+import { startSemiSyncPair } from "../openLeader";
+import type { LabFollowAction } from "../firstTerm";
 
-let lab: Lab;
-let replica: Member;
-let toFollow: Follow;
+let lab: MysqldLab;
+let replica: LabMember;
+let toFollow: LabFollowAction;
 beforeAll(async () => {
-  lab = await Lab.open();
-  ({ replica, toFollow } = await openLeader(lab));
+  lab = await MysqldLab.open();
+  ({ replica, toFollow } = await startSemiSyncPair(lab));
 }, 300_000);
 afterAll(() => lab.close());
 

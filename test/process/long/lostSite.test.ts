@@ -5,26 +5,28 @@
 import { appendFile, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { EmptyLog, scanFile } from "../../../agent/binlog/scan";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { deposedLine, type SiteStatus } from "../../../api/wire/site";
-import { bringBack } from "../../../capabilities/sites/bringBack";
-import type { Instance } from "../../../testkit/process/cluster";
-import { TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
+import { EmptyBinlogError, scanBinlogFile } from "../../../agent/binlog/scan";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { formatDemotionLine, type SiteReplicationStatus } from "../../../api/wire/site";
+import { advanceSiteRejoin } from "../../../capabilities/sites/bringBack";
+import type { LoopbackInstance } from "../../../testkit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../../../testkit/process/mysqlPackage";
 import { waitUntil } from "../../../testkit/waits";
-import { executed } from "../checksums";
-import { CASCADING, CHANGES, TABLES } from "../everyType";
-import { IDS, otherOf, TwoSites, type Site } from "../twoSites";
-import { Writer } from "../writers";
+import { queryExecutedGtidText } from "../checksums";
+import { CASCADING_ROW_CHANGES, ALL_TYPE_ROW_CHANGES, CREATE_ALL_TYPE_TABLES } from "../everyType";
+import { SITE_CLUSTER_IDS, getOtherSite, TwoSiteHarness, type TestSiteName } from "../twoSites";
+import { UniqueIdWriter } from "../writers";
 
-const sites = new TwoSites(63);
+const sites = new TwoSiteHarness(63);
 const { clusters } = sites;
 const READ_ONLY = /--(super-)?read-only option/;
 /** Before MySQL 9.6, cascading foreign key changes are not in the binary log. */
-const UNDONE = TESTED_SERIES.startsWith("8") ? CHANGES : [...CHANGES, ...CASCADING];
+const UNDONE = TESTED_MYSQL_SERIES.startsWith("8")
+  ? ALL_TYPE_ROW_CHANGES
+  : [...ALL_TYPE_ROW_CHANGES, ...CASCADING_ROW_CHANGES];
 
 /** Runs statements as the application. */
-async function run(site: Site, statements: readonly string[]): Promise<void> {
+async function run(site: TestSiteName, statements: readonly string[]): Promise<void> {
   const connection = await (await sites.leader(site)).connect();
   try {
     for (const statement of statements) await connection.query(statement);
@@ -33,7 +35,7 @@ async function run(site: Site, statements: readonly string[]): Promise<void> {
   }
 }
 
-async function sums(instance: Instance): Promise<string> {
+async function readChecksums(instance: LoopbackInstance): Promise<string> {
   const tables = await instance.sql(
     "SELECT table_name name FROM information_schema.tables WHERE table_schema = 'app' ORDER BY 1",
   );
@@ -43,78 +45,81 @@ async function sums(instance: Instance): Promise<string> {
 }
 
 /** Compares checksums once every member of both sites has caught up with the writable site. */
-async function expectEqual(writer: Site): Promise<void> {
+async function expectEqual(writer: TestSiteName): Promise<void> {
   const leader = await sites.leader(writer);
-  const [all, expected] = [parseGtidSet(await executed(leader)), await sums(leader)];
+  const [all, expected] = [parseGtidSet(await queryExecutedGtidText(leader)), await readChecksums(leader)];
   for (const instance of [...clusters.a.instances, ...clusters.b.instances]) {
     await waitUntil(`${instance.host} to catch up`, async () =>
-      containsGtid(parseGtidSet(await executed(instance)), all),
+      containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), all),
     );
-    expect(await sums(instance), instance.host).toBe(expected);
+    expect(await readChecksums(instance), instance.host).toBe(expected);
   }
 }
 
 /** Simulates binary log expiry. */
-async function purgeLogs(site: Site): Promise<void> {
+async function purgeLogs(site: TestSiteName): Promise<void> {
   const leader = await sites.leader(site);
   await leader.sql("FLUSH BINARY LOGS");
   const newest = (await leader.sql("SHOW BINARY LOGS")).at(-1)?.["Log_name"];
   await leader.sql(`PURGE BINARY LOGS TO '${String(newest)}'`);
 }
 
-const take = (site: Site, epoch: number): Promise<SiteStatus> =>
-  sites.until(
+const forcePromotion = (site: TestSiteName, epoch: number): Promise<SiteReplicationStatus> =>
+  sites.waitForStatus(
     site,
     ({ phase }) => phase === "writes",
-    () => sites.orders(site).order({ do: "take", epoch }),
+    () => sites.createSiteClient(site).order({ do: "take", epoch }),
   );
 
-const depose = (site: Site, epoch: number): Promise<void> =>
+const depose = (site: TestSiteName, epoch: number): Promise<void> =>
   clusters[site].putIntent({
-    site: { ...sites.followedBy(site), deposed: { epoch, writer: IDS[otherOf(site)] } },
+    site: {
+      ...sites.getSourceSettings(site),
+      deposed: { epoch, writer: SITE_CLUSTER_IDS[getOtherSite(site)] },
+    },
   });
 
-const step =
-  (site: Site, epoch: number, absent: readonly string[] = []) =>
+const failbackStep =
+  (site: TestSiteName, epoch: number, absent: readonly string[] = []) =>
   () =>
-    bringBack(
-      { leader: sites.orders(site), ids: [IDS[site]], epoch },
-      { leader: sites.orders(otherOf(site)), absent },
+    advanceSiteRejoin(
+      { leader: sites.createSiteClient(site), ids: [SITE_CLUSTER_IDS[site]], epoch },
+      { leader: sites.createSiteClient(getOtherSite(site)), absent },
     );
 
 /** A file of discarded transactions has no Previous_gtids event. */
-function withoutBeginning(error: unknown): void {
-  if (!(error instanceof EmptyLog)) throw error;
+function ignoreEmptyLog(error: unknown): void {
+  if (!(error instanceof EmptyBinlogError)) throw error;
 }
 
 /** Counts the transactions in the `discarded/` directories of the site's members. */
-async function kept(site: Site): Promise<number> {
+async function countDiscardedTransactions(site: TestSiteName): Promise<number> {
   let count = 0;
   for (const { directory } of clusters[site].instances) {
     const folder = join(directory, "data/discarded");
     for (const name of await readdir(folder).catch(() => []))
       if (name.endsWith(".binlog"))
-        await scanFile(join(folder, name), () => ++count > 0).catch(withoutBeginning);
+        await scanBinlogFile(join(folder, name), () => ++count > 0).catch(ignoreEmptyLog);
   }
   return count;
 }
 
 beforeAll(async () => {
   await sites.start({ a: 3, b: 1 });
-  await run("a", TABLES);
+  await run("a", CREATE_ALL_TYPE_TABLES);
   await run("a", [
     "CREATE TABLE indexed (id INT PRIMARY KEY, j JSON, INDEX ((id + 1)), INDEX ((CAST(j AS UNSIGNED ARRAY))))",
   ]);
-  await sites.follows("b");
+  await sites.waitUntilCurrent("b");
   await expectEqual("a");
 }, 400_000);
 afterAll(() => sites.close());
 
 test("a partitioned site saves and undoes its extra writes, then replicates despite a local failover", async () => {
-  const before = await sums(await sites.leader("a"));
-  const { hasUntil = "" } = await sites.until("b", (status) => status.hasUntil !== undefined);
+  const before = await readChecksums(await sites.leader("a"));
+  const { hasUntil = "" } = await sites.waitForStatus("b", (status) => status.hasUntil !== undefined);
   expect(Date.parse(hasUntil)).toBeLessThanOrEqual(Date.now());
-  await sites.cut("b");
+  await sites.stopLink("b");
   const many = Array.from({ length: 300 }, (_, at) => `INSERT INTO ids VALUES ('key-${at}')`);
   const lost = [
     ...UNDONE,
@@ -124,7 +129,7 @@ test("a partitioned site saves and undoes its extra writes, then replicates desp
   ];
   await run("a", [...lost, "ANALYZE TABLE ids"]);
   await purgeLogs("b");
-  await take("b", 1);
+  await forcePromotion("b", 1);
   await run("b", [
     "INSERT INTO ids VALUES ('key-7'), ('west')",
     "UPDATE types SET c0 = 5",
@@ -132,7 +137,7 @@ test("a partitioned site saves and undoes its extra writes, then replicates desp
   ]);
 
   await depose("a", 1);
-  await sites.until("a", ({ phase }) => phase === "returns");
+  await sites.waitForStatus("a", ({ phase }) => phase === "returns");
   await waitUntil("a refuses writes", () =>
     run("a", ["DELETE FROM ids WHERE id = 'nobody'"]).then(
       () => false,
@@ -140,64 +145,69 @@ test("a partitioned site saves and undoes its extra writes, then replicates desp
     ),
   );
   const { givenUp } = await sites
-    .until(
+    .waitForStatus(
       "a",
       (status) => status.givenUp !== undefined || status.problem !== undefined,
-      step("a", 1, ["shop-2"]),
+      failbackStep("a", 1, ["shop-2"]),
     )
     .then((status) => ({ givenUp: status.givenUp ?? status.problem }));
   expect(givenUp).toMatch(
     new RegExp(`^${lost.length} transactions \\(.+\\) on shop-\\d, kept in discarded/.+\\.binlog\\.$`),
   );
-  expect(await kept("a")).toBe(lost.length);
+  expect(await countDiscardedTransactions("a")).toBe(lost.length);
   await waitUntil("it waits for a member of b", async () =>
-    /shop-2 in the promoted cluster to become ready/.test((await step("a", 1, ["shop-2"])()).waitsFor ?? ""),
+    /shop-2 in the promoted cluster to become ready/.test(
+      (await failbackStep("a", 1, ["shop-2"])()).waitsFor ?? "",
+    ),
   );
-  expect(await sums(await sites.leader("a"))).toBe(before);
+  expect(await readChecksums(await sites.leader("a"))).toBe(before);
 
   // Fail over after the undo and before the first transaction arrives from the other site.
   const former = await sites.leader("a");
   const { term } = await former.status();
   process.kill(await former.mysqldPid(), "SIGKILL");
-  await clusters.a.settled({ above: term, limitMs: 120_000 });
-  const back = await sites.until("a", ({ isCurrent }) => isCurrent === true, step("a", 1));
-  expect(back).toMatchObject({ phase: "follows", givenUp, taken: { epoch: 1, former: IDS.a } });
+  await clusters.a.waitForPrimary({ above: term, limitMs: 120_000 });
+  const back = await sites.waitForStatus("a", ({ isCurrent }) => isCurrent === true, failbackStep("a", 1));
+  expect(back).toMatchObject({ phase: "follows", givenUp, taken: { epoch: 1, former: SITE_CLUSTER_IDS.a } });
   await expectEqual("b");
 }, 400_000);
 
 test("discarded transactions do not reappear after switching back to the original site", async () => {
   await sites.link("b");
-  const expected = await sums(await sites.leader("b"));
-  await sites.moveTo("a");
-  await sites.follows("b");
+  const expected = await readChecksums(await sites.leader("b"));
+  await sites.switchOverTo("a");
+  await sites.waitUntilCurrent("b");
   await expectEqual("a");
-  expect(await sums(await sites.leader("b"))).toBe(expected);
+  expect(await readChecksums(await sites.leader("b"))).toBe(expected);
 }, 400_000);
 
 test("promotes a standby that has purged its agents' local transactions", async () => {
-  const before = await executed(await sites.leader("a"));
-  const own = async (): Promise<boolean> =>
-    !containsGtid(
-      parseGtidSet(`${before},${await executed(await sites.leader("a"))}`),
-      parseGtidSet(await executed(await sites.leader("b"))),
+  const before = await queryExecutedGtidText(await sites.leader("a"));
+  const hasLocalTransactions = async (): Promise<boolean> =>
+    !containsGtidSet(
+      parseGtidSet(`${before},${await queryExecutedGtidText(await sites.leader("a"))}`),
+      parseGtidSet(await queryExecutedGtidText(await sites.leader("b"))),
     );
-  await waitUntil("a local transaction on site b", own);
+  await waitUntil("a local transaction on site b", hasLocalTransactions);
   await purgeLogs("b");
-  await sites.moveTo("b");
+  await sites.switchOverTo("b");
   await run("b", ["INSERT INTO ids VALUES ('after the purge')"]);
-  await sites.follows("a");
+  await sites.waitUntilCurrent("a");
   await expectEqual("b");
 }, 400_000);
 
 test("a demoted site rejects writes as soon as its pods restart, before any controller reaches it", async () => {
-  const { epoch: last } = await sites.follows("a");
+  const { epoch: last } = await sites.waitUntilCurrent("a");
   const epoch = last + 1;
   for (const instance of clusters.b.instances) await instance.end();
-  await sites.until("a", ({ silentMs = 0 }) => silentMs > 2_000);
-  await take("a", epoch);
+  await sites.waitForStatus("a", ({ silentMs = 0 }) => silentMs > 2_000);
+  await forcePromotion("a", epoch);
   await run("a", ["INSERT INTO ids VALUES ('east again')"]);
-  await appendFile(join(clusters.b.directory, "config/my.cnf"), deposedLine({ epoch, writer: IDS.a }));
-  const writer = new Writer(clusters.b, "late");
+  await appendFile(
+    join(clusters.b.directory, "config/my.cnf"),
+    formatDemotionLine({ epoch, writer: SITE_CLUSTER_IDS.a }),
+  );
+  const writer = new UniqueIdWriter(clusters.b, "late");
   try {
     for (const instance of clusters.b.instances) await instance.start();
     await waitUntil(
@@ -205,7 +215,11 @@ test("a demoted site rejects writes as soon as its pods restart, before any cont
       () => writer.errors.some((error) => READ_ONLY.test(error)),
       120_000,
     );
-    const { givenUp } = await sites.until("b", ({ isCurrent }) => isCurrent === true, step("b", epoch));
+    const { givenUp } = await sites.waitForStatus(
+      "b",
+      ({ isCurrent }) => isCurrent === true,
+      failbackStep("b", epoch),
+    );
     expect(givenUp).toBe("Nothing: the other cluster had every change.");
   } finally {
     await writer.stop();
@@ -215,23 +229,26 @@ test("a demoted site rejects writes as soon as its pods restart, before any cont
 }, 400_000);
 
 test("a site whose extra transactions cannot be undone saves and reports them and stays read-only", async () => {
-  const epoch = (await sites.follows("b")).epoch + 1;
-  await sites.cut("b");
+  const epoch = (await sites.waitUntilCurrent("b")).epoch + 1;
+  await sites.stopLink("b");
   await run("a", ["INSERT INTO ids VALUES ('lost')", "ALTER TABLE keyless ADD COLUMN more INT"]);
-  const [before, keptBefore] = [await sums(await sites.leader("a")), await kept("a")];
-  await take("b", epoch);
+  const [before, keptBefore] = [
+    await readChecksums(await sites.leader("a")),
+    await countDiscardedTransactions("a"),
+  ];
+  await forcePromotion("b", epoch);
   await run("b", ["INSERT INTO ids VALUES ('must not arrive')"]);
   await depose("a", epoch);
-  const { problem, phase } = await sites.until(
+  const { problem, phase } = await sites.waitForStatus(
     "a",
     (status) => status.problem !== undefined,
-    step("a", epoch),
+    failbackStep("a", epoch),
   );
   expect(phase).toBe("returns");
   expect(problem).toMatch(
     /^only this cluster has 2 transactions .+ kept in discarded.+ automatic rollback is not possible: transaction \S+ contains ALTER TABLE\. /,
   );
-  expect(await kept("a")).toBe(keptBefore + 2);
-  expect(await sums(await sites.leader("a"))).toBe(before);
+  expect(await countDiscardedTransactions("a")).toBe(keptBefore + 2);
+  expect(await readChecksums(await sites.leader("a"))).toBe(before);
   await expect(run("a", ["INSERT INTO ids VALUES ('refused')"])).rejects.toThrow(READ_ONLY);
 }, 400_000);

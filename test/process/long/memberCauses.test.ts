@@ -10,84 +10,98 @@ import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
-  clusterGroups,
-  installationGroups,
-  type RuleGroup,
+  buildClusterRuleGroups,
+  buildInstallationRuleGroups,
+  type PrometheusRuleGroup,
 } from "../../../capabilities/monitoring/rules/groups";
-import { issue } from "../../../capabilities/cluster/certificates";
-import { startAlertmanager, type Pager } from "../../../testkit/monitoring/alertmanager";
-import { BackedUp } from "../../../testkit/monitoring/backedUp";
-import { installMonitoring } from "../../../testkit/monitoring/packages";
-import { letExporterIn, Started, startMetrics, type Pod } from "../../../testkit/monitoring/processes";
-import { startPrometheus, type Prometheus } from "../../../testkit/monitoring/prometheus";
+import { issueCertificate } from "../../../capabilities/cluster/certificates";
+import { startAlertmanager, type TestAlertmanager } from "../../../testkit/monitoring/alertmanager";
+import { BackupMetricsHarness } from "../../../testkit/monitoring/backedUp";
+import { installMonitoringPackages } from "../../../testkit/monitoring/packages";
+import {
+  createExporterAccount,
+  TestProcessGroup,
+  startMetricsPod,
+  type LoopbackMetricsPod,
+} from "../../../testkit/monitoring/processes";
+import { startPrometheus, type TestPrometheus } from "../../../testkit/monitoring/prometheus";
 import { writeCertificates } from "../../../testkit/certificates";
-import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { behindItsBack } from "../behindItsBack";
-import { Volume } from "../volume";
-import { prepareTable, Writer } from "../writers";
+import { writeDirectlyToReplica } from "../behindItsBack";
+import { PowerLossVolume } from "../volume";
+import { createWriterTable, UniqueIdWriter } from "../writers";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 const VOLUME_MB = 3_072;
 /** Twice as frequent as is advisable in production. */
-const LOOKS_S = 5;
+const SCRAPE_INTERVAL_SECONDS = 5;
 const SCOPE = { namespace: "retail", cluster: "shop" };
 
-let cluster: Cluster;
-let started: Started;
-let pod: Pod;
-let pager: Pager;
-let prometheus: Prometheus;
-let backups: BackedUp;
+let cluster: LoopbackCluster;
+let started: TestProcessGroup;
+let pod: LoopbackMetricsPod;
+let pager: TestAlertmanager;
+let prometheus: TestPrometheus;
+let backups: BackupMetricsHarness;
 /** Cleanups run in reverse order, even if setup fails partway. */
-const ends: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 /** Each alert's time to fire and to resolve, for docs/monitoring.md. */
 const table: string[] = [];
 
 /** Starts the members, their exporter and the archiver. */
 async function withMembers({ ownVolumes = false } = {}): Promise<void> {
-  await begin();
-  cluster = await Cluster.start({ net: 53, template: true, ...PATIENT, intentLimitMs: SLOW_MS });
-  ends.push(() => cluster.close());
+  await startAlertReceiver();
+  cluster = await LoopbackCluster.start({
+    net: 53,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+    intentLimitMs: SLOW_MS,
+  });
+  cleanups.push(() => cluster.close());
   await certificateFor(60);
-  await cluster.settled({ limitMs: SLOW_MS });
-  if (ownVolumes) for (const each of cluster.instances) await giveVolume(each);
+  await cluster.waitForPrimary({ limitMs: SLOW_MS });
+  if (ownVolumes) for (const each of cluster.instances) await mountVolume(each);
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  await letExporterIn(cluster);
-  pod = await startMetrics(started, cluster, 29_114);
-  backups = await BackedUp.start(cluster);
-  ends.push(() => backups.close());
-  await look([new URL(pod.url).host, backups.address]);
-  const writer = new Writer(cluster, "w", 20);
-  ends.push(() => writer.stop());
+  await createWriterTable(cluster);
+  await createExporterAccount(cluster);
+  pod = await startMetricsPod(started, cluster, 29_114);
+  backups = await BackupMetricsHarness.start(cluster);
+  cleanups.push(() => backups.close());
+  await startScraping([new URL(pod.url).host, backups.address]);
+  const writer = new UniqueIdWriter(cluster, "w", 20);
+  cleanups.push(() => writer.stop());
 }
 
 /** Gives the instance its own volume, because other processes also fill the machine's disk. */
-async function giveVolume(instance: Instance): Promise<void> {
+async function mountVolume(instance: LoopbackInstance): Promise<void> {
   await instance.terminate();
-  const volume = new Volume(instance, VOLUME_MB);
-  ends.push(() => volume.close());
+  const volume = new PowerLossVolume(instance, VOLUME_MB);
+  cleanups.push(() => volume.close());
   await instance.start();
-  await cluster.settled({ limitMs: SLOW_MS });
+  await cluster.waitForPrimary({ limitMs: SLOW_MS });
 }
 
-async function begin(): Promise<void> {
-  await installMonitoring();
-  started = new Started(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
-  ends.push(() => rm(started.directory, { recursive: true }));
-  ends.push(() => started.close());
+async function startAlertReceiver(): Promise<void> {
+  await installMonitoringPackages();
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
+  cleanups.push(() => rm(started.directory, { recursive: true }));
+  cleanups.push(() => started.close());
   pager = await startAlertmanager(started, 29_203);
-  ends.push(() => pager.close());
+  cleanups.push(() => pager.close());
 }
 
-async function look(at: readonly string[]): Promise<void> {
+async function startScraping(at: readonly string[]): Promise<void> {
   prometheus = await startPrometheus(started, {
     port: 29_201,
-    intervalSeconds: LOOKS_S,
+    intervalSeconds: SCRAPE_INTERVAL_SECONDS,
     wakes: pager.address,
     rules: RULES,
     scrapes: at.map((one) => ({
@@ -98,21 +112,21 @@ async function look(at: readonly string[]): Promise<void> {
   });
   await waitUntil(
     "all targets to be scraped",
-    async () => (await prometheus.ask("up == 1")).length === at.length,
+    async () => (await prometheus.queryInstant("up == 1")).length === at.length,
   );
 }
 
-async function end(): Promise<void> {
-  for (let next = ends.pop(); next; next = ends.pop()) await next();
+async function runCleanups(): Promise<void> {
+  for (let next = cleanups.pop(); next; next = cleanups.pop()) await next();
 }
 afterAll(() => {
   if (table.length > 0) console.log(["", ...table].join("\n"));
 });
 
-const RULES = [...clusterGroups(SCOPE), ...installationGroups()];
+const RULES = [...buildClusterRuleGroups(SCOPE), ...buildInstallationRuleGroups()];
 
 /** The rules without `for` durations, and with the one-hour failover window shortened to two minutes. */
-const AT_ONCE: readonly RuleGroup[] = RULES.map(({ name, rules }) => ({
+const IMMEDIATE_RULES: readonly PrometheusRuleGroup[] = RULES.map(({ name, rules }) => ({
   name: `${name}-at-once`,
   rules: rules.map((rule) => {
     if (!("alert" in rule)) return rule;
@@ -124,7 +138,7 @@ const AT_ONCE: readonly RuleGroup[] = RULES.map(({ name, rules }) => ({
 /** Issues a certificate that expires in `days`. mysqld loads it within seconds. */
 async function certificateFor(days: number): Promise<void> {
   const { authority, directory, hosts } = cluster;
-  const pair = await issue(authority, {
+  const pair = await issueCertificate(authority, {
     commonName: "shop",
     dnsNames: ["shop"],
     ipAddresses: Object.values(hosts),
@@ -135,22 +149,23 @@ async function certificateFor(days: number): Promise<void> {
   await writeCertificates(join(directory, "tls"), pair, authority.certificate);
 }
 
-const replicasOf = (primary: Instance): Instance[] => cluster.instances.filter((each) => each !== primary);
+const listReplicas = (primary: LoopbackInstance): LoopbackInstance[] =>
+  cluster.instances.filter((each) => each !== primary);
 
-async function aReplica(): Promise<Instance> {
-  const [replica] = replicasOf(await cluster.settled({ limitMs: SLOW_MS }));
+async function pickReplica(): Promise<LoopbackInstance> {
+  const [replica] = listReplicas(await cluster.waitForPrimary({ limitMs: SLOW_MS }));
   if (!replica) throw new Error("no replica");
   return replica;
 }
 
-async function handOver(): Promise<void> {
-  const primary = await cluster.settled({ limitMs: SLOW_MS });
+async function switchOver(): Promise<void> {
+  const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   const { term } = await primary.status();
   await waitUntil("the switchover", async () => {
-    const { status } = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
+    const { status } = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
     return status === 200;
   });
-  await cluster.settled({ above: term, limitMs: SLOW_MS });
+  await cluster.waitForPrimary({ above: term, limitMs: SLOW_MS });
 }
 
 interface Cause {
@@ -162,38 +177,41 @@ interface Cause {
 }
 
 /** Asserts that each alert fires for the cause and resolves once it is removed. */
-async function play(names: readonly string[], { begins, ends, limitMs = 120_000 }: Cause): Promise<void> {
-  for (const name of names) await pager.calms(name, limitMs);
+async function expectAlerts(
+  names: readonly string[],
+  { begins, ends, limitMs = 120_000 }: Cause,
+): Promise<void> {
+  for (const name of names) await pager.waitForResolved(name, limitMs);
   const from = Date.now();
   const since = (await begins()) ?? from;
-  const woken = await Promise.all(names.map((name) => pager.wakes(name, limitMs)));
+  const firedAt = await Promise.all(names.map((name) => pager.waitForFiring(name, limitMs)));
   const tried = Date.now();
   const ended = await ends();
-  const mended = typeof ended === "number" ? ended : tried;
-  const calm = await Promise.all(names.map((name) => pager.calms(name, limitMs)));
+  const fixedAt = typeof ended === "number" ? ended : tried;
+  const resolvedAt = await Promise.all(names.map((name) => pager.waitForResolved(name, limitMs)));
   const seconds = (ms = NaN): string => (ms / 1_000).toFixed(0);
   names.forEach((name, at) =>
     table.push(
-      `| ${name} | ${seconds((woken[at] ?? NaN) - since)} | ${seconds((calm[at] ?? NaN) - mended)} |`,
+      `| ${name} | ${seconds((firedAt[at] ?? NaN) - since)} | ${seconds((resolvedAt[at] ?? NaN) - fixedAt)} |`,
     ),
   );
 }
 
 describe("the shipped alert rules", () => {
   beforeAll(() => withMembers(), SETUP_MS);
-  afterAll(end, SETUP_MS);
+  afterAll(runCleanups, SETUP_MS);
 
   test("do not fire during a switchover or a rolling restart", async () => {
     await sleep(60_000);
-    await handOver();
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
-    for (const each of [...replicasOf(primary), primary]) {
+    await switchOver();
+    const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+    for (const each of [...listReplicas(primary), primary]) {
       await each.terminate();
       await each.start();
-      await cluster.settled({ limitMs: SLOW_MS });
+      await cluster.waitForPrimary({ limitMs: SLOW_MS });
     }
     await sleep(90_000);
-    expect(await prometheus.ask('max_over_time(ALERTS{alertstate="firing"}[1h])')).toEqual([]);
+    expect(await prometheus.queryInstant('max_over_time(ALERTS{alertstate="firing"}[1h])')).toEqual([]);
     expect(pager.calls).toEqual([]);
   });
 });
@@ -201,36 +219,40 @@ describe("the shipped alert rules", () => {
 describe("member alerts", () => {
   beforeAll(async () => {
     await withMembers({ ownVolumes: true });
-    await prometheus.follow(AT_ONCE);
-    await sleep(3 * LOOKS_S * 1_000);
+    await prometheus.reloadRules(IMMEDIATE_RULES);
+    await sleep(3 * SCRAPE_INTERVAL_SECONDS * 1_000);
   }, SETUP_MS);
-  afterAll(end, SETUP_MS);
+  afterAll(runCleanups, SETUP_MS);
 
   test("PorpoiseLocksHoldUp fires for a long-held row lock", async () => {
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
-    const [keeps, waits] = await Promise.all([1, 2].map(() => connectApp(primary.host, 10_000)));
-    await keeps?.query("CREATE TABLE IF NOT EXISTS app.stock (id INT PRIMARY KEY, v INT)");
-    await keeps?.query("REPLACE INTO app.stock VALUES (1, 1)");
+    const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+    const [lockHolder, lockWaiter] = await Promise.all(
+      [1, 2].map(() => connectAsApplication(primary.host, 10_000)),
+    );
+    await lockHolder?.query("CREATE TABLE IF NOT EXISTS app.stock (id INT PRIMARY KEY, v INT)");
+    await lockHolder?.query("REPLACE INTO app.stock VALUES (1, 1)");
     const blocked: Promise<unknown>[] = [];
-    await play(["PorpoiseLocksHoldUp"], {
+    await expectAlerts(["PorpoiseLocksHoldUp"], {
       async begins() {
-        await keeps?.beginTransaction();
-        await keeps?.query("UPDATE app.stock SET v = 2 WHERE id = 1");
-        blocked.push(waits?.query("UPDATE app.stock SET v = 3 WHERE id = 1").catch(() => undefined) as never);
+        await lockHolder?.beginTransaction();
+        await lockHolder?.query("UPDATE app.stock SET v = 2 WHERE id = 1");
+        blocked.push(
+          lockWaiter?.query("UPDATE app.stock SET v = 3 WHERE id = 1").catch(() => undefined) as never,
+        );
       },
-      ends: async () => keeps?.rollback(),
+      ends: async () => lockHolder?.rollback(),
     });
     await Promise.all(blocked);
-    keeps?.destroy();
-    waits?.destroy();
+    lockHolder?.destroy();
+    lockWaiter?.destroy();
   });
 
   test("PorpoiseConnectionsNearlyUsedUp fires near the connection limit", async () => {
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
+    const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const crowd: Connection[] = [];
-    await play(["PorpoiseConnectionsNearlyUsedUp"], {
+    await expectAlerts(["PorpoiseConnectionsNearlyUsedUp"], {
       async begins() {
-        while (crowd.length < 96) crowd.push(await connectApp(primary.host, 10_000));
+        while (crowd.length < 96) crowd.push(await connectAsApplication(primary.host, 10_000));
         return Date.now();
       },
       ends: async () => crowd.forEach((one) => one.destroy()),
@@ -238,16 +260,16 @@ describe("member alerts", () => {
   });
 
   test("PorpoiseCertificateEnds fires for a certificate that was not renewed", async () => {
-    await play(["PorpoiseCertificateEnds"], {
+    await expectAlerts(["PorpoiseCertificateEnds"], {
       begins: () => certificateFor(3),
       ends: () => certificateFor(60),
     });
   });
 
   test("PorpoiseReplicaBehind fires when a table lock blocks the applier", async () => {
-    const replica = await aReplica();
-    const reader = await connectApp(replica.host, 10_000);
-    await play(["PorpoiseReplicaBehind"], {
+    const replica = await pickReplica();
+    const reader = await connectAsApplication(replica.host, 10_000);
+    await expectAlerts(["PorpoiseReplicaBehind"], {
       begins: async () => void (await reader.query("LOCK TABLES app.ids READ")),
       ends: () => reader.query("UNLOCK TABLES"),
     });
@@ -255,20 +277,20 @@ describe("member alerts", () => {
   });
 
   test("PorpoiseReplicationStopped fires when a conflicting table stops the applier", async () => {
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
-    const replica = await aReplica();
-    await play(["PorpoiseReplicationStopped"], {
+    const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+    const replica = await pickReplica();
+    await expectAlerts(["PorpoiseReplicationStopped"], {
       async begins() {
-        await behindItsBack(replica, "CREATE TABLE app.in_the_way (id INT PRIMARY KEY)");
+        await writeDirectlyToReplica(replica, "CREATE TABLE app.in_the_way (id INT PRIMARY KEY)");
         await primary.sql("CREATE TABLE app.in_the_way (id INT PRIMARY KEY, v INT)");
         return Date.now();
       },
-      ends: () => behindItsBack(replica, "DROP TABLE app.in_the_way"),
+      ends: () => writeDirectlyToReplica(replica, "DROP TABLE app.in_the_way"),
     });
   });
 
   test("PorpoiseVolumeFullSoon and PorpoiseVolumeNearlyFull fire as a volume fills", async () => {
-    const data = join((await aReplica()).directory, "data");
+    const data = join((await pickReplica()).directory, "data");
     const fillTo = (part: number): void => {
       const [, size = "0", used = "0"] = /(\d+)\s+(\d+)\s*$/.exec(
         execFileSync("df", ["-B1", "--output=size,used", data], { encoding: "utf8" }),
@@ -276,17 +298,17 @@ describe("member alerts", () => {
       const missing = Math.floor(Number(size) * part - Number(used));
       execFileSync("fallocate", ["-l", String(missing), join(data, "ballast")]);
     };
-    await play(["PorpoiseVolumeFullSoon", "PorpoiseVolumeNearlyFull"], {
+    await expectAlerts(["PorpoiseVolumeFullSoon", "PorpoiseVolumeNearlyFull"], {
       begins: async () => fillTo(0.93),
       ends: () => rm(join(data, "ballast")),
     });
   });
 
   test("PorpoiseDiverged fires for an errant transaction", async () => {
-    const replica = await aReplica();
-    await play(["PorpoiseDiverged"], {
+    const replica = await pickReplica();
+    await expectAlerts(["PorpoiseDiverged"], {
       async begins() {
-        await behindItsBack(replica, "INSERT INTO app.ids VALUES ('by hand')", { isLogged: true });
+        await writeDirectlyToReplica(replica, "INSERT INTO app.ids VALUES ('by hand')", { isLogged: true });
         // Divergence is detected when the member next starts replication.
         process.kill(await replica.agentPid(), "SIGKILL");
       },
@@ -296,22 +318,22 @@ describe("member alerts", () => {
       },
       limitMs: SLOW_MS,
     });
-    await cluster.settled({ limitMs: SLOW_MS });
+    await cluster.waitForPrimary({ limitMs: SLOW_MS });
   });
 
   test("PorpoiseNoSpareVoter and PorpoiseMemberDown fire when a member is lost", async () => {
-    const replica = await aReplica();
-    await play(["PorpoiseNoSpareVoter", "PorpoiseMemberDown"], {
+    const replica = await pickReplica();
+    await expectAlerts(["PorpoiseNoSpareVoter", "PorpoiseMemberDown"], {
       begins: async () => replica.end(),
       ends: async () => replica.start(),
     });
-    await cluster.settled({ limitMs: SLOW_MS });
+    await cluster.waitForPrimary({ limitMs: SLOW_MS });
   });
 
   test("PorpoiseManyFailovers fires after repeated primary changes", async () => {
-    await play(["PorpoiseManyFailovers"], {
+    await expectAlerts(["PorpoiseManyFailovers"], {
       async begins() {
-        for (let turn = 0; turn < 6; turn += 1) await handOver();
+        for (let turn = 0; turn < 6; turn += 1) await switchOver();
         return Date.now();
       },
       ends: async () => undefined,
@@ -320,10 +342,10 @@ describe("member alerts", () => {
   });
 
   test("PorpoiseNobodyWrites and PorpoiseWritesMissTheirGoal fire for a 90-second quorum loss", async () => {
-    const primary = await cluster.settled({ limitMs: SLOW_MS });
-    const lost = replicasOf(primary);
+    const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+    const lost = listReplicas(primary);
     const since = Date.now();
-    await play(["PorpoiseNobodyWrites"], {
+    await expectAlerts(["PorpoiseNobodyWrites"], {
       begins: async () => void (await Promise.all(lost.map((each) => each.end()))),
       async ends() {
         await sleep(90_000);
@@ -332,20 +354,22 @@ describe("member alerts", () => {
         return from;
       },
     });
-    await cluster.settled({ limitMs: SLOW_MS });
+    await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const from = Date.now();
-    const woken = await pager.wakes("PorpoiseWritesMissTheirGoal", 60_000);
-    const calm = await pager.calms("PorpoiseWritesMissTheirGoal", 420_000);
+    const firedAt = await pager.waitForFiring("PorpoiseWritesMissTheirGoal", 60_000);
+    const resolvedAt = await pager.waitForResolved("PorpoiseWritesMissTheirGoal", 420_000);
     const seconds = (ms: number): string => (ms / 1_000).toFixed(0);
-    table.push(`| PorpoiseWritesMissTheirGoal | ${seconds(woken - since)} | ${seconds(calm - from)} |`);
+    table.push(
+      `| PorpoiseWritesMissTheirGoal | ${seconds(firedAt - since)} | ${seconds(resolvedAt - from)} |`,
+    );
   });
 
   test("PorpoiseArchiveGap fires when unarchived logs are purged and resolves after a backup", async () => {
-    await backups.begin();
-    await play(["PorpoiseArchiveGap"], {
+    await backups.backUpAndStartArchive();
+    await expectAlerts(["PorpoiseArchiveGap"], {
       async begins() {
         await backups.stopArchive();
-        const primary = await cluster.settled({ limitMs: SLOW_MS });
+        const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
         await sleep(1_000);
         for (const each of cluster.instances) {
           await each.sql("FLUSH BINARY LOGS");
@@ -362,7 +386,7 @@ describe("member alerts", () => {
   });
 
   test("PorpoiseNoMetrics fires when the exporter is frozen", () =>
-    play(["PorpoiseNoMetrics"], {
+    expectAlerts(["PorpoiseNoMetrics"], {
       begins: async () => void pod.program.kill("SIGSTOP"),
       ends: async () => void pod.program.kill("SIGCONT"),
     }));

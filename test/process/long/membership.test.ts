@@ -4,29 +4,31 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Connection } from "mysql2/promise";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { dumpThreads } from "../../../agent/mysqld/sql";
-import type { Event } from "../../../agent/raft/types";
-import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { buildDumpThreadsByUuidQuery } from "../../../agent/mysqld/sql";
+import type { RaftEvent } from "../../../agent/raft/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { accountsMade } from "../firstTerm";
-import { Wire } from "../wire";
+import { waitForBuiltInAccounts } from "../firstTerm";
+import { TruncatingRelay } from "../wire";
 
-type Observed = Extract<Event, { type: "observed" }>;
+type Observed = Extract<RaftEvent, { type: "observed" }>;
 
-let lab: Lab;
-let a: Member;
-let b: Member;
-let c: Member;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
+let c: LabMember;
 let app: Connection;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   const limits = { logTransactions: LOG_TRANSACTIONS };
   a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   b = await (await lab.member(2, { limits })).fromTemplate();
   c = await (await lab.member(3)).fromTemplate();
-  await Promise.all([a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));
+  await Promise.all(
+    [a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+  );
   await a.run(1, { verb: "drain" });
   await a.run(1, { verb: "arm", k: 1 });
   await follow(b, true);
@@ -40,19 +42,25 @@ beforeAll(async () => {
   await a.run(1, { verb: "arm", k: 1 });
   expect(await a.sql(LOCKED)).toEqual([]);
   expect(await a.executed()).toBe("");
-  await a.run(1, { verb: "barrier", clusterId: CLUSTER });
+  await a.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await a.mysql.watchdog(true);
   await a.run(1, { verb: "open" });
-  await accountsMade(a);
-  app = await a.connect(SECRETS.app);
+  await waitForBuiltInAccounts(a);
+  app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.t (id INT PRIMARY KEY)");
 }, 300_000);
 afterAll(() => lab.close());
 
 const LOCKED = "SELECT host FROM mysql.user WHERE user = 'porpoise_repl' AND account_locked = 'Y'";
 
-async function follow(member: Member, acknowledge: boolean): Promise<void> {
-  const of = { leader: a.id, electedSet: "", leaderUuid: await a.uuid(), clusterId: CLUSTER, markers: "" };
+async function follow(member: LabMember, acknowledge: boolean): Promise<void> {
+  const of = {
+    leader: a.id,
+    electedSet: "",
+    leaderUuid: await a.uuid(),
+    clusterId: LAB_CLUSTER_ID,
+    markers: "",
+  };
   await member.run(1, { verb: "follow", ...of, acknowledge });
 }
 
@@ -60,18 +68,19 @@ async function status(name: string): Promise<string> {
   return String((await a.sql(`SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_${name}'`))[0]?.["Value"]);
 }
 
-async function dumps(): Promise<string[]> {
+async function listDumpHosts(): Promise<string[]> {
   const list = await a.sql("SHOW PROCESSLIST");
   return list.filter((row) => /Dump/.test(String(row["Command"]))).map((row) => String(row["Host"]));
 }
 
 /** Lists the dump threads on `a` that serve the member. */
-const threadsOf = async (member: Member): Promise<unknown[]> => a.sql(dumpThreads([await member.uuid()]));
+const listDumpThreads = async (member: LabMember): Promise<unknown[]> =>
+  a.sql(buildDumpThreadsByUuidQuery([await member.uuid()]));
 
 const LOG_TRANSACTIONS = 100;
 
 test("a replica rotates its binary log after enough transactions, and the primary does not", async () => {
-  const logs = async (member: Member): Promise<number> => (await member.sql("SHOW BINARY LOGS")).length;
+  const logs = async (member: LabMember): Promise<number> => (await member.sql("SHOW BINARY LOGS")).length;
   const [ofA, ofB] = [await logs(a), await logs(b)];
   for (let n = 0; n < LOG_TRANSACTIONS; n++) await commit().done;
   await waitUntil("a new file", async () => (await logs(b)) === ofB + 1);
@@ -126,7 +135,7 @@ test("I6: excluding a member disconnects and blocks only that member, is not rep
   const gone = { type: "excluded", term: 1, member: c.id };
   // Exclude by name, as for a member that has reported no address.
   expect(await a.run(1, { verb: "exclude", member: c.id, address: "" })).toEqual(gone);
-  expect((await dumps()).filter((from) => from.startsWith(`${host}:`))).toEqual([]);
+  expect((await listDumpHosts()).filter((from) => from.startsWith(`${host}:`))).toEqual([]);
   const refused = async (): Promise<boolean> =>
     (await c.sql("SHOW REPLICA STATUS")).some((row) => Number(row["Last_IO_Errno"]) > 0);
   await waitUntil("the receiver is refused", refused);
@@ -139,7 +148,7 @@ test("I6: excluding a member disconnects and blocks only that member, is not rep
   expect([before === "", (await b.sql(accounts))[0]]).toEqual([false, { n: 1 }]);
   await a.run(1, { verb: "admit", member: c.id, address: host });
   await waitUntil("the receiver is back", async () =>
-    (await dumps()).some((from) => from.startsWith(`${host}:`)),
+    (await listDumpHosts()).some((from) => from.startsWith(`${host}:`)),
   );
   expect(await a.sql(LOCKED)).toEqual([]);
 });
@@ -169,23 +178,23 @@ test("I6: excluding a former member does not affect its replacement on the same 
   lab.detours.set(former, { host: b.host, port: b.port }); // The old member's host name resolves to b.
   lab.heardAddresses.set(b.id, b.host);
   onTestFinished(() => (lab.detours.clear(), lab.heardAddresses.clear()));
-  const before = await dumps();
+  const before = await listDumpHosts();
   await a.run(1, { verb: "exclude", member: former, address: "" });
   expect(await a.sql(LOCKED)).toEqual([]);
-  expect(await dumps()).toEqual(before);
+  expect(await listDumpHosts()).toEqual(before);
 });
 
 test("I6: behind a proxy, exclusion succeeds only once the member stops receiving, and spares the others", async () => {
   // As in a service mesh, all connections come from one address.
-  const wire = await Wire.open({ to: a, from: "127.0.9.60" });
+  const wire = await TruncatingRelay.open({ to: a, from: "127.0.9.60" });
   onTestFinished(() => wire.close());
   lab.detours.set(a.id, wire.address);
   await follow(b, true);
   await follow(c, true);
   lab.detours.clear();
   const isProxied = (from: string): boolean => from.startsWith("127.0.9.60:");
-  await waitUntil("their former connections are gone", async () => (await dumps()).every(isProxied));
-  const ofB = await threadsOf(b);
+  await waitUntil("their former connections are gone", async () => (await listDumpHosts()).every(isProxied));
+  const ofB = await listDumpThreads(b);
   const verb = { verb: "exclude", member: c.id, address: c.host } as const;
   const end = await a.tryRun(1, verb);
   const receiver = (await c.sql("SHOW REPLICA STATUS"))[0]?.["Replica_IO_Running"];
@@ -195,7 +204,7 @@ test("I6: behind a proxy, exclusion succeeds only once the member stops receivin
       type: "failed",
       reason: expect.stringMatching(/failed to stop .* from replicating from the primary/),
     });
-  expect(await threadsOf(b)).toEqual(ofB);
+  expect(await listDumpThreads(b)).toEqual(ofB);
   await c.run(1, { verb: "stopReceiver" });
   expect(await a.run(1, verb)).toEqual({ type: "excluded", term: 1, member: c.id });
   await a.run(1, { verb: "admit", member: c.id, address: c.host });
@@ -216,7 +225,7 @@ test("a delayed replica receives immediately, applies late and catches up when t
   expect(await rows()).toBe(last - 1);
   // Unlike under I9, it accepts direct connections, but it is not in a Service and is not a donor.
   const from = c.events.length;
-  const is = (event: Event): event is Observed => event.type === "observed";
+  const is = (event: RaftEvent): event is Observed => event.type === "observed";
   const { health } = await c.event("a health observation", is, { from });
   expect(health.serving).toBe(false);
   c.mysql.setDelay(0);
@@ -224,7 +233,7 @@ test("a delayed replica receives immediately, applies late and catches up when t
 });
 
 /** The transactions that the member's workers are in the middle of. */
-async function applying(member: Member): Promise<string[]> {
+async function applying(member: LabMember): Promise<string[]> {
   const rows = await member.sql(
     "SELECT applying_transaction gtid FROM performance_schema.replication_applier_status_by_worker WHERE applying_transaction <> ''",
   );
@@ -233,7 +242,7 @@ async function applying(member: Member): Promise<string[]> {
 
 test("a promotion does not wait for the rest of a transaction that will never come", async () => {
   // The connection stalls in the middle of a large transaction, then the primary crashes.
-  const wire = await Wire.open({ to: a, from: b.host });
+  const wire = await TruncatingRelay.open({ to: a, from: b.host });
   onTestFinished(() => wire.close());
   lab.detours.set(a.id, wire.address);
   await c.run(1, { verb: "stopReceiver" });
@@ -257,7 +266,7 @@ test("a promotion does not wait for the rest of a transaction that will never co
   const stopped = await b.run(2, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const received = parseGtidSet(stopped.received);
-  const isPart = (gtid: string): boolean => !containsGtid(received, parseGtidSet(gtid));
+  const isPart = (gtid: string): boolean => !containsGtidSet(received, parseGtidSet(gtid));
   // The test is only meaningful if a worker has started the incomplete transaction.
   await waitUntil("a worker holds a part of it", async () => (await applying(b)).some(isPart));
   const started = performance.now();
@@ -266,11 +275,11 @@ test("a promotion does not wait for the rest of a transaction that will never co
   console.log(`drain with a half-received transaction: ${took} ms`);
   expect(took).toBeLessThan(30_000); // MySQL's own limit is 60 s.
   await b.run(2, { verb: "arm", k: 0 });
-  await b.run(2, { verb: "barrier", clusterId: CLUSTER });
+  await b.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await b.mysql.watchdog(true);
   b.mysql.beat(performance.now() + 600_000);
   await b.run(2, { verb: "open" });
-  const writer = await b.connect(SECRETS.app);
+  const writer = await b.connect(LAB_SECRETS.app);
   await writer.query("UPDATE app.big SET v = 'free' WHERE id = 1"); // No lock is left.
   const [rows] = await writer.query("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'");
   expect(rows).toEqual([{ n: 0 }]);

@@ -7,23 +7,35 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { JobResult, RestoreTarget } from "../../../api/wire/backups";
-import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../../api/mysql/gtid";
-import { Pieces } from "../../../backup/binlogs/pieces";
-import { timeOf } from "../../../backup/binlogs/spool";
-import { isOfData } from "../../../backup/copy/archive";
-import type { Program } from "../../../backup/copy/mysqld";
-import { replay } from "../../../backup/replay/replay";
-import { findWay } from "../../../backup/replay/planReplay";
-import { openStore } from "../../../backup/store/open";
-import { bundle } from "../../../images/bundle";
-import { leftIn, mysqldScript, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { mysqlPackage, TESTED } from "../../../testkit/process/mysqlPackage";
-import { archiveLogs, PastServer, removeAll, shelve, type Logged, type Shelf } from "../pastServer";
+import type { BackupJobResult, RestoreTarget } from "../../../api/wire/backups";
+import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import { BinlogSegmentStore } from "../../../backup/binlogs/pieces";
+import { formatCommitTime } from "../../../backup/binlogs/spool";
+import { isIncludedInBackup } from "../../../backup/copy/archive";
+import type { JobMysqldConfig } from "../../../backup/copy/mysqld";
+import { replayBinlogs } from "../../../backup/replay/replay";
+import { planBinlogReplay } from "../../../backup/replay/planReplay";
+import { openBackupStore } from "../../../backup/store/open";
+import { bundlePodPrograms } from "../../../images/bundle";
+import {
+  listLeftoverFiles,
+  writeMysqldWrapperScript,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../testkit/process/mysqlPackage";
+import {
+  archiveNewTransactions,
+  BinlogHistoryServer,
+  removeDirectoryTree,
+  storeDatadirAsBackup,
+  type BinlogFileTransaction,
+  type TestBackupLocation,
+} from "../pastServer";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
 const KEY = "0123456789abcdef".repeat(4);
-const HOUR = 3_600 * 1e6;
+const HOUR_US = 3_600 * 1e6;
 const PORT = 23_417;
 const REPLICATION = {
   skip_networking: "OFF",
@@ -34,33 +46,37 @@ const REPLICATION = {
 };
 
 let directory = "";
-let program: Program;
-let shelf: Shelf;
-let [first, second]: PastServer[] = [];
+let program: JobMysqldConfig;
+let shelf: TestBackupLocation;
+let [first, second]: BinlogHistoryServer[] = [];
 /** Every committed transaction, in order. */
-let past: readonly Logged[] = [];
+let history: readonly BinlogFileTransaction[] = [];
 let accident = "";
 let wrongDelete = "";
 let all: GtidSet;
-const servers: PastServer[] = [];
+const servers: BinlogHistoryServer[] = [];
 
 const insert = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, each) => `INSERT INTO app.orders (id) VALUES (${from + each})`);
-const last = async (server: PastServer): Promise<string> => (await server.transactions()).at(-1)?.gtid ?? "";
+const last = async (server: BinlogHistoryServer): Promise<string> =>
+  (await server.transactions()).at(-1)?.gtid ?? "";
 
 /**
  * Builds a history with two primaries. The first writes orders below 150 and is backed up after 50. The
  * second writes those up to 200, runs a mistaken DELETE and finally drops the table.
  */
 beforeAll(async () => {
-  await bundle();
+  await bundlePodPrograms();
   directory = await mkdtemp(join(tmpdir(), "porpoise-moment-"));
-  program = { command: [mysqldScript(directory, mysqlPackage())], signal: new AbortController().signal };
-  const store = await openStore({ kind: "directory", path: join(directory, "store") });
+  program = {
+    command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
+    signal: new AbortController().signal,
+  };
+  const store = await openBackupStore({ kind: "directory", path: join(directory, "store") });
   shelf = { store, clusterId: CLUSTER, key: Buffer.from(KEY, "hex") };
   writeFileSync(join(directory, "key"), KEY);
-  const server = (name: string, options: Readonly<Record<string, string>>): PastServer => {
-    const made = new PastServer(program, join(directory, name), options);
+  const server = (name: string, options: Readonly<Record<string, string>>): BinlogHistoryServer => {
+    const made = new BinlogHistoryServer(program, join(directory, name), options);
     servers.push(made);
     return made;
   };
@@ -72,8 +88,9 @@ beforeAll(async () => {
   );
   const held = await first.executed();
   await first.stop();
-  await shelve(shelf, first.datadir, held);
-  const isWanted = (path: string): boolean => dirname(path) !== first?.datadir || isOfData(basename(path));
+  await storeDatadirAsBackup(shelf, first.datadir, held);
+  const isWanted = (path: string): boolean =>
+    dirname(path) !== first?.datadir || isIncludedInBackup(basename(path));
   cpSync(first.datadir, join(directory, "copy"), { recursive: true, filter: isWanted });
   await first.start();
   await first.sql(
@@ -92,9 +109,9 @@ beforeAll(async () => {
   );
   // The second server catches up like a replica that is about to be promoted.
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
-  let known = await archiveLogs(shelf, first, held, 20);
+  let known = await archiveNewTransactions(shelf, first, held, 20);
   second = await server("second", { server_id: "8" }).start();
-  await second.sql(TESTED.resetLogs);
+  await second.sql(TESTED_SERIES_FEATURES.resetLogs);
   await second.sql(
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=${PORT}, SOURCE_USER='repl', SOURCE_PASSWORD='x', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1`,
     "START REPLICA",
@@ -108,20 +125,20 @@ beforeAll(async () => {
   await second.sql(...insert(175, 200), "DROP TABLE app.orders");
   accident = await last(second);
   await second.sql("CREATE TABLE app.later (id INT PRIMARY KEY)");
-  known = await archiveLogs(shelf, second, known, 20);
+  known = await archiveNewTransactions(shelf, second, known, 20);
   all = known;
-  past = await second.transactions();
-  const at = timeOf((past.at(-1)?.committed ?? 0) + HOUR);
+  history = await second.transactions();
+  const at = formatCommitTime((history.at(-1)?.committed ?? 0) + HOUR_US);
   const reached = { format: 1, at, gtids: formatGtidSet(all), number: 1_000 } as const;
-  await new Pieces(store, CLUSTER, shelf.key).marks.write(reached);
+  await new BinlogSegmentStore(store, CLUSTER, shelf.key).marks.write(reached);
 }, 600_000);
 
 afterAll(async () => {
   for (const server of servers) await server.kill();
-  if (process.env["KEEP"] === undefined) await removeAll(directory);
+  if (process.env["KEEP"] === undefined) await removeDirectoryTree(directory);
 });
 
-interface Asked {
+interface RestoreRequest {
   readonly to: RestoreTarget;
   readonly skipGtids?: string;
   readonly key?: string;
@@ -130,35 +147,39 @@ interface Asked {
 const volume = (): string => join(directory, "volume");
 
 async function run(
-  asked: Asked,
+  request: RestoreRequest,
   fresh = true,
-): Promise<{ readonly code: number | null; readonly result: JobResult }> {
+): Promise<{ readonly code: number | null; readonly result: BackupJobResult }> {
   if (fresh) rmSync(volume(), { recursive: true, force: true });
   const store = { kind: "directory", path: join(directory, "store") } as const;
-  const wanted = { store, path: CLUSTER, key: join(directory, "key"), data: volume(), ...asked };
-  return startJob(directory, "restore", restoreConfig({ directory, install: mysqlPackage() }, wanted)).ended;
+  const wanted = { store, path: CLUSTER, key: join(directory, "key"), data: volume(), ...request };
+  return startBackupJobProcess(
+    directory,
+    "restore",
+    prepareRestoreJobConfig({ directory, install: prepareMysqlPackage() }, wanted),
+  ).ended;
 }
 
 /** Restores the data and starts it as the first member would, with a binary log and any enabled events. */
-async function restored(asked: Asked): Promise<{
-  readonly result: Extract<JobResult, { path: string }>;
-  readonly server: PastServer;
+async function restored(request: RestoreRequest): Promise<{
+  readonly result: Extract<BackupJobResult, { path: string }>;
+  readonly server: BinlogHistoryServer;
 }> {
-  const { code, result } = await run(asked);
+  const { code, result } = await run(request);
   expect({ code, result }).toMatchObject({ code: 0 });
-  expect(leftIn(volume()).sort()).toEqual(["mysql", "restored.json"]);
-  const server = await new PastServer(program, join(volume(), "mysql"), {}).start();
+  expect(listLeftoverFiles(volume()).sort()).toEqual(["mysql", "restored.json"]);
+  const server = await new BinlogHistoryServer(program, join(volume(), "mysql"), {}).start();
   servers.push(server);
-  return { result: result as Extract<JobResult, { path: string }>, server };
+  return { result: result as Extract<BackupJobResult, { path: string }>, server };
 }
 
-const refused = async (asked: Asked, says: RegExp): Promise<void> => {
-  const { code, result } = await run(asked);
-  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(says) } });
-  expect(leftIn(volume())).toEqual([]);
+const expectRejection = async (request: RestoreRequest, expectedError: RegExp): Promise<void> => {
+  const { code, result } = await run(request);
+  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(expectedError) } });
+  expect(listLeftoverFiles(volume())).toEqual([]);
 };
 
-const ids = async (server: PastServer): Promise<number[]> =>
+const ids = async (server: BinlogHistoryServer): Promise<number[]> =>
   (await server.sql("SELECT id FROM app.orders ORDER BY id")).map(({ id }) => Number(id));
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, each) => from + each);
@@ -166,12 +187,12 @@ const range = (from: number, to: number): number[] =>
 test("B2: restoring to before a DROP TABLE recovers all rows and objects written by two primaries", async () => {
   const { result, server } = await restored({ to: { beforeGtid: accident } });
   expect(await ids(server)).toEqual(range(10, 200));
-  const before = past[past.findIndex(({ gtid }) => gtid === accident) - 1];
-  expect(result.restoredTo).toBe(timeOf(before?.committed ?? 0));
-  const expected = subtractGtid(
+  const before = history[history.findIndex(({ gtid }) => gtid === accident) - 1];
+  expect(result.restoredTo).toBe(formatCommitTime(before?.committed ?? 0));
+  const expected = subtractGtidSet(
     all,
     parseGtidSet(
-      past
+      history
         .slice(-2)
         .map(({ gtid }) => gtid)
         .join(","),
@@ -193,9 +214,9 @@ test("B2: restoring to before a DROP TABLE recovers all rows and objects written
 
 test("B3: restores to a time between two commits in the same second, and a retry gives the same result", async () => {
   // The commits of the 61st and 62nd orders are less than a second apart.
-  const mark = past.findIndex(({ gtid }) => gtid.endsWith(":63"));
-  const [one, next] = [past[mark], past[mark + 1]];
-  const time = timeOf(one?.committed ?? 0);
+  const mark = history.findIndex(({ gtid }) => gtid.endsWith(":63"));
+  const [one, next] = [history[mark], history[mark + 1]];
+  const time = formatCommitTime(one?.committed ?? 0);
   expect((next?.committed ?? 0) - (one?.committed ?? 0)).toBeLessThan(1e6);
   const { result, server } = await restored({ to: { time } });
   expect(await ids(server)).toEqual(range(0, 61));
@@ -205,7 +226,9 @@ test("B3: restores to a time between two commits in the same second, and a retry
 });
 
 test("B4: a target in the idle period after the last commit restores everything", async () => {
-  const { server } = await restored({ to: { time: timeOf((past.at(-1)?.committed ?? 0) + HOUR / 2) } });
+  const { server } = await restored({
+    to: { time: formatCommitTime((history.at(-1)?.committed ?? 0) + HOUR_US / 2) },
+  });
   expect(await server.sql("SHOW TABLES FROM app")).toEqual(
     ["hashed", "later", "old"].map((Tables_in_app) => ({ Tables_in_app })),
   );
@@ -217,7 +240,7 @@ test("skipGtids omits a mistaken DELETE and marks it as executed", async () => {
   const { server } = await restored({ to: { beforeGtid: accident }, skipGtids: wrongDelete });
   expect(await ids(server)).toEqual(range(0, 200));
   expect(formatGtidSet(await server.executed())).toContain(wrongDelete.slice(0, 36));
-  expect(subtractGtid(parseGtidSet(wrongDelete), await server.executed()).size).toBe(0);
+  expect(subtractGtidSet(parseGtidSet(wrongDelete), await server.executed()).size).toBe(0);
   await server.stop();
 });
 
@@ -230,7 +253,7 @@ test("replays the archive in many batches and leaves no relay logs", async () =>
     to: { beforeGtid: accident },
     data: "",
   } as const;
-  const way = await findWay(config, { store, key, signal });
+  const recovery = await planBinlogReplay(config, { store, key, signal });
   const done: number[] = [];
   const progress = {
     phase: () => undefined,
@@ -239,21 +262,21 @@ test("replays the archive in many batches and leaves no relay logs", async () =>
   };
   const copy = join(directory, "copy");
   const pace = (): Promise<void> => Promise.resolve();
-  await replay(copy, { ...way, program, around: { progress, signal }, pace, batchBytes: 1 });
-  expect(way.plan.pieces.length).toBeGreaterThan(5);
-  expect(done.at(-1)).toBe(way.plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0));
-  expect(leftIn(`${copy}.relay`)).toEqual([]);
-  const server = await new PastServer(program, copy, {}).start();
+  await replayBinlogs(copy, { ...recovery, program, around: { progress, signal }, pace, batchBytes: 1 });
+  expect(recovery.plan.pieces.length).toBeGreaterThan(5);
+  expect(done.at(-1)).toBe(recovery.plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0));
+  expect(listLeftoverFiles(`${copy}.relay`)).toEqual([]);
+  const server = await new BinlogHistoryServer(program, copy, {}).start();
   servers.push(server);
   expect(await ids(server)).toEqual(range(10, 200));
-  expect(formatGtidSet(await server.executed())).toBe(formatGtidSet(way.plan.gtids));
+  expect(formatGtidSet(await server.executed())).toBe(formatGtidSet(recovery.plan.gtids));
   await server.stop();
 });
 
 test("a replay failure reports MySQL's error and the transaction", async () => {
   // An order that was never written cannot be changed.
-  const written = past.find(({ gtid }) => gtid.endsWith(":63"))?.gtid ?? "";
-  await refused(
+  const written = history.find(({ gtid }) => gtid.endsWith(":63"))?.gtid ?? "";
+  await expectRejection(
     { to: { latest: true }, skipGtids: written },
     /^binary log replay failed: .*executing transaction '[0-9a-f-]{36}:103'.*Can't find record in 'orders'/,
   );
@@ -262,7 +285,7 @@ test("a replay failure reports MySQL's error and the transaction", async () => {
 test("B1: reports a missing or corrupt segment, a late target and a wrong key, leaving the volume empty", async () => {
   const piece = join(directory, "store", CLUSTER, "log/0000000003.json");
   renameSync(piece, `${piece}.away`);
-  await refused(
+  await expectRejection(
     { to: { beforeGtid: accident } },
     /it is missing 20 transactions .* Segment 3 is not in the store/,
   );
@@ -274,25 +297,25 @@ test("B1: reports a missing or corrupt segment, a late target and a wrong key, l
   const broken = Buffer.from(good);
   broken[100] = ~(broken[100] ?? 0);
   writeFileSync(file, broken);
-  await refused(
+  await expectRejection(
     { to: { beforeGtid: accident } },
     /^cannot read binary log segment 3: .*\.binlog\.zst is corrupt: its sha256/,
   );
   rmSync(file);
-  await refused(
+  await expectRejection(
     { to: { beforeGtid: accident } },
     /^the binary log archive is incomplete: .*\.binlog\.zst is missing/,
   );
   writeFileSync(file, good);
 
-  const later = timeOf((past.at(-1)?.committed ?? 0) + 2 * HOUR);
-  await refused(
+  const later = formatCommitTime((history.at(-1)?.committed ?? 0) + 2 * HOUR_US);
+  await expectRejection(
     { to: { time: later } },
     /is after the end of the binary log archive: the latest restorable time is/,
   );
   const key = join(directory, "other-key");
   writeFileSync(key, "f".repeat(64));
-  await refused(
+  await expectRejection(
     { to: { latest: true }, key },
     /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}/,
   );

@@ -4,34 +4,41 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CLUSTER } from "../../../capabilities/monitoring/dashboards/cluster";
+import { CLUSTER_DASHBOARD } from "../../../capabilities/monitoring/dashboards/cluster";
 import { CONTROLLER_DASHBOARD } from "../../../capabilities/monitoring/dashboards/controller";
-import { FLEET } from "../../../capabilities/monitoring/dashboards/fleet";
-import { MYSQL } from "../../../capabilities/monitoring/dashboards/mysql";
-import { FIGURES, OUT } from "../../../testkit/command/result";
-import { BackedUp } from "../../../testkit/monitoring/backedUp";
-import { EXPECTED, EXPECTED_OF_REPLICAS } from "../../../testkit/monitoring/expected";
-import { installMonitoring } from "../../../testkit/monitoring/packages";
-import { Application } from "../../../testkit/monitoring/pictures/application";
-import { pictureOf } from "../../../testkit/monitoring/pictures/pictures";
-import { emptyPanels, startPrometheus } from "../../../testkit/monitoring/prometheus";
+import { FLEET_DASHBOARD } from "../../../capabilities/monitoring/dashboards/fleet";
+import { MYSQL_DASHBOARD } from "../../../capabilities/monitoring/dashboards/mysql";
+import { PUBLISHED_RESULTS_DIRECTORY, TEST_OUTPUT_DIRECTORY } from "../../../testkit/command/result";
+import { BackupMetricsHarness } from "../../../testkit/monitoring/backedUp";
+import { EXPECTED_MEMBER_METRICS, EXPECTED_REPLICA_METRICS } from "../../../testkit/monitoring/expected";
+import { installMonitoringPackages } from "../../../testkit/monitoring/packages";
+import { ShopWorkload } from "../../../testkit/monitoring/pictures/application";
+import { captureDashboardSvg } from "../../../testkit/monitoring/pictures/pictures";
+import { findEmptyDashboardPanels, startPrometheus } from "../../../testkit/monitoring/prometheus";
 import {
-  letExporterIn,
-  LOGIN,
-  Started,
-  startMetrics,
-  writeLogin,
-  type Pod,
+  createExporterAccount,
+  EXPORTER_TEST_LOGIN,
+  TestProcessGroup,
+  startMetricsPod,
+  writeLoginFiles,
+  type LoopbackMetricsPod,
 } from "../../../testkit/monitoring/processes";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 import { AdmissionMetrics } from "../../../webhooks/metrics";
 
-const DASHBOARDS = { fleet: FLEET, cluster: CLUSTER, mysql: MYSQL, controller: CONTROLLER_DASHBOARD };
+const DASHBOARDS = {
+  fleet: FLEET_DASHBOARD,
+  cluster: CLUSTER_DASHBOARD,
+  mysql: MYSQL_DASHBOARD,
+  controller: CONTROLLER_DASHBOARD,
+};
 
 /** PICTURES=1 (`make dashboards`) regenerates the images in docs/monitoring.md from two minutes of data. */
-const [PICTURES, PICTURE_MS] = process.env["PICTURES"] ? [FIGURES, 120_000] : [OUT, 0];
+const [PICTURES, PICTURE_MS] = process.env["PICTURES"]
+  ? [PUBLISHED_RESULTS_DIRECTORY, 120_000]
+  : [TEST_OUTPUT_DIRECTORY, 0];
 
 const QUERIES = `
 shop_orders:
@@ -48,20 +55,25 @@ too_long:
 /** Long enough for a busy machine. */
 const SLOW_MS = 240_000;
 
-let cluster: Cluster;
-let primary: Instance;
-let started: Started;
-let pod: Pod;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
+let pod: LoopbackMetricsPod;
 
 beforeAll(async () => {
-  await installMonitoring();
-  cluster = await Cluster.start({ net: 52, template: true, ...PATIENT, intentLimitMs: SLOW_MS });
-  primary = await cluster.settled({ limitMs: SLOW_MS });
+  await installMonitoringPackages();
+  cluster = await LoopbackCluster.start({
+    net: 52,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+    intentLimitMs: SLOW_MS,
+  });
+  primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   await cluster.putIntent({ initialised: true });
-  await letExporterIn(cluster);
-  primary = await cluster.settled({ limitMs: SLOW_MS });
-  started = new Started(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
-  pod = await startMetrics(started, cluster, 29_104, {
+  await createExporterAccount(cluster);
+  primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
+  pod = await startMetricsPod(started, cluster, 29_104, {
     collectors: ["info_schema.tables"],
     queries: QUERIES,
   });
@@ -78,7 +90,7 @@ interface Sample {
   readonly value: number;
 }
 
-function samplesIn(text: string): readonly Sample[] {
+function parseSamples(text: string): readonly Sample[] {
   return [...text.matchAll(/^(\w+)\{(.*)\} (\S+)$/gm)].map(([, name = "", labels = "", value = ""]) => ({
     name,
     labels: Object.fromEntries(
@@ -89,7 +101,7 @@ function samplesIn(text: string): readonly Sample[] {
 }
 
 test("one endpoint serves every member's metrics with cluster, instance and role labels", async () => {
-  const samples = samplesIn(await pod.metrics());
+  const samples = parseSamples(await pod.metrics());
   const up = samples.filter(({ name }) => name === "mysql_up");
   expect(up.map(({ labels }) => labels["instance"]).sort()).toEqual(["shop-0", "shop-1", "shop-2"]);
   expect(up.map(({ value }) => value)).toEqual([1, 1, 1]);
@@ -98,10 +110,10 @@ test("one endpoint serves every member's metrics with cluster, instance and role
   ]);
 });
 
-test.each(Object.entries(EXPECTED))(
+test.each(Object.entries(EXPECTED_MEMBER_METRICS))(
   "%s: every metric that the dashboards query has a value",
   async (_, names) => {
-    const samples = samplesIn(await pod.metrics());
+    const samples = parseSamples(await pod.metrics());
     const missing = names.filter(
       (name) =>
         new Set(samples.flatMap((one) => (one.name === name ? one.labels["instance"] : []))).size !== 3,
@@ -111,8 +123,8 @@ test.each(Object.entries(EXPECTED))(
 );
 
 test("replication metrics have both their legacy and current names", async () => {
-  const samples = samplesIn(await pod.metrics()).filter(({ labels }) => labels["role"] === "replica");
-  const missing = EXPECTED_OF_REPLICAS.filter(
+  const samples = parseSamples(await pod.metrics()).filter(({ labels }) => labels["role"] === "replica");
+  const missing = EXPECTED_REPLICA_METRICS.filter(
     (name) => samples.filter((one) => one.name === name && Number.isFinite(one.value)).length !== 2,
   );
   expect(missing).toEqual([]);
@@ -121,8 +133,8 @@ test("replication metrics have both their legacy and current names", async () =>
 test("custom queries run once on a replica, and a timeout fails only the slow query", async () => {
   await primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY, status VARCHAR(9))");
   await primary.sql("REPLACE INTO app.orders VALUES (1, 'new'), (2, 'new'), (3, 'sent')");
-  await primary.sql(`GRANT SELECT ON app.* TO '${LOGIN.username}'@'%'`);
-  const own = async (name: string) => samplesIn(await pod.metrics()).filter((one) => one.name === name);
+  await primary.sql(`GRANT SELECT ON app.* TO '${EXPORTER_TEST_LOGIN.username}'@'%'`);
+  const own = async (name: string) => parseSamples(await pod.metrics()).filter((one) => one.name === name);
   await waitUntil("the orders", async () => (await own("shop_orders_open")).length === 2);
   const labels = { namespace: "retail", cluster: "shop", instance: "shop" };
   expect(await own("shop_orders_open")).toEqual([
@@ -137,21 +149,23 @@ test("custom queries run once on a replica, and a timeout fails only the slow qu
 });
 
 test("the exporter picks up a changed password without interruption", async () => {
-  await primary.sql(`ALTER USER '${LOGIN.username}'@'%' IDENTIFIED BY 'another' RETAIN CURRENT PASSWORD`);
-  await writeLogin(join(pod.folder, "account"), { ...LOGIN, password: "another" });
+  await primary.sql(
+    `ALTER USER '${EXPORTER_TEST_LOGIN.username}'@'%' IDENTIFIED BY 'another' RETAIN CURRENT PASSWORD`,
+  );
+  await writeLoginFiles(join(pod.folder, "account"), { ...EXPORTER_TEST_LOGIN, password: "another" });
   await pod.metrics();
-  await primary.sql(`ALTER USER '${LOGIN.username}'@'%' DISCARD OLD PASSWORD`);
-  const up = samplesIn(await pod.metrics()).filter(({ name }) => name === "mysql_up");
+  await primary.sql(`ALTER USER '${EXPORTER_TEST_LOGIN.username}'@'%' DISCARD OLD PASSWORD`);
+  const up = parseSamples(await pod.metrics()).filter(({ name }) => name === "mysql_up");
   expect(up.map(({ value }) => value)).toEqual([1, 1, 1]);
 });
 
 test("after a failover, no dashboard panel is empty and no alert is firing", async () => {
   const admission = new AdmissionMetrics(() => Date.now() / 1_000 + 5_000_000);
-  const backups = await BackedUp.start(cluster, [admission.registry]);
-  const reviews = backups.review((server) => admission.follow(server));
-  const application = await Application.start(cluster);
+  const backups = await BackupMetricsHarness.start(cluster, [admission.registry]);
+  const reviews = backups.startAdmissionRequests((server) => admission.instrumentServer(server));
+  const application = await ShopWorkload.start(cluster);
   try {
-    await backups.begin();
+    await backups.backUpAndStartArchive();
     const target = (of: string, labels = {}) => ({
       honor_labels: true,
       static_configs: [{ targets: [of], labels }],
@@ -161,18 +175,23 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
       { job_name: "porpoise", ...target(backups.address, { pod: "pepr-porpoise-watcher" }) },
     ];
     const prometheus = await startPrometheus(started, { port: 29_190, scrapes, intervalSeconds: 10 });
-    await waitUntil("both targets to be scraped", async () => (await prometheus.ask("up == 1")).length === 2);
+    await waitUntil(
+      "both targets to be scraped",
+      async () => (await prometheus.queryInstant("up == 1")).length === 2,
+    );
     const fromMs = Date.now();
     await sleep(PICTURE_MS / 2);
-    primary = await cluster.settled({ limitMs: SLOW_MS });
+    primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const { term } = await primary.status();
     process.kill(await primary.mysqldPid(), "SIGKILL");
-    await cluster.settled({ above: term, limitMs: SLOW_MS });
+    await cluster.waitForPrimary({ above: term, limitMs: SLOW_MS });
     await sleep(PICTURE_MS / 2);
     const chosen = { namespace: "retail", cluster: "shop", instance: ".*" };
     const empty = async (): Promise<readonly string[]> =>
       (
-        await Promise.all(Object.values(DASHBOARDS).map((one) => emptyPanels(prometheus, one, chosen)))
+        await Promise.all(
+          Object.values(DASHBOARDS).map((one) => findEmptyDashboardPanels(prometheus, one, chosen)),
+        )
       ).flat();
     let last: readonly string[] = [];
     const isFull = async (): Promise<boolean> => (last = await empty()).length === 0;
@@ -183,7 +202,7 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
     for (const [name, dashboard] of Object.entries(DASHBOARDS))
       writeFileSync(
         join(PICTURES, `dashboard-${name}.svg`),
-        await pictureOf(prometheus, dashboard, { fromMs, chosen }),
+        await captureDashboardSvg(prometheus, dashboard, { fromMs, chosen }),
       );
   } finally {
     clearInterval(reviews);

@@ -7,24 +7,38 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readSiteAnswer } from "../../../agentClient/agentAnswers";
-import type { FromOutside } from "../../../api/wire/link";
-import { OUTSIDE_ID, type MoveInConfig, type Outside } from "../../../api/wire/outside";
-import type { SiteRequest } from "../../../api/wire/site";
-import type { VerifyReport } from "../../../api/wire/verification";
-import { bundle } from "../../../images/bundle";
-import { leftIn, mysqldScript, startJob, type Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp, PORTS as MEMBER } from "../../../testkit/process/cluster";
-import { mysqlPackage, TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
-import { PATIENT } from "../../../testkit/process/options";
-import { query } from "../../../testkit/process/query";
-import { startLinkOf } from "../../../testkit/process/siteLink";
+import { parseSiteResponse } from "../../../agentClient/agentAnswers";
+import type { ExternalLinkSource } from "../../../api/wire/link";
+import {
+  EXTERNAL_SERVER_ID,
+  type MigrationJobConfig,
+  type ExternalServerConfig,
+} from "../../../api/wire/outside";
+import type { WriterRoleRequest } from "../../../api/wire/site";
+import type { DataVerificationReport } from "../../../api/wire/verification";
+import { bundlePodPrograms } from "../../../images/bundle";
+import {
+  listLeftoverFiles,
+  writeMysqldWrapperScript,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  LOOPBACK_PORTS as MEMBER,
+} from "../../../testkit/process/cluster";
+import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { queryOnNewConnection } from "../../../testkit/process/query";
+import { startReplicationLinkProcess } from "../../../testkit/process/siteLink";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { contentsOf } from "../../dumps/contents";
-import { SHOP } from "../../dumps/shop";
-import { CASCADING, CHANGES, TABLES } from "../everyType";
-import { OutsideMysql } from "../outsideServer";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { readDatabaseContents } from "../../dumps/contents";
+import { SHOP_FIXTURE_STATEMENTS } from "../../dumps/shop";
+import { CASCADING_ROW_CHANGES, ALL_TYPE_ROW_CHANGES, CREATE_ALL_TYPE_TABLES } from "../everyType";
+import { ExternalTestServer } from "../outsideServer";
 
 const PORTS = { outside: 29_571, link: 29_572 };
 const LIMIT_MS = 120_000;
@@ -40,34 +54,34 @@ const TYPED_JSON = [
 ];
 
 /** Queries for details that the text of a dump does not show. */
-const EXACT = [
+const EXACT_VALUE_QUERIES = [
   "SELECT id, c4 * 1e0 f FROM app.types ORDER BY id",
   "SELECT n, f * 1e0 f FROM app.keyless ORDER BY 1, 2",
   "SELECT table_name t, column_name c, REPLACE(collation_name, 'utf8mb3', 'utf8') collation FROM information_schema.columns WHERE table_schema IN ('app', 'shop') ORDER BY BINARY table_name, ordinal_position",
 ];
 
-async function everything(connection: Connection): Promise<Record<string, unknown>> {
+async function readAllContents(connection: Connection): Promise<Record<string, unknown>> {
   const all: Record<string, unknown> = {};
   try {
     for (const db of ["app", "shop"]) {
       await connection.query(`USE ${db}`);
-      for (const [what, rows] of Object.entries(await contentsOf(connection)))
+      for (const [what, rows] of Object.entries(await readDatabaseContents(connection)))
         all[`${db}: ${what}`] = rows.map((row) => JSON.stringify(row)).sort();
     }
-    for (const sql of EXACT) [all[sql]] = await connection.query(sql);
+    for (const sql of EXACT_VALUE_QUERIES) [all[sql]] = await connection.query(sql);
     return all;
   } finally {
     connection.destroy();
   }
 }
 
-const WITH_GTIDS = [
+const ENABLE_GTIDS = [
   "SET GLOBAL enforce_gtid_consistency=ON",
   ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
 ];
 
 /** Statements that GTID mode forbids, at least on MySQL 5.7, followed by an empty binary log file. */
-const ONLY_WITHOUT = [
+const NON_GTID_STATEMENTS = [
   ...["BEGIN", "CREATE TEMPORARY TABLE scratch (id INT)", "INSERT INTO later (id) VALUES (3)"],
   ...["DROP TEMPORARY TABLE scratch", "COMMIT", "FLUSH BINARY LOGS", "FLUSH BINARY LOGS"],
 ];
@@ -79,42 +93,46 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
   const isPlain = origin !== series;
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
   const data = join(directory, "volume");
-  const close = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
+  const setReadOnly = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
   const isOld = series === "5.7" || series === "mariadb";
-  let outside: OutsideMysql;
-  let source: FromOutside;
-  let cluster: Cluster | undefined;
-  let link: Job | undefined;
+  let external: ExternalTestServer;
+  let source: ExternalLinkSource;
+  let cluster: LoopbackCluster | undefined;
+  let link: BackupJobProcess | undefined;
   let writing: Promise<unknown> | undefined;
   let isWriting = true;
   const acks: { id: string; at: number; isHere: boolean }[] = [];
 
-  async function copy(more: Partial<Outside> = {}): Promise<string | undefined> {
-    const config: MoveInConfig = {
+  async function copy(more: Partial<ExternalServerConfig> = {}): Promise<string | undefined> {
+    const config: MigrationJobConfig = {
       ...source,
       outside: { ...source.outside, ...more },
       data,
       options: {},
-      mysqld: [mysqldScript(directory, mysqlPackage())],
-      clients: await clientPrograms(),
+      mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
+      clients: await resolveMysqlClientCommands(),
     };
-    return (await startJob(directory, "move-in", config).ended).result.error;
+    return (await startBackupJobProcess(directory, "move-in", config).ended).result.error;
   }
 
-  const leader = () => (cluster as Cluster).settled({ limitMs: LIMIT_MS, ready: 1 });
+  const waitForPrimary = () => (cluster as LoopbackCluster).waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
 
-  async function order(request: SiteRequest) {
-    const { status, body } = await (await leader()).ask("POST", "/v1/site", request, 20_000);
+  async function sendSiteRequest(request: WriterRoleRequest) {
+    const { status, body } = await (await waitForPrimary()).requestAgent("POST", "/v1/site", request, 20_000);
     if (status !== 200) throw new Error(body);
-    return readSiteAnswer(body);
+    return parseSiteResponse(body);
   }
 
   /** Waits until the cluster has applied everything that the source has committed. */
-  async function caughtUp(): Promise<void> {
+  async function waitForCatchUp(): Promise<void> {
     const hasAll = async (): Promise<boolean> => {
       // Query on every attempt: without GTIDs, a newly started link cannot number the transactions yet.
-      const { outside: there } = await order({ do: "ask", check: false });
-      const { status, missing } = await order({ do: "await", gtids: there?.gtids ?? "", forMs: 2_000 });
+      const { outside: there } = await sendSiteRequest({ do: "ask", check: false });
+      const { status, missing } = await sendSiteRequest({
+        do: "await",
+        gtids: there?.gtids ?? "",
+        forMs: 2_000,
+      });
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
       return true;
     };
@@ -127,7 +145,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
       const id = `${label}-${count}`;
       try {
-        connection ??= await (isHere ? connectApp("127.0.66.1") : outside.connect("clerk"));
+        connection ??= await (isHere ? connectAsApplication("127.0.66.1") : external.connect("clerk"));
         await connection.query("INSERT INTO app.ids VALUES (?)", [id]);
         acks.push({ id, at: performance.now(), isHere });
       } catch {
@@ -139,8 +157,8 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
   }
 
   beforeAll(async () => {
-    await bundle();
-    outside = await OutsideMysql.start(series, {
+    await bundlePodPrograms();
+    external = await ExternalTestServer.start(series, {
       directory: join(directory, "outside"),
       port: PORTS.outside,
     });
@@ -150,19 +168,19 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     writeFileSync(join(account, "password"), "Mover-1\n");
     const endpoints = [{ host: "localhost", port: PORTS.outside }];
     source = {
-      outside: { endpoints, account, verify: "identity", ca: outside.ca },
+      outside: { endpoints, account, verify: "identity", ca: external.ca },
       destination: {
-        series: TESTED_SERIES,
+        series: TESTED_MYSQL_SERIES,
         lowerCaseTableNames: "0",
-        owner: ACCOUNTS.app.username,
+        owner: TEST_MYSQL_ACCOUNTS.app.username,
         databases: DATABASES,
         users: ["api@%"],
       },
     };
-    await outside.run([
-      ...(isPlain || series === "mariadb" ? [] : WITH_GTIDS),
-      ...SHOP,
-      ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
+    await external.run([
+      ...(isPlain || series === "mariadb" ? [] : ENABLE_GTIDS),
+      ...SHOP_FIXTURE_STATEMENTS,
+      ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...CREATE_ALL_TYPE_TABLES],
       ...(isOld ? [] : TYPED_JSON),
       // Without a primary key, a row that is replicated twice shows up as a duplicate.
       "CREATE TABLE ids (id VARCHAR(60))",
@@ -186,7 +204,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     await writing;
     link?.child.kill("SIGKILL");
     await cluster?.close();
-    await outside.close();
+    await external.close();
     rmSync(directory, { recursive: true, force: true });
   });
 
@@ -198,32 +216,38 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     const error = (await copy()) ?? "";
     expect(error).toMatch(/The migration account is missing privileges.+Only InnoDB/);
     expect(error.includes("binlog_format is MIXED")).toBe(series === "mariadb");
-    expect(leftIn(data)).toEqual([]);
+    expect(listLeftoverFiles(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
-    await outside.run(statements);
+    await external.run(statements);
     expect(error.includes("to the Secret as password-api")).toBe(isOld);
     if (isOld) writeFileSync(join(source.outside.account, "password-api"), "Api-old-1");
   });
 
   test("copies under write load and keeps replicating through DDL, DML and a crash of the target's mysqld", async () => {
     // With RELOAD the copy takes a global read lock. Without it, as on a managed service, it locks tables.
-    if (series === "5.7") await outside.run(["GRANT RELOAD ON *.* TO mover"]);
+    if (series === "5.7") await external.run(["GRANT RELOAD ON *.* TO mover"]);
     writing = Promise.all(["a", "b"].map(write));
     await waitUntil("the first writes", () => acks.length > 10);
     expect(await copy()).toBeUndefined();
     const site = {
-      clusterId: OUTSIDE_ID,
+      clusterId: EXTERNAL_SERVER_ID,
       host: "127.0.0.1",
       port: PORTS.link,
       begins: true,
       databases: DATABASES,
     };
-    cluster = await Cluster.start({ members: 1, restored: data, net: 66, site, ...PATIENT });
-    link = startLinkOf(cluster, PORTS.link, source);
-    await caughtUp();
-    await outside.run(["USE app", ...CHANGES, ...CASCADING, "FLUSH BINARY LOGS"]);
-    process.kill(await (await leader()).mysqldPid(), "SIGKILL");
-    await outside.run([
+    cluster = await LoopbackCluster.start({
+      members: 1,
+      restored: data,
+      net: 66,
+      site,
+      ...RELAXED_FAILOVER_TIMING,
+    });
+    link = startReplicationLinkProcess(cluster, PORTS.link, source);
+    await waitForCatchUp();
+    await external.run(["USE app", ...ALL_TYPE_ROW_CHANGES, ...CASCADING_ROW_CHANGES, "FLUSH BINARY LOGS"]);
+    process.kill(await (await waitForPrimary()).mysqldPid(), "SIGKILL");
+    await external.run([
       "USE shop",
       "ALTER USER `legacy`@`10.%` IDENTIFIED BY 'Legacy-2'",
       "CREATE USER app IDENTIFIED BY 'not the password here'",
@@ -246,27 +270,30 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       ...["DROP PROCEDURE p", "CREATE DATABASE also", "USE shop"],
       // MySQL 5.7 rejects this statement in GTID mode.
       ...(origin === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
-      ...(isPlain ? ONLY_WITHOUT : []),
+      ...(isPlain ? NON_GTID_STATEMENTS : []),
     ]);
-    await caughtUp();
+    await waitForCatchUp();
     // The link is stateless, so it has to resume in the middle of a file.
     link.child.kill("SIGKILL");
     await link.ended.catch(() => undefined);
-    link = startLinkOf(cluster, PORTS.link, source);
-    await caughtUp();
+    link = startReplicationLinkProcess(cluster, PORTS.link, source);
+    await waitForCatchUp();
     const definers = ["views", "routines", "triggers", "events"].map(
       (kind) =>
         `SELECT definer d FROM information_schema.${kind} WHERE definer NOT REGEXP '^(mysql\\\\.|porpoise)'`,
     );
-    expect(await (await leader()).sql(definers.join(" UNION "))).toEqual([{ d: "app@%" }]);
+    expect(await (await waitForPrimary()).sql(definers.join(" UNION "))).toEqual([{ d: "app@%" }]);
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
   }, 600_000);
 
   test("migrates only the selected databases and account, without privileges that bypass fencing", async () => {
-    const primary = await leader();
+    const primary = await waitForPrimary();
     expect(await primary.sql("SHOW DATABASES WHERE `Database` IN ('stays', 'also')")).toEqual([]);
     const login = { host: primary.host, port: MEMBER.mysql, user: "api", password: "Api-old-1" };
-    const grants = await query({ ...login, ssl: { rejectUnauthorized: false } }, "SHOW GRANTS");
+    const grants = await queryOnNewConnection(
+      { ...login, ssl: { rejectUnauthorized: false } },
+      "SHOW GRANTS",
+    );
     expect(grants.map((row) => String(Object.values(row)[0]).replace(/ TO .+/, ""))).toEqual([
       "GRANT PROCESS ON *.*",
       "GRANT SELECT ON `app`.*",
@@ -275,12 +302,12 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     ]);
   });
 
-  async function compared(id: string): Promise<VerifyReport> {
+  async function verifyData(id: string): Promise<DataVerificationReport> {
     const wanted = { id, outside: true, databases: DATABASES };
     for (; ; await sleep(300)) {
       const report = JSON.parse(
-        (await (await leader()).ask("POST", "/v1/verify", wanted)).body,
-      ) as VerifyReport;
+        (await (await waitForPrimary()).requestAgent("POST", "/v1/verify", wanted)).body,
+      ) as DataVerificationReport;
       if (report.done || report.failure !== undefined) return report;
     }
   }
@@ -291,29 +318,29 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       `UPDATE app.floats SET f = ${value} WHERE id = 1500`,
     ];
     const rows = Array.from({ length: 2_500 }, (_, id) => `(${id}, 16777215)`).join(", ");
-    await outside.run([
+    await external.run([
       "CREATE TABLE app.floats (id INT PRIMARY KEY, f FLOAT)",
       `INSERT INTO app.floats VALUES ${rows}`,
     ]);
-    await outside.run(unlogged(16_777_214));
-    const report = await compared("first");
+    await external.run(unlogged(16_777_214));
+    const report = await verifyData("first");
     console.log(
       `from ${origin}: ${report.tables} tables, ${report.rows} rows compared; ${JSON.stringify(report.skipped)}`,
     );
     expect(report).toMatchObject({ done: true, instances: ["shop-0", "the source server"] });
     expect(report.different).toMatchObject([{ table: "app.floats", what: "shop-0 has different values" }]);
-    await outside.run(unlogged(16_777_215));
+    await external.run(unlogged(16_777_215));
   }, 600_000);
 
   test("cuts over only once the source is read-only, with every row present exactly once", async () => {
-    const { outside: checked } = await order({ do: "ask", check: true });
+    const { outside: checked } = await sendSiteRequest({ do: "ask", check: true });
     expect(checked).toMatchObject({ obstacles: [], isWritable: true });
-    const { status, outside: open } = await order({ do: "cutOver", forMs: 60_000 });
-    expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(close)]);
+    const { status, outside: open } = await sendSiteRequest({ do: "cutOver", forMs: 60_000 });
+    expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(setReadOnly)]);
     const before = acks.length;
     await waitUntil("more writes on the source", () => acks.length > before + 30);
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
-    await outside.run([close]);
+    await external.run([setReadOnly]);
     await waitUntil("writes on the cluster", () => acks.filter(({ isHere }) => isHere).length > 10);
     isWriting = false;
     await writing;
@@ -321,19 +348,19 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       (acks.find(({ isHere }) => isHere)?.at ?? 0) - (acks.filter(({ isHere }) => !isHere).at(-1)?.at ?? 0);
     console.log(`from ${origin}: ${acks.length} rows written, ${Math.round(gapMs)} ms of downtime`);
 
-    const app = await (await leader()).connect();
+    const app = await (await waitForPrimary()).connect();
     const [rows] = await app.query<RowDataPacket[]>("SELECT id FROM app.ids");
     expect(rows.map(({ id }) => String(id)).sort()).toEqual(acks.map(({ id }) => id).sort());
     await app.query("DELETE FROM app.ids WHERE id IN (?)", [
       acks.filter(({ isHere }) => isHere).map(({ id }) => id),
     ]);
-    expect(await everything(app)).toEqual(await everything(await outside.connect()));
+    expect(await readAllContents(app)).toEqual(await readAllContents(await external.connect()));
   }, 600_000);
 
   test.runIf(!isOld)(
     "supports reverse replication to the old server with the documented statements",
     async () => {
-      const primary = await leader();
+      const primary = await waitForPrimary();
       for (const statement of [
         "CREATE USER back IDENTIFIED BY 'Back-1'",
         "GRANT REPLICATION SLAVE ON *.* TO back",
@@ -342,12 +369,12 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       const [{ gtids } = {}] = await primary.sql("SELECT gtids FROM porpoise.site WHERE how = 'taken'");
       const page = readFileSync(join(__dirname, "../../../docs/migration.md"), "utf8");
       const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
-      const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
+      const script = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
       const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
-      if (isPlain) await outside.run(WITH_GTIDS);
-      await outside.run(ours.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
+      if (isPlain) await external.run(ENABLE_GTIDS);
+      await external.run(script.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
       await primary.sql("INSERT INTO app.ids VALUES ('after')");
-      const old = await outside.connect();
+      const old = await external.connect();
       const hasIt = async (): Promise<boolean> => {
         const [[status]] = await old.query<RowDataPacket[]>("SHOW REPLICA STATUS");
         const [rows] = await old.query<RowDataPacket[]>("SELECT 1 FROM app.ids WHERE id = 'after'");

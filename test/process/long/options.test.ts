@@ -4,22 +4,26 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { optionInfo, optionNames } from "../../../api/mysql/options";
-import { shop } from "../../../webhooks/mysqlcluster/sample";
-import { OVERRULED, validateConfig } from "../../../webhooks/mysqlcluster/config";
-import { isReserved } from "../../../api/mysql/reserved";
-import { mysqlPackage, TESTED_SERIES, type MysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { findMysqlOptionInfo, listMysqlOptionNames } from "../../../api/mysql/options";
+import { buildShopCluster } from "../../../webhooks/mysqlcluster/sample";
+import { SUPERSEDED_MYSQL_OPTIONS, validateMysqlConfig } from "../../../webhooks/mysqlcluster/config";
+import { isReservedOption } from "../../../api/mysql/reserved";
+import {
+  prepareMysqlPackage,
+  TESTED_MYSQL_SERIES,
+  type MysqlPackage,
+} from "../../../testkit/process/mysqlPackage";
 
 let mysqld: MysqlPackage;
 let directory: string;
 beforeAll(() => {
-  mysqld = mysqlPackage();
+  mysqld = prepareMysqlPackage();
   directory = mkdtempSync(join(tmpdir(), "options-"));
 }, 120_000);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Matches mysqld's output for a value that it rejects or silently adjusts. */
-const COMPLAINT =
+const INVALID_VALUE_OUTPUT =
   /adjusted to|was not recognized|Error while setting|Unknown suffix|Invalid decimal|unknown variable/;
 
 function run(...options: string[]): {
@@ -38,17 +42,19 @@ function run(...options: string[]): {
   return spawnSync(mysqld.command, [...frame, ...options], { encoding: "utf8", timeout: 60_000 });
 }
 
-const takenByServer = (name: string, value: string): boolean => {
+const isAcceptedByServer = (name: string, value: string): boolean => {
   const { status, stdout, stderr } = run(
     "--validate-config",
     "--log-error-verbosity=2",
     `--${name}=${value}`,
   );
-  return status === 0 && !COMPLAINT.test(`${stdout}${stderr}`);
+  return status === 0 && !INVALID_VALUE_OUTPUT.test(`${stdout}${stderr}`);
 };
-const takenByAdmission = (name: string, value: string): boolean =>
-  validateConfig({ next: shop({ version: TESTED_SERIES, config: { [name]: value } }), facts: {} }).length ===
-  0;
+const isAcceptedByAdmission = (name: string, value: string): boolean =>
+  validateMysqlConfig({
+    next: buildShopCluster({ version: TESTED_MYSQL_SERIES, config: { [name]: value } }),
+    facts: {},
+  }).length === 0;
 
 test.each<[string, string]>([
   ["max_connections", "800"],
@@ -88,7 +94,11 @@ test.each<[string, string]>([
   ["thread_handling", "pool"],
   ["max_conections", "5"],
 ])("admission and mysqld agree on %s = %s", (name, value) => {
-  expect([name, value, takenByAdmission(name, value)]).toEqual([name, value, takenByServer(name, value)]);
+  expect([name, value, isAcceptedByAdmission(name, value)]).toEqual([
+    name,
+    value,
+    isAcceptedByServer(name, value),
+  ]);
 });
 
 test("admission accepts every MySQL default value", () => {
@@ -100,16 +110,17 @@ test("admission accepts every MySQL default value", () => {
       value: value.trim(),
     }),
   );
-  const judged = defaults.filter(
+  const checked = defaults.filter(
     ({ option, value }) =>
-      optionInfo(option, TESTED_SERIES) !== undefined &&
-      !isReserved(option) &&
+      findMysqlOptionInfo(option, TESTED_MYSQL_SERIES) !== undefined &&
+      !isReservedOption(option) &&
       value !== "(No default value)",
   );
-  const refused = judged.filter(
-    ({ option, value }) => !OVERRULED.includes(option) && !takenByAdmission(option, value),
+  const refused = checked.filter(
+    ({ option, value }) =>
+      !SUPERSEDED_MYSQL_OPTIONS.includes(option) && !isAcceptedByAdmission(option, value),
   );
   // The default buffer pool exceeds the sample cluster's memory, so admission is right to reject it.
   expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
-  expect(judged.length).toBeGreaterThan(optionNames(TESTED_SERIES).length / 2);
+  expect(checked.length).toBeGreaterThan(listMysqlOptionNames(TESTED_MYSQL_SERIES).length / 2);
 });

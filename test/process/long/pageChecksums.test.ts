@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Mysqld, PASSING } from "../../../backup/copy/mysqld";
-import { findCorruptPage, verifyCopy } from "../../../backup/copy/verify";
-import { mysqldScript } from "../../../testkit/process/backupJob";
-import { mysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../backup/copy/mysqld";
+import { findCorruptPage, verifyCopiedData } from "../../../backup/copy/verify";
+import { writeMysqldWrapperScript } from "../../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../../testkit/process/mysqlPackage";
 
 const ROWS = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900)
   SELECT i, REPEAT(SHA2(i, 256), IF(i % 100 = 0, 900, 3)), POINT(i, i) FROM n`;
@@ -37,11 +37,11 @@ test.each([
     };
     await mkdir(encryption.secret);
     await writeFile(join(encryption.secret, "current"), "a key that is long enough");
-    const command = [mysqldScript(directory, mysqlPackage())];
+    const command = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
     const program = { command, signal: finished.signal, ...(isEncrypted && { encryption }) };
     const datadir = join(directory, "data");
     const options = {
-      ...PASSING,
+      ...NON_DURABLE_MYSQLD_OPTIONS,
       innodb_page_size: String(pageBytes),
       innodb_data_file_path: "ibdata1:24M;ibdata2:12M:autoextend",
     };
@@ -53,8 +53,11 @@ test.each([
       ...(pageBytes <= 16_384 && { zip1: "KEY_BLOCK_SIZE=1", zip4: "KEY_BLOCK_SIZE=4" }),
     };
 
-    await Mysqld.initialise(program, datadir, options);
-    const server = await Mysqld.start(program, datadir, { ...options, innodb_checksum_algorithm: algorithm });
+    await JobMysqld.initialise(program, datadir, options);
+    const server = await JobMysqld.start(program, datadir, {
+      ...options,
+      innodb_checksum_algorithm: algorithm,
+    });
     await server.query("CREATE DATABASE `a-b`");
     await server.query("CREATE TABLESPACE shared ADD DATAFILE 'shared.ibd'");
     await server.query("CREATE UNDO TABLESPACE more ADD DATAFILE 'more.ibu'");
@@ -81,7 +84,7 @@ test.each([
     await server.query("ALTER UNDO TABLESPACE innodb_undo_002 SET INACTIVE");
     await server.stop();
     const copy = { program, datadir, options };
-    await expect(verifyCopy(copy, "shop-1")).resolves.toMatchObject({
+    await expect(verifyCopiedData(copy, "shop-1")).resolves.toMatchObject({
       tables: Object.keys(tables).length + 2,
     });
     if (algorithm === "none") return;
@@ -110,11 +113,11 @@ test.each([
       createHash("sha256").update("555").digest("hex"),
     );
     await flipBit("shared.ibd", leaf);
-    await expect(verifyCopy(copy, "shop-1")).rejects.toThrow(
+    await expect(verifyCopiedData(copy, "shop-1")).rejects.toThrow(
       `page ${Math.floor(leaf / pageBytes)} of table a-b.general (file shared.ibd)`,
     );
     // mysqld itself reads the root page, and aborts.
     await flipBit("a@002db/plain.ibd", 4 * pageBytes + 200);
-    await expect(verifyCopy(copy, "shop-1")).rejects.toThrow("page 4 of table a-b.plain");
+    await expect(verifyCopiedData(copy, "shop-1")).rejects.toThrow("page 4 of table a-b.plain");
   },
 );

@@ -1,28 +1,36 @@
 /** A real API server and the admission webhooks must accept the resources that `kubectl porpoise` creates. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
-  kubeOf,
+  createKubeClientFromFile,
   installCrds,
-  kubectl,
+  runKubectlWithConfig,
   startApiServer,
-  type ApiServer,
+  type TestApiServer,
 } from "../../../testkit/apiserver/start";
-import { startModule, type Module } from "../../../testkit/apiserver/module";
-import { ACT_LINES, ACT_SPEC, goodBackup, WEB_USER } from "../../../testkit/plugin/acts";
-import { pluginOf, type Type } from "../../../testkit/plugin/program";
-import { refOf, type KubeObject } from "../../../kube/objects";
-import { binaryOf } from "../../../sandbox/build";
+import { startOperatorProcesses, type OperatorProcesses } from "../../../testkit/apiserver/module";
+import {
+  PLUGIN_ACTION_COMMAND_LINES,
+  PLUGIN_ACTION_CLUSTER_SPEC,
+  buildSucceededBackup,
+  SAMPLE_WEB_USER,
+} from "../../../testkit/plugin/acts";
+import { createPluginCommandRunner, type PluginCommandRunner } from "../../../testkit/plugin/program";
+import { toObjectRef, type KubeObject } from "../../../kube/objects";
+import { getSandboxBinaryPath } from "../../../sandbox/build";
 
-let api: ApiServer;
-let porpoise: Module;
-let type: Type;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
+let runCommand: PluginCommandRunner;
 
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  porpoise = await startModule(api.kubeconfig, { webhooks: true });
-  type = await pluginOf({ kubeconfig: api.kubeconfig, kubectl: binaryOf("kubectl") });
-  await kubectl(api.kubeconfig, ["create", "namespace", "retail"]);
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
+  runCommand = await createPluginCommandRunner({
+    kubeconfig: api.kubeconfig,
+    kubectl: getSandboxBinaryPath("kubectl"),
+  });
+  await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", "retail"]);
   await prepare();
 }, 400_000);
 
@@ -33,10 +41,10 @@ afterAll(async () => {
 
 /** Creates a cluster with the status that the controller reports when it is healthy. */
 async function prepare(): Promise<void> {
-  const kube = kubeOf(api.kubeconfig);
+  const kube = createKubeClientFromFile(api.kubeconfig);
   const store = async (object: KubeObject & { readonly status?: object }): Promise<void> => {
     await kube.create(object);
-    if (object.status) await kube.patchStatus(refOf(object), object.status);
+    if (object.status) await kube.patchStatus(toObjectRef(object), object.status);
   };
   const now = Date.now();
   const ago = (days: number): string => new Date(now - days * 86_400_000).toISOString();
@@ -50,7 +58,7 @@ async function prepare(): Promise<void> {
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLCluster",
     metadata: { name: "shop", namespace: "retail" },
-    spec: ACT_SPEC,
+    spec: PLUGIN_ACTION_CLUSTER_SPEC,
     status: {
       phase: "Ready",
       primary: "shop-1",
@@ -59,36 +67,39 @@ async function prepare(): Promise<void> {
       backup: { restorableFrom: ago(7), restorableTo: new Date(now).toISOString(), archiveLag: "1s" },
     },
   });
-  await store(goodBackup("monday", ago(6)));
-  await store(goodBackup("friday", ago(2)));
-  await store(goodBackup("saturday", ago(0.01)));
-  await store(WEB_USER);
+  await store(buildSucceededBackup("monday", ago(6)));
+  await store(buildSucceededBackup("friday", ago(2)));
+  await store(buildSucceededBackup("saturday", ago(0.01)));
+  await store(SAMPLE_WEB_USER);
 }
 
 /** These commands need a stopped cluster or a fenced member, which the fixture does not have. */
-const undoes = ([verb = ""]: readonly string[]): boolean => ["start", "unfence"].includes(verb);
-const taken = ACT_LINES.filter((line) => !undoes(line)).map((line) => [line.join(" "), line] as const);
+const needsEarlierOperation = ([verb = ""]: readonly string[]): boolean =>
+  ["start", "unfence"].includes(verb);
+const commandLines = PLUGIN_ACTION_COMMAND_LINES.filter((line) => !needsEarlierOperation(line)).map(
+  (line) => [line.join(" "), line] as const,
+);
 
-test.each(taken)("admission accepts kubectl porpoise %s", async (_, line) => {
-  const { out, err, code } = await type(...line, "-n", "retail", "--dry-run");
+test.each(commandLines)("admission accepts kubectl porpoise %s", async (_, line) => {
+  const { out, err, code } = await runCommand(...line, "-n", "retail", "--dry-run");
   expect([err.includes("error:") && err, code]).toEqual([false, 0]);
   expect(out).toContain("metadata:\n");
 });
 
 test("the plugin prints an admission error unchanged", async () => {
-  const { err, code } = await type("start", "shop", "-n", "retail");
+  const { err, code } = await runCommand("start", "shop", "-n", "retail");
   expect(err).toContain("spec.type: shop is not stopped; got start. Use restart to restart it.");
   expect(code).toBe(1);
 });
 
-const admin = (...args: string[]) => kubectl(api.kubeconfig, ["-n", "retail", ...args]);
+const admin = (...args: string[]) => runKubectlWithConfig(api.kubeconfig, ["-n", "retail", ...args]);
 
 test("--dry-run=server prints the server's defaults, and neither creates nor deletes anything", async () => {
-  const { out, err } = await type("backup", "shop", "--snapshot", "-n", "retail", "--dry-run=server");
+  const { out, err } = await runCommand("backup", "shop", "--snapshot", "-n", "retail", "--dry-run=server");
   expect(out, err).toMatch(/deletionPolicy: .*method: snapshot/s);
   expect(out).not.toContain("managedFields");
   expect(await admin("get", "mysqlbackups", "-o=name")).not.toContain("/shop-");
-  const drop = await type("users", "drop", "web", "-n", "retail", "--dry-run=server", "-v=6");
+  const drop = await runCommand("users", "drop", "web", "-n", "retail", "--dry-run=server", "-v=6");
   expect(drop.err).toMatch(/DELETE \S+\/web: 200/);
   expect(await admin("get", "mysqluser", "web", "-o=jsonpath={.metadata.deletionTimestamp}")).toBe("");
 });
@@ -97,8 +108,8 @@ test("an operation is queued with --at=window and then cancelled", async () => {
   const maintenance = { windows: [{ schedule: "0 3 * * 3", duration: "2h" }] };
   await admin("patch", "mysql", "shop", "--type=merge", "-p", JSON.stringify({ spec: { maintenance } }));
   const name = (
-    await type("restart", "shop", "-n", "retail", "--at=window", "--no-wait", "-o=name")
+    await runCommand("restart", "shop", "-n", "retail", "--at=window", "--no-wait", "-o=name")
   ).out.trim();
-  expect(await type("cancel", name, "-n", "retail", "--no-wait")).toMatchObject({ code: 0 });
+  expect(await runCommand("cancel", name, "-n", "retail", "--no-wait")).toMatchObject({ code: 0 });
   expect(await admin("get", name, "-o=jsonpath={.spec.at} {.spec.cancel}")).toBe("window true");
 });

@@ -8,33 +8,51 @@ import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROXY_PORTS, type ProxyAccount } from "../../../api/wire/proxy";
-import { bundle } from "../../../images/bundle";
-import { Started } from "../../../testkit/monitoring/processes";
-import { ACCOUNTS, type Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PROXYSQL, proxysqlReady, startProxysqlPod, type ProxysqlPod } from "../../../testkit/proxy/proxysql";
+import { bundlePodPrograms } from "../../../images/bundle";
+import { TestProcessGroup } from "../../../testkit/monitoring/processes";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import {
+  PROXYSQL_BINARY_PATH,
+  waitForProxysqlReady,
+  startProxysqlPod,
+  type ProxysqlPod,
+} from "../../../testkit/proxy/proxysql";
 import { waitUntil } from "../../../testkit/waits";
-import { connected, memberBehind, whoAnswers } from "../answering";
-import { doorsOf } from "../crowd";
-import { Knocking, type Door } from "../knocking";
-import { crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
+import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../answering";
+import { listProxyPortNames } from "../crowd";
+import { ReconnectingWriters, type ClientEndpoint } from "../knocking";
+import {
+  expectProxyClientsFailOver,
+  waitForNextPrimary,
+  waitForWritableCluster,
+  PROXY_TEST_TIMEOUT_MS,
+  startProxyTestCluster,
+} from "../proxied";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
-const APP: ProxyAccount = { name: ACCOUNTS.app.username, passwords: [ACCOUNTS.app.password] };
+const APP: ProxyAccount = {
+  name: TEST_MYSQL_ACCOUNTS.app.username,
+  passwords: [TEST_MYSQL_ACCOUNTS.app.password],
+};
 
-let cluster: Cluster;
-let primary: Instance;
-let started: Started;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
 let pod: ProxysqlPod;
 
-const through = (port: number): Door => ({ host: pod.host, port });
-describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
+const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
+describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
-    await bundle();
-    started = new Started(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
-    cluster = await startCluster(64);
+    await bundlePodPrograms();
+    started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
+    cluster = await startProxyTestCluster(64);
     pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
-    await pod.tell([APP]);
-  }, SLOW_MS);
+    await pod.writeAccounts([APP]);
+  }, PROXY_TEST_TIMEOUT_MS);
   afterAll(async () => {
     await started.close();
     await cluster?.close();
@@ -44,20 +62,20 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   test(
     "starts alongside MySQL and routes to the first primary automatically",
     async () => {
-      await proxysqlReady(pod);
-      primary = await opened(cluster);
-      expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
-      expect(await whoAnswers(cluster, through(PROXY_PORTS.read))).not.toBe(primary.name);
+      await waitForProxysqlReady(pod);
+      primary = await waitForWritableCluster(cluster);
+      expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
+      expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.read))).not.toBe(primary.name);
     },
-    2 * SLOW_MS,
+    2 * PROXY_TEST_TIMEOUT_MS,
   );
 
   test("splits statements on port 3308 and keeps a transaction on the primary", async () => {
-    const connection = await connected(through(PROXY_PORTS.split));
-    expect(await memberBehind(cluster, connection)).not.toBe(primary.name);
+    const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.split));
+    expect(await identifyConnectedMember(cluster, connection)).not.toBe(primary.name);
     for (const begin of ["START TRANSACTION", "BEGIN"]) {
       await connection.query(begin);
-      expect(await memberBehind(cluster, connection)).toBe(primary.name);
+      expect(await identifyConnectedMember(cluster, connection)).toBe(primary.name);
       await connection.query("INSERT INTO knocks VALUES ()");
       await connection.query("COMMIT");
     }
@@ -66,12 +84,12 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
 
   test("applies the port routing rules to a new account", async () => {
     await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
-    await pod.tell([APP, { name: "fresh", passwords: ["one"] }]);
+    await pod.writeAccounts([APP, { name: "fresh", passwords: ["one"] }]);
     const login = (port: number, password = "one"): Promise<Connection> =>
-      createConnection({ ...through(port), user: "fresh", password });
+      createConnection({ ...proxyAddress(port), user: "fresh", password });
     await waitUntil("the new account to reach a replica", async () => {
       const connection = await login(PROXY_PORTS.read).catch(() => undefined);
-      const name = connection && (await memberBehind(cluster, connection).catch(() => undefined));
+      const name = connection && (await identifyConnectedMember(cluster, connection).catch(() => undefined));
       connection?.destroy();
       return name !== undefined && name !== primary.name;
     });
@@ -79,17 +97,19 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
 
   test("rejects no known account after ProxySQL or its sidecar restarts", async () => {
     pod.guide.kill("SIGKILL");
-    expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
+    expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
     pod.startGuide();
-    await proxysqlReady(pod);
+    await waitForProxysqlReady(pod);
     pod.proxysql.kill("SIGKILL");
     await waitUntil("ProxySQL to exit", async () => !(await pod.isReady()));
     pod.startProxysql();
     await waitUntil("ProxySQL to route to the primary again", async () => {
-      const name = await whoAnswers(cluster, through(PROXY_PORTS.write)).catch((error: unknown) => {
-        expect(String(error)).not.toMatch(/denied/);
-        return undefined;
-      });
+      const name = await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write)).catch(
+        (error: unknown) => {
+          expect(String(error)).not.toMatch(/denied/);
+          return undefined;
+        },
+      );
       return name === primary.name;
     });
   });
@@ -98,44 +118,44 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     "causes no errors for clients that are between statements during a switchover",
     async () => {
       for (let round = 0; round < ROUNDS; round += 1) {
-        primary = await cluster.settled({ limitMs: SLOW_MS });
+        primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
         const { term } = await primary.status();
-        const writers = new Knocking(async () => through(PROXY_PORTS.write));
-        await writers.begun();
-        const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
+        const writers = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+        await writers.waitForFirstCommits();
+        const answer = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
         expect(answer.status).toBe(200);
-        await nextPrimary(cluster, term);
-        await writers.written(20);
+        await waitForNextPrimary(cluster, term);
+        await writers.waitForCommits(20);
         const found = await writers.stop();
         console.log("switchover through ProxySQL", found);
         expect(found).toMatchObject({ misled: 0, errors: {} });
       }
     },
-    ROUNDS * SLOW_MS,
+    ROUNDS * PROXY_TEST_TIMEOUT_MS,
   );
 
   test(
     "misroutes no write when the primary's mysqld is killed",
     async () => {
       for (let round = 0; round < ROUNDS; round += 1) {
-        primary = await cluster.settled({ limitMs: SLOW_MS });
+        primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
         const { term } = await primary.status();
-        const writers = new Knocking(async () => through(PROXY_PORTS.write));
-        await writers.begun();
+        const writers = new ReconnectingWriters(async () => proxyAddress(PROXY_PORTS.write));
+        await writers.waitForFirstCommits();
         process.kill(await primary.mysqldPid(), "SIGKILL");
-        await nextPrimary(cluster, term);
-        await writers.written(20);
+        await waitForNextPrimary(cluster, term);
+        await writers.waitForCommits(20);
         const found = await writers.stop();
         console.log("SIGKILL through ProxySQL", found);
         expect(found.misled).toBe(0);
       }
     },
-    ROUNDS * SLOW_MS,
+    ROUNDS * PROXY_TEST_TIMEOUT_MS,
   );
 
   test(
     "leaves none of 337 connections per port on the wrong member after a failover",
-    () => crowdFailsOver(cluster, pod.host, doorsOf("proxysql")),
-    2 * SLOW_MS,
+    () => expectProxyClientsFailOver(cluster, pod.host, listProxyPortNames("proxysql")),
+    2 * PROXY_TEST_TIMEOUT_MS,
   );
 });

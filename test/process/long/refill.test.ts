@@ -5,25 +5,29 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { backupConfig, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { CLEAN, prepareTable, verdict, Writer } from "../writers";
+import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
 const ACCOUNTS =
   "SELECT user, host, plugin, HEX(authentication_string) password, account_locked FROM mysql.user ORDER BY 1, 2";
 
-let cluster: Cluster;
-let member: Instance;
+let cluster: LoopbackCluster;
+let member: LoopbackInstance;
 let path: string;
-const writers: Writer[] = [];
+const writers: UniqueIdWriter[] = [];
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 66, template: true, ...PATIENT });
-  const primary = await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: 66, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
   member = cluster.instances.find((each) => each !== primary) ?? primary;
 }, 600_000);
 afterAll(() => cluster.close());
@@ -32,21 +36,21 @@ const store = () => ({ kind: "directory", path: join(cluster.directory, "store")
 const clones = async () => (await cluster.events()).filter((event) => event.startsWith("Cloned"));
 
 /** Writes before, during and after the action. */
-async function underWriters(doing: () => Promise<void>): Promise<void> {
-  const writer = new Writer(cluster, `w${writers.length}`, 50);
+async function runUnderWriteLoad(action: () => Promise<void>): Promise<void> {
+  const writer = new UniqueIdWriter(cluster, `w${writers.length}`, 50);
   const more = async (): Promise<void> => {
     const before = writer.acks.length;
     await waitUntil("rows", () => writer.acks.length > before + 20, 120_000);
   };
   await more();
-  await doing();
+  await action();
   await more();
   await writer.stop();
   writers.push(writer);
 }
 
 /** Waits until the member's new identity has replaced the old one as a voter and all members are ready. */
-async function whole(): Promise<Instance> {
+async function waitForReplacementVoter(): Promise<LoopbackInstance> {
   await waitUntil(
     `the vote of the new ${member.name}`,
     async () => {
@@ -57,35 +61,35 @@ async function whole(): Promise<Instance> {
     },
     300_000,
   );
-  return cluster.settled({ limitMs: 300_000 });
+  return cluster.waitForPrimary({ limitMs: 300_000 });
 }
 
 /** Stops the pod, restores the backup onto a new volume and starts the pod again. */
-async function refill(): Promise<void> {
+async function rebuildFromBackup(): Promise<void> {
   await member.end();
   const data = join(member.directory, "data");
   await rm(data, { recursive: true });
-  const config = restoreConfig(cluster, { store: store(), path, data, joins: true });
-  expect(await startJob(cluster.directory, "restore", config).ended).toMatchObject({ code: 0 });
+  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, joins: true });
+  expect(await startBackupJobProcess(cluster.directory, "restore", config).ended).toMatchObject({ code: 0 });
   await member.start();
   await waitUntil(`${member.name} takes the intent`, async () => {
-    const answer = await member.ask("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
+    const answer = await member.requestAgent("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
     return answer?.status === 200;
   });
 }
 
 test("a member rebuilt from a backup catches up without a clone, with a new identity and current accounts", async () => {
   const before = await member.status();
-  const config = backupConfig(cluster, member, { store: store(), uid: "11111111" });
-  await underWriters(async () => {
-    expect(await startJob(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
+  const config = prepareBackupJobConfig(cluster, member, { store: store(), uid: "11111111" });
+  await runUnderWriteLoad(async () => {
+    expect(await startBackupJobProcess(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
   });
   ({ path } = config);
   // Change a password after the backup.
   await writeFile(join(cluster.directory, "secrets/root/password"), "another-root");
-  await underWriters(refill);
-  const primary = await whole();
-  expect(await verdict(cluster, primary, writers)).toEqual(CLEAN);
+  await runUnderWriteLoad(rebuildFromBackup);
+  const primary = await waitForReplacementVoter();
+  expect(await checkDataIntegrity(cluster, primary, writers)).toEqual(NO_DATA_LOSS);
   expect(await clones()).toEqual([]);
   const now = await member.status();
   expect(now.memberId).not.toBe(before.memberId);
@@ -94,7 +98,7 @@ test("a member rebuilt from a backup catches up without a clone, with a new iden
 }, 900_000);
 
 test("a member rebuilt from a backup is cloned if the required binary logs are purged", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   for (const instance of cluster.instances) {
     await instance.sql("FLUSH BINARY LOGS");
     const logs = await instance.sql("SHOW BINARY LOGS");
@@ -104,7 +108,7 @@ test("a member rebuilt from a backup is cloned if the required binary logs are p
     const { purged = "" } = await primary.status();
     return purged !== "";
   });
-  await refill();
-  expect(await verdict(cluster, await whole(), writers)).toEqual(CLEAN);
+  await rebuildFromBackup();
+  expect(await checkDataIntegrity(cluster, await waitForReplacementVoter(), writers)).toEqual(NO_DATA_LOSS);
   expect(await clones()).toEqual([expect.stringContaining(member.name)]);
 }, 900_000);

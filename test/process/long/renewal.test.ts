@@ -6,34 +6,34 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { RenewAnswer } from "../../../api/wire/renewal";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import type { AgentUpdateResponse } from "../../../api/wire/renewal";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { CLEAN, prepareTable, verdict, Writer } from "../writers";
+import { NO_DATA_LOSS, createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 let bundle: string;
-const shaOf = (text: string): string => createHash("sha256").update(text).digest("hex");
+const computeSha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 12, template: true, ...PATIENT });
-  const primary = await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 12, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
   bundle = await readFile(path.join(primary.bin, "agent.js"), "utf8");
 });
 afterAll(() => cluster.close());
 
-async function follower(): Promise<Instance> {
-  const primary = await cluster.settled();
+async function pickReplica(): Promise<LoopbackInstance> {
+  const primary = await cluster.waitForPrimary();
   const found = cluster.instances.find((each) => each !== primary);
   if (!found) throw new Error("no follower");
   return found;
 }
 
 /** Waits for a new agent process that runs the bundle. */
-async function runs(instance: Instance, sha256: string, before: number): Promise<void> {
+async function waitForBundle(instance: LoopbackInstance, sha256: string, before: number): Promise<void> {
   const holds = async (): Promise<boolean> => {
     const status = await instance.status().catch(() => undefined);
     return status?.pid?.agent !== before && status?.bundle?.sha256 === sha256 && status.ready;
@@ -42,10 +42,14 @@ async function runs(instance: Instance, sha256: string, before: number): Promise
 }
 
 /** Sends a bundle, retrying while the previous one is still being verified. */
-async function send(instance: Instance, text: string, sha256 = shaOf(text)): Promise<[number, string]> {
+async function send(
+  instance: LoopbackInstance,
+  text: string,
+  sha256 = computeSha256(text),
+): Promise<[number, string]> {
   let answer: [number, string] = [0, ""];
   await waitUntil("the previous bundle to be verified", async () => {
-    const { status, body } = await instance.renew(text, sha256);
+    const { status, body } = await instance.uploadAgent(text, sha256);
     answer = [status, body];
     return !body.includes("still being verified");
   });
@@ -53,50 +57,50 @@ async function send(instance: Instance, text: string, sha256 = shaOf(text)): Pro
 }
 
 test("upgrades a replica's agent and installs the bundle without restarting mysqld", async () => {
-  const instance = await follower();
+  const instance = await pickReplica();
   const next = `${bundle}\n// renewed once\n`;
   const [agent, mysqld] = [await instance.agentPid(), await instance.mysqldPid()];
   const { term } = await instance.status();
-  const reply = await instance.renew(next, shaOf(next));
-  expect(JSON.parse(reply.body)).toEqual({ sha256: shaOf(next), restarts: true });
-  await runs(instance, shaOf(next), agent);
+  const reply = await instance.uploadAgent(next, computeSha256(next));
+  expect(JSON.parse(reply.body)).toEqual({ sha256: computeSha256(next), restarts: true });
+  await waitForBundle(instance, computeSha256(next), agent);
   const status = await instance.status();
   expect([status.pid?.mysqld, status.term]).toEqual([mysqld, term]);
   const proven = path.join(instance.bin, "agent.js");
   await waitUntil(
     "the bundle to be installed",
-    async () => shaOf(await readFile(proven, "utf8")) === shaOf(next),
+    async () => computeSha256(await readFile(proven, "utf8")) === computeSha256(next),
   );
-  expect(JSON.parse((await instance.renew(next, shaOf(next))).body)).toEqual({
-    sha256: shaOf(next),
+  expect(JSON.parse((await instance.uploadAgent(next, computeSha256(next))).body)).toEqual({
+    sha256: computeSha256(next),
     restarts: false,
   });
 });
 
 test("upgrades the primary's agent after a switchover, without data loss or a mysqld restart", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const [agent, mysqld] = [await primary.agentPid(), await primary.mysqldPid()];
   const next = `${bundle}\n// renewed twice\n`;
-  const writer = new Writer(cluster, "renewal");
+  const writer = new UniqueIdWriter(cluster, "renewal");
   await waitUntil("the first writes", () => writer.acks.length > 20);
-  const reply = await primary.renew(next, shaOf(next));
-  const answer = JSON.parse(reply.body) as RenewAnswer;
-  expect(answer).toMatchObject({ sha256: shaOf(next), restarts: true });
-  await runs(primary, shaOf(next), agent);
+  const reply = await primary.uploadAgent(next, computeSha256(next));
+  const answer = JSON.parse(reply.body) as AgentUpdateResponse;
+  expect(answer).toMatchObject({ sha256: computeSha256(next), restarts: true });
+  await waitForBundle(primary, computeSha256(next), agent);
   const after = writer.acks.length;
   await waitUntil("writes to resume", () => writer.acks.length > after + 20);
   await writer.stop();
-  const leader = await cluster.settled({ above: term });
+  const leader = await cluster.waitForPrimary({ above: term });
   expect(leader.name).toBe(answer.transferredTo);
   expect(await primary.mysqldPid(), (await cluster.logTails(60)).join("\n")).toBe(mysqld);
-  expect(await verdict(cluster, leader, [writer])).toEqual(CLEAN);
+  expect(await checkDataIntegrity(cluster, leader, [writer])).toEqual(NO_DATA_LOSS);
 });
 
 test("rejects a bundle that has the wrong SHA-256 or cannot start, and keeps the agent running", async () => {
-  const instance = await follower();
+  const instance = await pickReplica();
   const agent = await instance.agentPid();
-  expect(await send(instance, bundle, shaOf("something else"))).toEqual([
+  expect(await send(instance, bundle, computeSha256("something else"))).toEqual([
     400,
     expect.stringMatching(/SHA-256 is [0-9a-f]{64}, but the x-sha256 header/),
   ]);
@@ -109,7 +113,7 @@ test("rejects a bundle that has the wrong SHA-256 or cannot start, and keeps the
 });
 
 test("rolls back an accepted bundle that keeps exiting, and reports why", async () => {
-  const instance = await follower();
+  const instance = await pickReplica();
   const { bundle: before, pid } = await instance.status();
   const dying =
     "if (process.argv.includes('--check')) process.stdout.write('porpoise-agent'); else process.exit(3);";
@@ -127,15 +131,23 @@ test("rolls back an accepted bundle that keeps exiting, and reports why", async 
 });
 
 test("upgrades a single instance's agent and resumes writes without restarting mysqld", async () => {
-  const alone = await Cluster.start({ net: 16, members: 1, template: true, ...PATIENT });
+  const alone = await LoopbackCluster.start({
+    net: 16,
+    members: 1,
+    template: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   try {
-    const only = await alone.settled();
+    const only = await alone.waitForPrimary();
     const { term } = await only.status();
     const [agent, mysqld] = [await only.agentPid(), await only.mysqldPid()];
     const next = `${bundle}\n// renewed alone\n`;
-    expect(await send(only, next)).toEqual([200, JSON.stringify({ sha256: shaOf(next), restarts: true })]);
-    await runs(only, shaOf(next), agent);
-    await alone.settled({ above: term });
+    expect(await send(only, next)).toEqual([
+      200,
+      JSON.stringify({ sha256: computeSha256(next), restarts: true }),
+    ]);
+    await waitForBundle(only, computeSha256(next), agent);
+    await alone.waitForPrimary({ above: term });
     await waitUntil(
       "the agent to report mysqld's PID",
       async () => (await only.status()).pid?.mysqld !== undefined,

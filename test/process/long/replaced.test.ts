@@ -7,46 +7,55 @@ import { copyFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { RECORDED } from "../../dumps/shop";
-import { typed } from "../../dumps/terminal";
-import { commandsOf } from "../../samples/page";
-import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { RECORDED_DUMPS_DIRECTORY } from "../../dumps/shop";
+import { runDocumentedDumpCommands } from "../../dumps/terminal";
+import { readDocCommands } from "../../samples/page";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
 /**
  * The command from docs/dumps.md, without its filter and with the --force flag that the page warns against.
  */
-const forced = commandsOf("root", "dumps.md")
+const forcedImport = readDocCommands("root", "dumps.md")
   .join("\n")
   .replace(/\| LC_ALL=C sed \S+ \S+/, "")
   .replace("exec mysql", "exec mysql --force")
   .concat(" || :");
 
-const logsIn = async (primary: Instance): Promise<boolean> => {
-  (await connectApp(primary.host)).destroy();
+const canLogIn = async (primary: LoopbackInstance): Promise<boolean> => {
+  (await connectAsApplication(primary.host)).destroy();
   return true;
 };
 
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "a cluster recovers after a %s dump overwrites its accounts",
   async (name) => {
-    const cluster = await Cluster.start({ net: 44, template: true, members: 1, ...PATIENT });
+    const cluster = await LoopbackCluster.start({
+      net: 44,
+      template: true,
+      members: 1,
+      ...RELAXED_FAILOVER_TIMING,
+    });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
-      const primary = await cluster.settled();
+      const primary = await cluster.waitForPrimary();
       await cluster.putIntent({ initialised: true });
-      await waitUntil("the application's account", () => logsIn(primary));
-      await copyFile(join(RECORDED, name, "all.sql"), join(directory, "all.sql.gz"));
-      await typed(cluster, directory, [forced]);
+      await waitUntil("the application's account", () => canLogIn(primary));
+      await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
+      await runDocumentedDumpCommands(cluster, directory, [forcedImport]);
       const own =
         "SELECT user name FROM mysql.user WHERE user LIKE 'porpoise%' AND user <> 'porpoise_link' ORDER BY user";
       expect(await primary.sql(own).catch(() => [])).toEqual([]);
       const { term } = await primary.status();
       process.kill(await primary.mysqldPid(), "SIGKILL");
-      await cluster.settled({ above: term, limitMs: 180_000 });
+      await cluster.waitForPrimary({ above: term, limitMs: 180_000 });
       expect(await primary.sql(own)).toEqual([{ name: "porpoise" }, { name: "porpoise_repl" }]);
-      await waitUntil("the application's account again", () => logsIn(primary));
+      await waitUntil("the application's account again", () => canLogIn(primary));
       // The imported root account had every privilege.
       const root = "SELECT super_priv super FROM mysql.user WHERE user = 'root'";
       await waitUntil("root", async () => JSON.stringify(await primary.sql(root)) === '[{"super":"N"}]');
@@ -63,15 +72,15 @@ const LOADED = "SELECT COUNT(*) loaded FROM information_schema.tables WHERE tabl
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "replicas apply a forced %s import, and repeated failovers work afterwards",
   async (name) => {
-    const cluster = await Cluster.start({ net: 44, template: true, ...PATIENT });
+    const cluster = await LoopbackCluster.start({ net: 44, template: true, ...RELAXED_FAILOVER_TIMING });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
-      const primary = await cluster.settled();
+      const primary = await cluster.waitForPrimary();
       await cluster.putIntent({ initialised: true });
-      await waitUntil("the application's account", () => logsIn(primary));
+      await waitUntil("the application's account", () => canLogIn(primary));
       await primary.sql("CREATE TABLE app.kept AS SELECT 'before' text");
-      await copyFile(join(RECORDED, name, "all.sql"), join(directory, "all.sql.gz"));
-      await typed(cluster, directory, [forced]);
+      await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
+      await runDocumentedDumpCommands(cluster, directory, [forcedImport]);
       const tables = await primary.sql(LOADED);
       if (name.startsWith("mysql")) expect(tables).not.toEqual([{ loaded: 0 }]);
       const [{ loaded = "" } = {}] = await primary.sql("SELECT @@global.gtid_executed loaded");
@@ -81,13 +90,13 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
           (await instance.sql(applied)).some(({ done }) => Number(done) === 1),
         );
       for (let lost = 0; lost < cluster.instances.length; lost += 1) {
-        const leader = await cluster.settled({ limitMs: 180_000 });
+        const leader = await cluster.waitForPrimary({ limitMs: 180_000 });
         const { term } = await leader.status();
         process.kill(await leader.mysqldPid(), "SIGKILL");
-        await cluster.settled({ above: term, limitMs: 180_000 });
+        await cluster.waitForPrimary({ above: term, limitMs: 180_000 });
       }
-      const last = await cluster.settled();
-      await waitUntil("the application's account again", () => logsIn(last));
+      const last = await cluster.waitForPrimary();
+      await waitUntil("the application's account again", () => canLogIn(last));
       expect(await last.sql(LOADED)).toEqual(tables);
       expect(await last.sql("SELECT text FROM app.kept")).toEqual([{ text: "before" }]);
     } finally {

@@ -3,28 +3,32 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../../agent/mysqld/connect";
-import { OUTSIDE_ID } from "../../../api/wire/outside";
-import type { SiteStatus } from "../../../api/wire/site";
-import type { Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, type Instance } from "../../../testkit/process/cluster";
-import { TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
-import { PATIENT } from "../../../testkit/process/options";
-import { startLinkOf } from "../../../testkit/process/siteLink";
+import { connectToMysqld } from "../../../agent/mysqld/connect";
+import { EXTERNAL_SERVER_ID } from "../../../api/wire/outside";
+import type { SiteReplicationStatus } from "../../../api/wire/site";
+import type { BackupJobProcess } from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { TESTED_MYSQL_SERIES } from "../../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { startReplicationLinkProcess } from "../../../testkit/process/siteLink";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { OutsideMysql } from "../outsideServer";
+import { ExternalTestServer } from "../outsideServer";
 
 const PORTS = { source: 29_581, link: 29_582 };
 const LIMIT_MS = 180_000;
 const FAILED_GTID = "aaaaaaaa-0000-4000-8000-000000000001:1";
 
 const directory = mkdtempSync(join(tmpdir(), "replica-status-"));
-let source: OutsideMysql;
-let cluster: Cluster;
-let primary: Instance;
-let link: Job;
+let source: ExternalTestServer;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let link: BackupJobProcess;
 
-async function waitForStatus(what: string, holds: (status: SiteStatus) => boolean): Promise<void> {
+async function waitForStatus(what: string, holds: (status: SiteReplicationStatus) => boolean): Promise<void> {
   const check = async (): Promise<boolean> => {
     const { site } = await primary.status();
     if (!site || !holds(site)) throw new Error(JSON.stringify(site));
@@ -34,15 +38,15 @@ async function waitForStatus(what: string, holds: (status: SiteStatus) => boolea
 }
 
 /** Samples the status for long enough to span several retries of the channel. */
-async function sampleStatus(): Promise<(SiteStatus | undefined)[]> {
+async function sampleStatus(): Promise<(SiteReplicationStatus | undefined)[]> {
   const samples = [];
   for (; samples.length < 50; await sleep(200)) samples.push((await primary.status()).site);
   return samples;
 }
 
 async function changeReplicaOnly(statement: string): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
-  const connection = await connect({
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const connection = await connectToMysqld({
     socketPath: join(primary.directory, "run/mysqld.sock"),
     user,
     password,
@@ -56,9 +60,12 @@ async function changeReplicaOnly(statement: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const site = { clusterId: OUTSIDE_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
-  cluster = await Cluster.start({ members: 1, net: 146, site, ...PATIENT });
-  source = await OutsideMysql.start("8.0", { directory: join(directory, "source"), port: PORTS.source });
+  const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
+  cluster = await LoopbackCluster.start({ members: 1, net: 146, site, ...RELAXED_FAILOVER_TIMING });
+  source = await ExternalTestServer.start("8.0", {
+    directory: join(directory, "source"),
+    port: PORTS.source,
+  });
   await source.run([
     "CREATE USER mover IDENTIFIED BY 'Mover-1'",
     "GRANT ALL ON *.* TO mover",
@@ -72,11 +79,15 @@ beforeAll(async () => {
   mkdirSync(account);
   writeFileSync(join(account, "username"), "mover");
   writeFileSync(join(account, "password"), "Mover-1");
-  link = startLinkOf(cluster, PORTS.link, {
+  link = startReplicationLinkProcess(cluster, PORTS.link, {
     outside: { endpoints: [{ host: "127.0.0.1", port: PORTS.source }], account, verify: "none" },
-    destination: { series: TESTED_SERIES, lowerCaseTableNames: "0", owner: ACCOUNTS.app.username },
+    destination: {
+      series: TESTED_MYSQL_SERIES,
+      lowerCaseTableNames: "0",
+      owner: TEST_MYSQL_ACCOUNTS.app.username,
+    },
   });
-  primary = await cluster.settled({ limitMs: LIMIT_MS, ready: 1 });
+  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
   await waitUntil("the table", () => primary.sql("TABLE shop.cards").then(() => true), LIMIT_MS);
   await waitForStatus("replication", ({ isCurrent }) => isCurrent === true);
 }, 600_000);

@@ -6,51 +6,51 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { backupPath, type BackupConfig, type DatabasesConfig } from "../../../api/wire/backups";
-import { asideName } from "../../../api/wire/setAside";
-import { adopt } from "../../../backup/copy/adopt";
-import { backUp, type Surroundings } from "../../../backup/copy/backup";
+import { buildBackupPath, type BackupJobConfig, type DatabaseRestoreConfig } from "../../../api/wire/backups";
+import { buildStagingDatabaseName } from "../../../api/wire/setAside";
+import { adoptSnapshotVolume } from "../../../backup/copy/adopt";
+import { takePhysicalBackup, type BackupJobDependencies } from "../../../backup/copy/backup";
 import { cloneCluster } from "../../../backup/copy/cloneCluster";
-import { FOREIGN_DATA, Mysqld, programOf } from "../../../backup/copy/mysqld";
-import { partialOf } from "../../../backup/copy/note";
-import { restore } from "../../../backup/copy/restore";
-import { proveSnapshot } from "../../../backup/copy/snapshot";
-import { targetOf } from "../../../backup/copy/target";
-import { bringDatabases } from "../../../backup/databases/bringDatabases";
-import { recordTable } from "../../../backup/databases/record";
-import { dump } from "../../../backup/dump/dump";
-import { restoreDump } from "../../../backup/dump/restore";
-import { openStore } from "../../../backup/store/open";
-import type { Store } from "../../../backup/store/store";
-import { Service } from "../../../testkit/applications/service";
-import { backupConfig } from "../../../testkit/process/backupJob";
-import { Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { clientPrograms } from "../../dumps/clients";
-import { declareLogin } from "../restoreLogin";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld, buildJobMysqldConfig } from "../../../backup/copy/mysqld";
+import { getPartialDatadir } from "../../../backup/copy/note";
+import { restorePhysicalBackup } from "../../../backup/copy/restore";
+import { verifySnapshotBackup } from "../../../backup/copy/snapshot";
+import { resolveRestoreDestination } from "../../../backup/copy/target";
+import { stageRestoredDatabases } from "../../../backup/databases/bringDatabases";
+import { getRestoreRecordTable } from "../../../backup/databases/record";
+import { takeLogicalBackup } from "../../../backup/dump/dump";
+import { restoreLogicalBackup } from "../../../backup/dump/restore";
+import { openBackupStore } from "../../../backup/store/open";
+import type { BackupObjectStore } from "../../../backup/store/store";
+import { LoopbackService } from "../../../testkit/applications/service";
+import { prepareBackupJobConfig } from "../../../testkit/process/backupJob";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { declareRestoreAccount } from "../restoreLogin";
 
 const ROWS = [{ id: 1 }, { id: 2 }];
-const ATTEMPTS_MAX = 30;
+const MAX_ATTEMPTS = 30;
 
-let cluster: Cluster;
-let primary: Instance;
-let base: BackupConfig;
-let undisturbed: Surroundings;
-let clients: Awaited<ReturnType<typeof clientPrograms>>;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let base: BackupJobConfig;
+let realDependencies: BackupJobDependencies;
+let clients: Awaited<ReturnType<typeof resolveMysqlClientCommands>>;
 
 beforeAll(async () => {
-  clients = await clientPrograms();
-  cluster = await Cluster.start({ net: 186, template: true, members: 1, ...PATIENT });
-  primary = await cluster.settled({ ready: 1, limitMs: 300_000 });
+  clients = await resolveMysqlClientCommands();
+  cluster = await LoopbackCluster.start({ net: 186, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary({ ready: 1, limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await primary.sql("CREATE DATABASE shop");
   await primary.sql("CREATE TABLE shop.t (id INT PRIMARY KEY)");
   await primary.sql("INSERT INTO shop.t VALUES (1), (2)");
   await primary.sql("CREATE USER joe IDENTIFIED BY 'Swordfish-1'");
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-  base = backupConfig(cluster, primary, { store, uid: "11111111", clients });
-  undisturbed = {
-    store: await openStore(store),
+  base = prepareBackupJobConfig(cluster, primary, { store, uid: "11111111", clients });
+  realDependencies = {
+    store: await openBackupStore(store),
     signal: new AbortController().signal,
     progress: { phase() {}, add() {}, at() {} },
   };
@@ -67,8 +67,8 @@ if mkdir "$folder/failed/$name $(wc -l < "$folder/starts/$name")" 2> /dev/null; 
 fi
 exec "$@"`;
 
-type Programs = Pick<BackupConfig, "mysqld" | "clients">;
-type Attempt<T> = (programs: Programs, around: Surroundings) => Promise<T>;
+type Programs = Pick<BackupJobConfig, "mysqld" | "clients">;
+type Attempt<T> = (programs: Programs, dependencies: BackupJobDependencies) => Promise<T>;
 
 /**
  * Repeats `attempt` until it succeeds. Each phase, each read of the store and each start of a MySQL program fails
@@ -95,23 +95,23 @@ async function failEveryStep(attempt: Attempt<unknown>, afterFailure: () => unkn
     failed.add(step);
     throw new Error(`injected at ${step}`);
   };
-  const { store, signal } = undisturbed;
+  const { store, signal } = realDependencies;
   let phase = "";
   const transfer = (): void => failOnce(`during ${phase}`);
-  const around: Surroundings = {
+  const dependencies: BackupJobDependencies = {
     signal,
     progress: { phase: (name) => failOnce((phase = name)), add: transfer, at: transfer },
     store: {
       list: (prefix: string) => (failOnce(`list ${prefix}`), store.list(prefix)),
       get: async (key: string) => (failOnce(`get ${key}`), store.get(key)),
-    } as Store,
+    } as BackupObjectStore,
   };
   const steps = (): string[] => [...failed, ...readdirSync(join(folder, "failed"))];
-  for (let count = 0; count < ATTEMPTS_MAX; count += 1) {
+  for (let count = 0; count < MAX_ATTEMPTS; count += 1) {
     rmSync(join(folder, "starts"), { recursive: true, force: true });
     mkdirSync(join(folder, "starts"));
     const before = steps();
-    const outcome = await attempt(programs, around).catch((error: unknown) => error);
+    const outcome = await attempt(programs, dependencies).catch((error: unknown) => error);
     if (!(outcome instanceof Error)) {
       expect(steps(), "the successful attempt has ignored no failure").toEqual(before);
       return before;
@@ -129,37 +129,41 @@ async function expectRestored(
   attempt: Attempt<{ readonly accounts?: readonly string[] }>,
   replaceVolume?: () => void,
 ): Promise<void> {
-  const target = targetOf(volume);
+  const target = resolveRestoreDestination(volume);
   const failed = await failEveryStep(attempt, () => {
     expect(existsSync(target.note)).toBe(false);
     if (replaceVolume) return replaceVolume();
     expect(existsSync(target.datadir)).toBe(false);
     // A Job that is killed does not clean up.
-    mkdirSync(join(partialOf(target), "leftover"), { recursive: true });
+    mkdirSync(join(getPartialDatadir(target), "leftover"), { recursive: true });
   });
   expect(failed).toEqual(expect.arrayContaining([...steps]));
   expect(readdirSync(target.datadir)).not.toContain("leftover");
   // The last step renames the marker file.
   renameSync(target.note, `${target.note}.tmp`);
-  expect((await attempt({}, undisturbed)).accounts).toContain("joe@%");
+  expect((await attempt({}, realDependencies)).accounts).toContain("joe@%");
   expect(existsSync(target.note)).toBe(true);
-  const server = await Mysqld.start(programOf(base, undisturbed.signal), target.datadir, FOREIGN_DATA);
+  const server = await JobMysqld.start(
+    buildJobMysqldConfig(base, realDependencies.signal),
+    target.datadir,
+    COPIED_DATA_MYSQLD_OPTIONS,
+  );
   expect(await server.query("SELECT id FROM shop.t").finally(() => server.kill())).toEqual(ROWS);
 }
 
 test("restores a dump after a failure at every step", async () => {
-  const path = backupPath(base.clusterId, new Date(), "22222222", "dump");
+  const path = buildBackupPath(base.clusterId, new Date(), "22222222", "dump");
   const config = { ...base, path, data: newFolder() };
-  const manifest = await dump(config, undisturbed);
-  await expectRestored(config, ["mysqld 2", "during loading", "mysql 3"], (programs, around) =>
-    restoreDump({ path, manifest }, { ...config, ...programs }, around),
+  const manifest = await takeLogicalBackup(config, realDependencies);
+  await expectRestored(config, ["mysqld 2", "during loading", "mysql 3"], (programs, dependencies) =>
+    restoreLogicalBackup({ path, manifest }, { ...config, ...programs }, dependencies),
   );
 });
 
 test("clones a cluster after a failure at every step", async () => {
   const config = { ...base, data: newFolder(), primary: base.source };
-  await expectRestored(config, ["copying", "checking", "mysqld 3"], (programs, around) =>
-    cloneCluster({ ...config, ...programs }, around),
+  await expectRestored(config, ["copying", "checking", "mysqld 3"], (programs, dependencies) =>
+    cloneCluster({ ...config, ...programs }, dependencies),
   );
 });
 
@@ -184,18 +188,18 @@ describe("a snapshot", () => {
     } finally {
       process.kill(pid, "SIGCONT");
     }
-    path = backupPath(base.clusterId, new Date(), "33333333", "snapshot");
-    await proveSnapshot(
+    path = buildBackupPath(base.clusterId, new Date(), "33333333", "snapshot");
+    await verifySnapshotBackup(
       { ...base, path, scratch: provision(), snapshot: "monday", takenOf: primary.name },
-      undisturbed,
+      realDependencies,
     );
   });
 
   const JOBS = {
-    "a MySQLBackup": (data: string) => (programs: Programs, around: Surroundings) =>
-      restore({ ...base, ...programs, path, data, snapshot: data }, around),
-    "spec.storage.dataSource": (data: string) => (programs: Programs, around: Surroundings) =>
-      adopt({ ...base, ...programs, data, snapshot: "monday", options: {} }, around),
+    "a MySQLBackup": (data: string) => (programs: Programs, dependencies: BackupJobDependencies) =>
+      restorePhysicalBackup({ ...base, ...programs, path, data, snapshot: data }, dependencies),
+    "spec.storage.dataSource": (data: string) => (programs: Programs, dependencies: BackupJobDependencies) =>
+      adoptSnapshotVolume({ ...base, ...programs, data, snapshot: "monday", options: {} }, dependencies),
   };
 
   describe.each(Object.entries(JOBS))("of %s", (_, jobOn) => {
@@ -206,35 +210,35 @@ describe("a snapshot", () => {
 
     test("is refused, with the reason, on a volume that a killed Job has used", async () => {
       const data = provision();
-      const target = targetOf({ data });
-      renameSync(target.datadir, partialOf(target));
+      const target = resolveRestoreDestination({ data });
+      renameSync(target.datadir, getPartialDatadir(target));
       for (let retry = 0; retry < 2; retry += 1)
-        await expect(jobOn(data)({}, undisturbed)).rejects.toThrow("has already modified this volume");
+        await expect(jobOn(data)({}, realDependencies)).rejects.toThrow("has already modified this volume");
       expect(existsSync(target.note)).toBe(false);
     });
   });
 
   test("is staged alongside the active data after a failure at every step", async () => {
     const config = { ...base, path, data: newFolder(), beside: true, snapshot: provision() };
-    await expectRestored(config, ["during copying", "checking", "mysqld 3"], (programs, around) =>
-      restore({ ...config, ...programs }, around),
+    await expectRestored(config, ["during copying", "checking", "mysqld 3"], (programs, dependencies) =>
+      restorePhysicalBackup({ ...config, ...programs }, dependencies),
     );
   });
 });
 
 describe("loading single databases", () => {
-  let service: Service;
+  let service: LoopbackService;
   let login = "";
 
   beforeAll(async () => {
-    service = await Service.open(async () => ({ host: primary.host, port: PORTS.mysql }));
-    login = await declareLogin(cluster, service.port);
-    await backUp(base, undisturbed);
+    service = await LoopbackService.open(async () => ({ host: primary.host, port: LOOPBACK_PORTS.mysql }));
+    login = await declareRestoreAccount(cluster, service.port);
+    await takePhysicalBackup(base, realDependencies);
   });
   afterAll(() => service?.close());
 
   /** Restores the newest backup. Every Job has a new scratch volume. */
-  const configOf = (id: string): DatabasesConfig => ({
+  const buildConfig = (id: string): DatabaseRestoreConfig => ({
     ...base,
     path: base.clusterId,
     id,
@@ -242,24 +246,24 @@ describe("loading single databases", () => {
     databases: ["shop"],
     data: newFolder(),
   });
-  const aside = (id: string): string => asideName(id, "restored", "shop");
-  const tablesOf = (id: string) =>
+  const stagingName = (id: string): string => buildStagingDatabaseName(id, "restored", "shop");
+  const listStagedTables = (id: string) =>
     primary.sql(
       `SELECT table_name name FROM information_schema.tables WHERE CONCAT(table_schema, table_name) LIKE '%${id}%' ORDER BY 1`,
     );
 
   async function expectLoaded(id: string): Promise<void> {
-    expect(await tablesOf(id)).toEqual([{ name: `restore_${id}_ready` }, { name: "t" }]);
-    expect(await primary.sql(`SELECT id FROM ${aside(id)}.t`)).toEqual(ROWS);
-    expect(await primary.sql(`SELECT id FROM ${recordTable(id, "ready")}`)).toHaveLength(1);
+    expect(await listStagedTables(id)).toEqual([{ name: `restore_${id}_ready` }, { name: "t" }]);
+    expect(await primary.sql(`SELECT id FROM ${stagingName(id)}.t`)).toEqual(ROWS);
+    expect(await primary.sql(`SELECT id FROM ${getRestoreRecordTable(id, "ready")}`)).toHaveLength(1);
   }
 
   test("leaves nothing after a failure at any step, and then completes", async () => {
     const id = "aaaaaaaa";
     const failed = await failEveryStep(
-      (programs, around) => bringDatabases({ ...configOf(id), ...programs }, around),
+      (programs, dependencies) => stageRestoredDatabases({ ...buildConfig(id), ...programs }, dependencies),
       async () => {
-        expect(await tablesOf(id)).toEqual([]);
+        expect(await listStagedTables(id)).toEqual([]);
         expect(await primary.sql("SELECT id FROM shop.t")).toEqual(ROWS);
       },
     );
@@ -269,21 +273,26 @@ describe("loading single databases", () => {
 
   test("keeps nothing that a killed Job had loaded from an older backup", async () => {
     const id = "bbbbbbbb";
-    await primary.sql(`CREATE DATABASE ${aside(id)}`);
+    await primary.sql(`CREATE DATABASE ${stagingName(id)}`);
     for (const table of ["t", "dropped_since"]) {
-      await primary.sql(`CREATE TABLE ${aside(id)}.${table} (id INT PRIMARY KEY)`);
-      await primary.sql(`INSERT INTO ${aside(id)}.${table} VALUES (9)`);
+      await primary.sql(`CREATE TABLE ${stagingName(id)}.${table} (id INT PRIMARY KEY)`);
+      await primary.sql(`INSERT INTO ${stagingName(id)}.${table} VALUES (9)`);
     }
-    await primary.sql(`CREATE TABLE ${recordTable(id, "ready")} (id TINYINT PRIMARY KEY, text LONGTEXT)`);
-    await bringDatabases(configOf(id), undisturbed);
+    await primary.sql(
+      `CREATE TABLE ${getRestoreRecordTable(id, "ready")} (id TINYINT PRIMARY KEY, text LONGTEXT)`,
+    );
+    await stageRestoredDatabases(buildConfig(id), realDependencies);
     await expectLoaded(id);
   });
 
   test("reports what was loaded when the Job is repeated after a newer backup", async () => {
     const id = "cccccccc";
-    const { path, gtids } = await bringDatabases(configOf(id), undisturbed);
-    await backUp({ ...base, path: backupPath(base.clusterId, new Date(), "44444444") }, undisturbed);
-    expect(await bringDatabases(configOf(id), undisturbed)).toMatchObject({ path, gtids });
+    const { path, gtids } = await stageRestoredDatabases(buildConfig(id), realDependencies);
+    await takePhysicalBackup(
+      { ...base, path: buildBackupPath(base.clusterId, new Date(), "44444444") },
+      realDependencies,
+    );
+    expect(await stageRestoredDatabases(buildConfig(id), realDependencies)).toMatchObject({ path, gtids });
     await expectLoaded(id);
   });
 });

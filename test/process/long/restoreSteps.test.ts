@@ -7,51 +7,68 @@ import { mkdir, mkdtemp, readdir, rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { OWN_TABLES } from "../../../api/mysql/ownData";
-import type { RestoreConfig } from "../../../api/wire/backups";
-import { FOREIGN_DATA, Mysqld, PASSING, type Program } from "../../../backup/copy/mysqld";
-import { partialOf } from "../../../backup/copy/note";
-import { restore } from "../../../backup/copy/restore";
-import { targetOf } from "../../../backup/copy/target";
-import { STEPS } from "../../../backup/databases/conclude";
-import type { Ask } from "../../../backup/databases/primary";
-import { beginRecord } from "../../../backup/databases/record";
-import { setApart } from "../../../backup/databases/setApart";
-import { openStore } from "../../../backup/store/open";
-import type { Store } from "../../../backup/store/store";
-import { mysqldScript } from "../../../testkit/process/backupJob";
-import { mysqlPackage } from "../../../testkit/process/mysqlPackage";
-import { archiveLogs, PastServer, removeAll, shelve } from "../pastServer";
+import { CREATE_INTERNAL_TABLES } from "../../../api/mysql/ownData";
+import type { RestoreJobConfig } from "../../../api/wire/backups";
+import {
+  COPIED_DATA_MYSQLD_OPTIONS,
+  JobMysqld,
+  NON_DURABLE_MYSQLD_OPTIONS,
+  type JobMysqldConfig,
+} from "../../../backup/copy/mysqld";
+import { getPartialDatadir } from "../../../backup/copy/note";
+import { restorePhysicalBackup } from "../../../backup/copy/restore";
+import { resolveRestoreDestination } from "../../../backup/copy/target";
+import { DATABASE_SWAP_STEPS } from "../../../backup/databases/conclude";
+import type { SqlQueryFunction } from "../../../backup/databases/primary";
+import { createDatabaseRestoreRecord } from "../../../backup/databases/record";
+import { renameDatabasesForStaging } from "../../../backup/databases/setApart";
+import { openBackupStore } from "../../../backup/store/open";
+import type { BackupObjectStore } from "../../../backup/store/store";
+import { writeMysqldWrapperScript } from "../../../testkit/process/backupJob";
+import { prepareMysqlPackage } from "../../../testkit/process/mysqlPackage";
+import {
+  archiveNewTransactions,
+  BinlogHistoryServer,
+  removeDirectoryTree,
+  storeDatadirAsBackup,
+} from "../pastServer";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
 
 let directory = "";
-let program: Program;
-let store: Store;
-let source: PastServer;
+let program: JobMysqldConfig;
+let store: BackupObjectStore;
+let source: BinlogHistoryServer;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "porpoise-steps-"));
-  program = { command: [mysqldScript(directory, mysqlPackage())], signal: new AbortController().signal };
-  store = await openStore({ kind: "directory", path: join(directory, "store") });
-  source = await new PastServer(program, join(directory, "source"), PASSING).start();
+  program = {
+    command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
+    signal: new AbortController().signal,
+  };
+  store = await openBackupStore({ kind: "directory", path: join(directory, "store") });
+  source = await new BinlogHistoryServer(
+    program,
+    join(directory, "source"),
+    NON_DURABLE_MYSQLD_OPTIONS,
+  ).start();
   await source.sql(
     "CREATE DATABASE app",
     "CREATE TABLE app.t (id INT PRIMARY KEY)",
     "CREATE USER joe IDENTIFIED BY 'swordfish'",
-    ...OWN_TABLES,
+    ...CREATE_INTERNAL_TABLES,
   );
   const held = await source.executed();
   await source.stop();
-  await shelve({ store, clusterId: CLUSTER }, source.datadir, held);
+  await storeDatadirAsBackup({ store, clusterId: CLUSTER }, source.datadir, held);
   await source.start();
   await source.sql("INSERT INTO app.t VALUES (1)", "INSERT INTO app.t VALUES (2)");
-  await archiveLogs({ store, clusterId: CLUSTER }, source, held, 1);
+  await archiveNewTransactions({ store, clusterId: CLUSTER }, source, held, 1);
   await source.stop();
 });
 afterAll(async () => {
   await source?.kill();
-  await removeAll(directory);
+  await removeDirectoryTree(directory);
 });
 
 test.each([
@@ -65,31 +82,31 @@ test.each([
     path: CLUSTER,
     to: { latest: true },
     mysqld: program.command,
-  } as RestoreConfig;
-  const target = targetOf(config);
+  } as RestoreJobConfig;
+  const target = resolveRestoreDestination(config);
   const failed = new Set<string>();
   const failOnce = (step: string): void => {
     if (failed.has(step)) return;
     failed.add(step);
     throw new Error(`injected at ${step}`);
   };
-  const around = {
+  const dependencies = {
     signal: program.signal,
     progress: { phase: failOnce, add: () => failOnce("unpacking"), at: () => failOnce("applying") },
     store: {
       list: (prefix: string) => (failOnce(`list ${prefix}`), store.list(prefix)),
       get: async (key: string) => (failOnce(`get ${key}`), store.get(key)),
-    } as Store,
+    } as BackupObjectStore,
   };
   for (let attempt = 0; ; attempt += 1) {
-    const outcome = await restore(config, around).catch((error: Error) => error);
+    const outcome = await restorePhysicalBackup(config, dependencies).catch((error: Error) => error);
     if (!(outcome instanceof Error)) break;
     expect(outcome.message).toContain("injected");
     expect(attempt).toBeLessThan(failed.size);
     expect([existsSync(target.note), existsSync(target.datadir)], outcome.message).toEqual([false, false]);
     // A Job that is killed does not clean up.
-    await mkdir(partialOf(target), { recursive: true });
-    await writeFile(join(partialOf(target), "leftover"), "");
+    await mkdir(getPartialDatadir(target), { recursive: true });
+    await writeFile(join(getPartialDatadir(target), "leftover"), "");
   }
   expect([...failed]).toEqual(
     expect.arrayContaining(["fetching", "unpacking", "replaying", "applying", "checking"]),
@@ -99,11 +116,11 @@ test.each([
   // The last two steps rename the data directory and then the marker file.
   for (const isDataRenamed of [false, true]) {
     await rename(target.note, `${target.note}.tmp`);
-    if (!isDataRenamed) await rename(target.datadir, partialOf(target));
-    expect((await restore(config, around)).accounts).toContain("joe@%");
+    if (!isDataRenamed) await rename(target.datadir, getPartialDatadir(target));
+    expect((await restorePhysicalBackup(config, dependencies)).accounts).toContain("joe@%");
   }
   expect(existsSync(target.note)).toBe(true);
-  const server = await Mysqld.start(program, target.datadir, FOREIGN_DATA);
+  const server = await JobMysqld.start(program, target.datadir, COPIED_DATA_MYSQLD_OPTIONS);
   expect(await server.query("SELECT id FROM app.t").finally(() => server.kill())).toEqual([
     { id: 1 },
     { id: 2 },
@@ -114,10 +131,13 @@ describe("swapping single databases", () => {
   const ID = "aaaaaaaa";
   const RESTORED = 1;
   const FORMER = 2;
-  let server: Mysqld;
+  let server: JobMysqld;
 
   beforeAll(async () => {
-    server = await Mysqld.start(program, source.datadir, { ...PASSING, innodb_flush_log_at_trx_commit: "0" });
+    server = await JobMysqld.start(program, source.datadir, {
+      ...NON_DURABLE_MYSQLD_OPTIONS,
+      innodb_flush_log_at_trx_commit: "0",
+    });
   });
   afterAll(() => server.kill());
 
@@ -137,9 +157,9 @@ describe("swapping single databases", () => {
 
   async function load(): Promise<void> {
     await create(RESTORED);
-    const record = await server.inOneSession((ask) => setApart(ask, ID, ["shop"]));
+    const record = await server.inOneSession((execute) => renameDatabasesForStaging(execute, ID, ["shop"]));
     await create(FORMER);
-    await server.inOneSession((ask) => beginRecord(ask, ID, record));
+    await server.inOneSession((execute) => createDatabaseRestoreRecord(execute, ID, record));
   }
 
   const STATE = `SELECT (SELECT id FROM shop.t) t, (SELECT id FROM shop.v) v, shop.f() f,
@@ -154,13 +174,13 @@ describe("swapping single databases", () => {
   }
 
   /** Runs a step as one Job does. The statements that `fails` selects are interrupted, as by KILL QUERY. */
-  const run = (step: keyof typeof STEPS, fails: (statement: string) => boolean = () => false) =>
-    server.inOneSession((ask) => {
-      const failing: Ask = async (statement) => {
+  const run = (step: keyof typeof DATABASE_SWAP_STEPS, fails: (statement: string) => boolean = () => false) =>
+    server.inOneSession((execute) => {
+      const failing: SqlQueryFunction = async (statement) => {
         if (fails(statement)) throw Object.assign(new Error("injected"), { errno: 1317, sqlState: "70100" });
-        return ask(statement);
+        return execute(statement);
       };
-      return STEPS[step](failing, ID);
+      return DATABASE_SWAP_STEPS[step](failing, ID);
     });
 
   test.each([

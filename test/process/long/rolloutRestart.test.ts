@@ -1,18 +1,18 @@
 /** Tests `kubectl rollout restart` with the real kubectl and StatefulSet controller, and simulated pods. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { TestInstallation, clusterOf } from "../../../testkit/apiserver/installation";
+import { TestInstallation, buildNumberedCluster } from "../../../testkit/apiserver/installation";
 import type { KubeObject } from "../../../kube/objects";
-import { kubectl } from "../../../testkit/apiserver/start";
+import { runKubectlWithConfig } from "../../../testkit/apiserver/start";
 import { waitUntil, sleep } from "../../../testkit/waits";
 
 let installation: TestInstallation;
-const { metadata } = clusterOf(0);
+const { metadata } = buildNumberedCluster(0);
 const namespace = metadata.namespace ?? "";
 
 beforeAll(async () => {
   installation = await TestInstallation.start(1);
-  await installation.kube.apply(clusterOf(0));
-  await installation.untilReady(1, 120_000);
+  await installation.kube.apply(buildNumberedCluster(0));
+  await installation.waitForReadyClusters(1, 120_000);
 }, 300_000);
 
 afterAll(() => installation?.stop());
@@ -26,13 +26,19 @@ async function pods(): Promise<Readonly<Record<string, string | undefined>>> {
 test("kubectl rollout restart recreates only the selected replica's pod, exactly once", async () => {
   const before = await pods();
   const [name, pod] = [`${metadata.name}-2`, `${metadata.name}-2-0`];
-  await kubectl(installation.api.kubeconfig, ["-n", namespace, "rollout", "restart", `statefulset/${name}`]);
+  await runKubectlWithConfig(installation.api.kubeconfig, [
+    "-n",
+    namespace,
+    "rollout",
+    "restart",
+    `statefulset/${name}`,
+  ]);
   const isNew = async () => {
     const uid = (await pods())[pod];
     return uid !== undefined && uid !== before[pod];
   };
   await waitUntil("another pod", isNew, 60_000);
-  await installation.untilReady(1, 60_000);
+  await installation.waitForReadyClusters(1, 60_000);
   const after = await pods();
   // The controller resyncs within 30 s.
   await sleep(35_000);

@@ -1,18 +1,18 @@
 /** Scheduled events (CREATE EVENT) must keep running on whichever member is the primary. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Connection } from "mysql2/promise";
-import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
-let lab: Lab;
-let a: Member;
-let b: Member;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   a = await (await lab.member(1)).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  await Promise.all([a, b].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));
+  await Promise.all([a, b].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)));
   await follow(a, b, { term: 1, electedSet: "" });
   await open(a, 1);
   await waitUntil("the application's account", async () => {
@@ -28,23 +28,28 @@ interface Elected {
 }
 
 /** Runs a promotion up to the barrier, with `follower` acknowledging. */
-async function follow(leader: Member, follower: Member, elected: Elected): Promise<void> {
+async function follow(leader: LabMember, follower: LabMember, elected: Elected): Promise<void> {
   const { term } = elected;
   await leader.run(term, { verb: "drain" });
   await leader.run(term, { verb: "arm", k: 1 });
-  const source = { leader: leader.id, leaderUuid: await leader.uuid(), clusterId: CLUSTER, markers: "" };
+  const source = {
+    leader: leader.id,
+    leaderUuid: await leader.uuid(),
+    clusterId: LAB_CLUSTER_ID,
+    markers: "",
+  };
   await follower.run(term, { verb: "follow", ...source, ...elected, acknowledge: true });
 }
 
-async function open(leader: Member, term: number): Promise<void> {
-  await leader.run(term, { verb: "barrier", clusterId: CLUSTER });
+async function open(leader: LabMember, term: number): Promise<void> {
+  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.mysql.watchdog(true);
   leader.mysql.beat(performance.now() + 600_000);
   await leader.run(term, { verb: "open" });
 }
 
 /** Runs a switchover up to the new primary's barrier. */
-async function handOver(from: Member, to: Member, term: number): Promise<void> {
+async function switchOver(from: LabMember, to: LabMember, term: number): Promise<void> {
   await from.run(term - 1, { verb: "quiesce" });
   const stopped = await to.run(term, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
@@ -60,11 +65,11 @@ async function runs(what: string): Promise<number[]> {
   return rows.map(({ server }) => Number(server));
 }
 /** Reads every user-defined attribute of each event. */
-const said = (member: Member): Promise<Record<string, unknown>[]> =>
+const readEventDefinitions = (member: LabMember): Promise<Record<string, unknown>[]> =>
   member.sql(
     "SELECT event_schema, event_name, definer, time_zone, sql_mode, event_definition, event_type, execute_at, interval_value, interval_field, starts, ends, on_completion, created, event_comment, character_set_client, collation_connection, database_collation FROM information_schema.events ORDER BY event_name",
   );
-const statuses = async (member: Member): Promise<Record<string, unknown>> => {
+const statuses = async (member: LabMember): Promise<Record<string, unknown>> => {
   const rows = await member.sql("SELECT event_name name, status status FROM information_schema.events");
   return Object.fromEntries(rows.map(({ name, status }) => [String(name), status]));
 };
@@ -84,13 +89,13 @@ async function create(app: Connection): Promise<void> {
 }
 
 /** Checks that the primary's agent has recorded the event's state and that the record has replicated. */
-const isNoted = (name: string, enabled: boolean) => async (): Promise<boolean> => {
+const isRecorded = (name: string, enabled: boolean) => async (): Promise<boolean> => {
   const rows = await b.sql(`SELECT enabled FROM porpoise.event WHERE name = '${name}'`);
   return rows[0]?.["enabled"] === Number(enabled);
 };
 
 test("after a switchover, enabled events run only on the new primary, and disabled or completed events do not", async () => {
-  const app = await a.connect(SECRETS.app);
+  const app = await a.connect(LAB_SECRETS.app);
   await app.query("USE app");
   await create(app);
   await waitUntil("the one that runs once", async () => (await runs("once")).length > 0);
@@ -100,18 +105,18 @@ test("after a switchover, enabled events run only on the new primary, and disabl
   const dueAt = performance.now() + 15_000;
   await waitUntil(
     "the events to be recorded",
-    async () => (await isNoted("off", false)()) && (await isNoted("due", true)()),
+    async () => (await isRecorded("off", false)()) && (await isRecorded("due", true)()),
   );
   app.destroy();
-  const before = await said(a);
-  await handOver(a, b, 2);
+  const before = await readEventDefinitions(a);
+  await switchOver(a, b, 2);
   const offs = (await runs("off")).length;
   await sleep(dueAt + 1_000 - performance.now()); // The event becomes due while there is no primary.
   await open(b, 2);
 
   await waitUntil("runs on the new primary", async () => (await runs("each")).includes(102));
   await waitUntil("the one that was due meanwhile", async () => (await runs("due")).length > 0);
-  expect(await said(b)).toEqual(before.filter(({ EVENT_NAME }) => EVENT_NAME !== "due"));
+  expect(await readEventDefinitions(b)).toEqual(before.filter(({ EVENT_NAME }) => EVENT_NAME !== "due"));
   expect(await statuses(b)).toEqual({
     "each `second`": "ENABLED",
     off: "REPLICA_SIDE_DISABLED",
@@ -124,8 +129,8 @@ test("after a switchover, enabled events run only on the new primary, and disabl
 });
 
 test("events return to the original primary after a second switchover", async () => {
-  await waitUntil("the event to be recorded", isNoted("each `second`", true));
-  await handOver(b, a, 3);
+  await waitUntil("the event to be recorded", isRecorded("each `second`", true));
+  await switchOver(b, a, 3);
   await open(a, 3);
   await waitUntil("runs on the first primary", async () => (await runs("each")).at(-1) === 101);
   const each = await runs("each");
@@ -138,7 +143,7 @@ test("an event that is due during promotion waits until the primary is writable,
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
   await a.exited(from);
-  await a.run(3, { verb: "startMysqld" }, BOOT_MS);
+  await a.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await follow(a, b, { term: 4, electedSet: await a.executed() });
   await a.sql("SET GLOBAL super_read_only=OFF"); // Simulates a slow barrier.
   await sleep(3_000);

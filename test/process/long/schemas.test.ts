@@ -7,14 +7,19 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { rootOf, unpacked } from "../../../testkit/applications/packages";
-import type { Package } from "../../../images/archive";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { query } from "../../../testkit/process/query";
+import { prepareDebianChroot, fetchSingleDebianPackage } from "../../../testkit/applications/packages";
+import type { DebianPackage } from "../../../images/archive";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { queryOnNewConnection } from "../../../testkit/process/query";
 import { waitUntil } from "../../../testkit/waits";
 
-interface Schema extends Package {
+interface Schema extends DebianPackage {
   /** The SQL files, in load order. */
   readonly files: readonly string[];
   readonly tables: number;
@@ -102,14 +107,14 @@ const SCHEMAS: readonly Schema[] = [
   },
 ];
 
-let cluster: Cluster;
-let primary: Instance;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
 let client: string;
 
 beforeAll(async () => {
-  client = await rootOf("client", ["mysql-client-core"], "sid");
-  cluster = await Cluster.start({ net: 62, template: true, ...PATIENT });
-  primary = await cluster.settled({ limitMs: 180_000 });
+  client = await prepareDebianChroot("client", ["mysql-client-core"], "sid");
+  cluster = await LoopbackCluster.start({ net: 62, template: true, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary({ limitMs: 180_000 });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the accounts of root and the application", async () => {
     await asRoot("SELECT 1");
@@ -119,22 +124,25 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 /** Creates the database as root, as described in docs/connect.md. */
-async function makeDatabase(name: string): Promise<void> {
+async function createDatabase(name: string): Promise<void> {
   await asRoot(`CREATE DATABASE ${name}`);
   await asRoot(`GRANT ALL ON ${name}.* TO app`);
 }
 
 function asRoot(statement: string): Promise<unknown> {
-  const { username: user, password } = ACCOUNTS.root;
-  return query({ socketPath: join(primary.directory, "run/mysqld.sock"), user, password }, statement);
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
+  return queryOnNewConnection(
+    { socketPath: join(primary.directory, "run/mysqld.sock"), user, password },
+    statement,
+  );
 }
 
 /** Returns the client's error output, or "" on success. */
 function load(database: string, text: string): Promise<string> {
-  const { username, password } = ACCOUNTS.app;
+  const { username, password } = TEST_MYSQL_ACCOUNTS.app;
   writeFileSync(
     join(client, "tmp/client.cnf"),
-    `[client]\nhost=${primary.host}\nport=${PORTS.mysql}\nuser=${username}\npassword=${password}\nssl-mode=REQUIRED\n`,
+    `[client]\nhost=${primary.host}\nport=${LOOPBACK_PORTS.mysql}\nuser=${username}\npassword=${password}\nssl-mode=REQUIRED\n`,
   );
   return new Promise((done) => {
     // Without --skip-comments, the 9.7.4 client misses a DELIMITER that follows a comment.
@@ -166,11 +174,11 @@ function read(file: string, leaveOut = /(?!)/): string {
 test.each(SCHEMAS)(
   "the schema of $name loads and replicates",
   async ({ name, version, files, tables, leaveOut }) => {
-    const { dir, version: found } = await unpacked({ name, version });
+    const { dir, version: found } = await fetchSingleDebianPackage({ name, version });
     if (found !== version)
       console.log(`${name}: using version ${found}, because Debian no longer has ${version}`);
     const database = name.replaceAll("-", "_");
-    await makeDatabase(database);
+    await createDatabase(database);
     for (const file of files) expect(await load(database, read(join(dir, file), leaveOut)), file).toBe("");
     const count = `SELECT COUNT(*) tables, SUM(engine <> 'InnoDB') others FROM information_schema.tables WHERE table_schema = '${database}'`;
     const [made] = await primary.sql(count);

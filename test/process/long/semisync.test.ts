@@ -3,19 +3,19 @@
  * fencing tests that run in CI are in test/process/fencing.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Event } from "../../../agent/raft/types";
-import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
+import type { RaftEvent } from "../../../agent/raft/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { openLeader, waiters, type OpenLeader } from "../openLeader";
+import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../openLeader";
 
-let lab: Lab;
-let pair: OpenLeader;
-let a: Member;
-let b: Member;
+let lab: MysqldLab;
+let pair: SemiSyncPair;
+let a: LabMember;
+let b: LabMember;
 
 beforeEach(async () => {
-  lab = await Lab.open();
-  pair = await openLeader(lab);
+  lab = await MysqldLab.open();
+  pair = await startSemiSyncPair(lab);
   ({ leader: a, replica: b } = pair);
 }, 300_000);
 afterEach(() => lab.close());
@@ -23,13 +23,16 @@ afterEach(() => lab.close());
 test("a fenced mysqld shuts down cleanly when its pod terminates", async () => {
   await a.run(2, { verb: "fence" });
   await a.mysql.watchdog(false); // The Raft core disarms the watchdog in the same way.
-  await a.mysql.stop({ clean: true, limitMs: BOOT_MS });
+  await a.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
   await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ exited: /.test(line)));
   expect(a.logged.join("\n")).toMatch(/mysqld \d+ exited: code 0/);
 });
 
 test("I2: a writable mysqld is never stopped with SIGTERM, which would acknowledge waiting commits", async () => {
-  const { answers, done } = await waiters(pair, [await a.connect(SECRETS.app), await a.connect(SECRETS.app)]);
+  const { answers, done } = await startBlockedCommits(pair, [
+    await a.connect(LAB_SECRETS.app),
+    await a.connect(LAB_SECRETS.app),
+  ]);
   await a.mysql.stop({ clean: true, limitMs: 5_000 });
   await done;
   expect(answers).toEqual(["error", "error"]);
@@ -47,7 +50,7 @@ test("I5: a primary does not become writable while semi-sync is disabled", async
 test("a nudge transaction releases a commit whose acknowledgement was lost", async () => {
   // The replica keeps the transaction, but its acknowledgement is lost with the connection (mysql.md, Lost
   // acknowledgements).
-  const client = await a.connect(SECRETS.app);
+  const client = await a.connect(LAB_SECRETS.app);
   await b.run(1, { verb: "stopReceiver" });
   let answered = false;
   const commit = client.query("INSERT INTO app.t VALUES (1)").then(() => (answered = true));
@@ -64,7 +67,7 @@ test("a nudge transaction releases a commit whose acknowledgement was lost", asy
 });
 
 test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not earlier", async () => {
-  lab = await replaced();
+  lab = await openWatchdogLab();
   const from = a.events.length;
   a.mysql.beat(performance.now() + 3_000);
   await a.mysql.watchdog(true);
@@ -80,17 +83,17 @@ test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not 
  * Replaces the lab with one fenced member whose supervisor has a short grace period, so only heartbeats keep
  * it alive.
  */
-async function replaced(): Promise<Lab> {
+async function openWatchdogLab(): Promise<MysqldLab> {
   await lab.close();
-  const fresh = await Lab.open();
+  const fresh = await MysqldLab.open();
   a = await (await fresh.member(1, { graceMs: 100 })).fromTemplate();
-  await a.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await a.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   return fresh;
 }
 
 test("a superseded action fails, as do later actions of its term", async () => {
   await b.run(1, { verb: "stopReceiver" });
-  const ending = a.tryRun(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000001` });
+  const ending = a.tryRun(1, { verb: "mark", to: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` });
   await waitUntil("the mark waits", async () =>
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
   );
@@ -132,7 +135,7 @@ test("reports receiverLost when the primary has purged transactions that the rep
   b.mysql.start(1, pair.toFollow);
   // Ignore `followed`, because the receiver connects before the primary rejects its request.
   const ends = ["diverged", "receiverLost", "failed"];
-  const is = (event: Event): event is Event => ends.includes(event.type);
+  const is = (event: RaftEvent): event is RaftEvent => ends.includes(event.type);
   expect(await b.event("the end of follow", is, { from })).toEqual({
     type: "receiverLost",
     term: 1,
@@ -142,17 +145,17 @@ test("reports receiverLost when the primary has purged transactions that the rep
 
 test("commits that wait too long are reported as stalled", async () => {
   const from = a.events.length; // A busy machine may have stalled before.
-  const told = () => a.events.slice(from).filter(({ type }) => type === "stalled");
-  const { done } = await waiters(pair, [await a.connect(SECRETS.app)]);
-  await waitUntil("stalled", () => told().length > 0);
-  expect(told()).toEqual([{ type: "stalled", term: 1 }]);
+  const listStalledEvents = () => a.events.slice(from).filter(({ type }) => type === "stalled");
+  const { done } = await startBlockedCommits(pair, [await a.connect(LAB_SECRETS.app)]);
+  await waitUntil("stalled", () => listStalledEvents().length > 0);
+  expect(listStalledEvents()).toEqual([{ type: "stalled", term: 1 }]);
   await a.run(2, { verb: "fence" });
   await done;
 });
 
 test("quiesce disconnects clients and waits for pending commits", async () => {
-  const client = await a.connect(SECRETS.app);
-  const { answers, done } = await waiters(pair, [client]);
+  const client = await a.connect(LAB_SECRETS.app);
+  const { answers, done } = await startBlockedCommits(pair, [client]);
   const from = a.events.length;
   const quiesced = a.run(1, { verb: "quiesce" });
   await done;

@@ -4,24 +4,24 @@
  */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Cluster } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 21, template: true, ...PATIENT });
+  cluster = await LoopbackCluster.start({ net: 21, template: true, ...RELAXED_FAILOVER_TIMING });
 });
 afterAll(() => cluster.close());
 
 test("a writable mysqld that starts shutting down is killed, and the cluster fails over", async () => {
-  await cluster.settled();
+  await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
   process.kill(pid, "SIGTERM");
-  const next = await cluster.settled({ above: term });
+  const next = await cluster.waitForPrimary({ above: term });
   expect(next.name).not.toBe(primary.name);
   // A shutdown takes at least 0.7 s and returns OK for commits that are still waiting at 0.66 s (mysql.md,
   // Waiting commits).
@@ -31,7 +31,7 @@ test("a writable mysqld that starts shutting down is killed, and the cluster fai
 });
 
 test("a terminating former primary forwards late clients to the new primary", async () => {
-  const ending = await cluster.settled();
+  const ending = await cluster.waitForPrimary();
   const { term } = await ending.status();
   const ended = ending.terminate();
   let servedBy: string | undefined;
@@ -47,6 +47,6 @@ test("a terminating former primary forwards late clients to the new primary", as
     }
   });
   await ended;
-  const next = await cluster.settled({ above: term, ready: 2 });
+  const next = await cluster.waitForPrimary({ above: term, ready: 2 });
   expect(servedBy).toBe(next.host);
 });

@@ -4,20 +4,20 @@
  * failover within a site.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import type { SiteLeader } from "../../../capabilities/run/otherCluster";
-import { handOver } from "../../../capabilities/sites/handOver";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import type { SitePrimaryClient } from "../../../capabilities/run/otherCluster";
+import { switchOverSites } from "../../../capabilities/sites/handOver";
 import { waitUntil } from "../../../testkit/waits";
-import { executed } from "../checksums";
-import { IDS, TwoSites, type Site } from "../twoSites";
-import { outageMs, Writer } from "../writers";
+import { queryExecutedGtidText } from "../checksums";
+import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../twoSites";
+import { measureLongestWriteGapMs, UniqueIdWriter } from "../writers";
 
 /** The pause between rows. On a busy machine the standby cannot keep up with unthrottled writers. */
 const PAUSE_MS = 100;
 
-const sites = new TwoSites(61);
-let writers: Writer[] = [];
-let writing: Site = "a";
+const sites = new TwoSiteHarness(61);
+let writers: UniqueIdWriter[] = [];
+let writing: TestSiteName = "a";
 
 beforeAll(() => sites.start({ a: 1, b: 1 }), 400_000);
 afterAll(async () => {
@@ -26,21 +26,22 @@ afterAll(async () => {
 });
 
 test("switching sites and back loses no acknowledged row, despite a mysqld crash on each side", async () => {
-  await sites.follows("b");
+  await sites.waitUntilCurrent("b");
   writers = [1, 2].map(
-    (each) => new Writer({ endpoint: () => sites.clusters[writing].endpoint() }, `w${each}`, PAUSE_MS),
+    (each) =>
+      new UniqueIdWriter({ endpoint: () => sites.clusters[writing].endpoint() }, `w${each}`, PAUSE_MS),
   );
   for (const [to, former] of [
     ["b", "a"],
     ["a", "b"],
   ] as const) {
     const since = performance.now();
-    await sites.moveTo(to);
+    await sites.switchOverTo(to);
     writing = to;
-    await sites.follows(former);
-    console.log(`switchover to site ${to}: ${outageMs(writers, since)} ms of downtime`);
+    await sites.waitUntilCurrent(former);
+    console.log(`switchover to site ${to}: ${measureLongestWriteGapMs(writers, since)} ms of downtime`);
     process.kill(await (await sites.leader(former)).mysqldPid(), "SIGKILL");
-    await sites.follows(former);
+    await sites.waitUntilCurrent(former);
   }
   await Promise.all(writers.map((writer) => writer.stop()));
   const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
@@ -61,10 +62,10 @@ test("switching sites and back loses no acknowledged row, despite a mysqld crash
 
 test("the former primary site replicates even if the new one has purged its agents' local transactions", async () => {
   const b = await sites.leader("b");
-  const { order } = sites.orders("a");
-  await sites.cut("a");
+  const { order } = sites.createSiteClient("a");
+  await sites.stopLink("a");
   // Purge the logs after the controller has checked the purged GTIDs.
-  const writer: SiteLeader = {
+  const writer: SitePrimaryClient = {
     async order(request) {
       if (request.do === "close") {
         await b.sql("UPDATE porpoise.nudge SET n = n + 1");
@@ -74,12 +75,13 @@ test("the former primary site replicates even if the new one has purged its agen
       return order(request);
     },
   };
-  const step = () => handOver(writer, { leader: sites.orders("b"), clusterId: IDS.b });
-  await sites.until("b", ({ phase }) => phase === "writes", step);
+  const step = () =>
+    switchOverSites(writer, { leader: sites.createSiteClient("b"), clusterId: SITE_CLUSTER_IDS.b });
+  await sites.waitForStatus("b", ({ phase }) => phase === "writes", step);
   await sites.link("a");
-  await sites.follows("a");
-  await sites.moveTo("a");
-  await sites.follows("b");
+  await sites.waitUntilCurrent("a");
+  await sites.switchOverTo("a");
+  await sites.waitUntilCurrent("b");
 }, 400_000);
 
 test("a delayed standby applies received transactions when the delay is removed, even without its source", async () => {
@@ -87,18 +89,18 @@ test("a delayed standby applies received transactions when the delay is removed,
   const channel = async () => (await b.sql("SHOW REPLICA STATUS FOR CHANNEL 'site'"))[0] ?? {};
   const has = async (): Promise<boolean> =>
     (await b.sql("SELECT 1 FROM app.ids WHERE id = 'late'")).length > 0;
-  await sites.clusters.b.putIntent({ site: { ...sites.followedBy("b"), delayMs: 3_600_000 } });
+  await sites.clusters.b.putIntent({ site: { ...sites.getSourceSettings("b"), delayMs: 3_600_000 } });
   await waitUntil("the delay", async () => Number((await channel())["SQL_Delay"]) === 3_600);
   await a.sql("INSERT INTO app.ids VALUES ('late')");
-  const all = parseGtidSet(await executed(a));
+  const all = parseGtidSet(await queryExecutedGtidText(a));
   await waitUntil("the transaction to be received", async () => {
     const { Retrieved_Gtid_Set: came, Executed_Gtid_Set: done } = await channel();
-    return containsGtid(parseGtidSet(`${String(came)},${String(done)}`), all);
+    return containsGtidSet(parseGtidSet(`${String(came)},${String(done)}`), all);
   });
-  await sites.until("b", ({ isCurrent, lagMs = 0 }) => isCurrent === true && lagMs > 2_000);
+  await sites.waitForStatus("b", ({ isCurrent, lagMs = 0 }) => isCurrent === true && lagMs > 2_000);
   expect(await has()).toBe(false);
-  await sites.cut("b");
-  await sites.until("b", ({ problem }) => problem !== undefined);
-  await sites.clusters.b.putIntent({ site: sites.followedBy("b") });
+  await sites.stopLink("b");
+  await sites.waitForStatus("b", ({ problem }) => problem !== undefined);
+  await sites.clusters.b.putIntent({ site: sites.getSourceSettings("b") });
   await waitUntil("the transaction to be applied", has);
 }, 400_000);

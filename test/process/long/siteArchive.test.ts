@@ -5,34 +5,44 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { SiteStatus } from "../../../api/wire/site";
-import { Service } from "../../../testkit/applications/service";
-import { Archive } from "../../../testkit/process/archiveJob";
-import { backupConfig, restoreConfig, startJob, type Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { startLink } from "../../../testkit/process/siteLink";
+import type { SiteReplicationStatus } from "../../../api/wire/site";
+import { LoopbackService } from "../../../testkit/applications/service";
+import { ArchiverProcess } from "../../../testkit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { startLinkBetweenClusters } from "../../../testkit/process/siteLink";
 import { waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { IDS, LIMIT_MS } from "../twoSites";
-import { prepareTable } from "../writers";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { SITE_CLUSTER_IDS, SITE_WAIT_TIMEOUT_MS } from "../twoSites";
+import { createWriterTable } from "../writers";
 
 const LINK_PORT = 29_581;
 
-let writer: Instance;
-let follower: Cluster;
-let link: Job;
-let isReached = true;
-const ends: (() => unknown)[] = [];
-let startAnew: () => void;
+let writer: LoopbackInstance;
+let follower: LoopbackCluster;
+let link: BackupJobProcess;
+let isPrimaryReachable = true;
+const cleanups: (() => unknown)[] = [];
+let restartLink: () => void;
 
-const leader = (): Promise<Instance> => follower.settled({ limitMs: LIMIT_MS });
+const leader = (): Promise<LoopbackInstance> => follower.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
 const SUM = "SELECT COUNT(*) n, SUM(CRC32(body)) sum FROM app.notes";
 
 /** Waits until the standby has all of the source's rows and replicates from the given origin. */
-async function follows(by: "archive" | "primary"): Promise<SiteStatus> {
+async function waitForCatchUp(by: "archive" | "primary"): Promise<SiteReplicationStatus> {
   const wanted = JSON.stringify(await writer.sql(SUM));
-  let site: SiteStatus | undefined;
+  let site: SiteReplicationStatus | undefined;
   const hasAll = async (): Promise<boolean> => {
     const has = JSON.stringify(await (await leader()).sql(SUM));
     ({ site } = await (await leader()).status());
@@ -40,68 +50,89 @@ async function follows(by: "archive" | "primary"): Promise<SiteStatus> {
     throw new Error(JSON.stringify({ has, wanted, site }));
   };
   await waitUntil(`the standby to catch up from the ${by}`, hasAll, 60_000);
-  return site as SiteStatus;
+  return site as SiteReplicationStatus;
 }
 
-const note = (bytes: number) =>
+const insertNote = (bytes: number) =>
   writer.sql(`INSERT INTO app.notes (body) VALUES (REPEAT(RANDOM_BYTES(10), ${bytes / 10}))`);
 
 beforeAll(async () => {
-  const from = await Cluster.start({ members: 1, template: true, net: 71, clusterId: IDS.a, ...PATIENT });
-  ends.push(() => from.close());
-  writer = await from.settled({ limitMs: LIMIT_MS });
+  const from = await LoopbackCluster.start({
+    members: 1,
+    template: true,
+    net: 71,
+    clusterId: SITE_CLUSTER_IDS.a,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  cleanups.push(() => from.close());
+  writer = await from.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
   await from.putIntent({ initialised: true });
-  await prepareTable(from);
+  await createWriterTable(from);
   await writer.sql("CREATE TABLE app.notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGBLOB)");
   await writer.sql("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 0");
   await waitUntil(
     "the event to be recorded",
     async () => (await writer.sql("SELECT 1 FROM porpoise.event")).length > 0,
   );
-  const endpoint = { host: writer.host, port: PORTS.mysql };
-  const near = await Service.open(async () => endpoint);
-  const far = await Service.open(async () => (isReached ? endpoint : undefined));
-  ends.push(() => [near, far].forEach((service) => service.close()));
+  const endpoint = { host: writer.host, port: LOOPBACK_PORTS.mysql };
+  const localService = await LoopbackService.open(async () => endpoint);
+  const remoteService = await LoopbackService.open(async () => (isPrimaryReachable ? endpoint : undefined));
+  cleanups.push(() => [localService, remoteService].forEach((service) => service.close()));
   const { directory } = from;
   const [key, data] = [join(directory, "key"), join(directory, "volume")];
   writeFileSync(key, "ab".repeat(32));
-  const archive = Archive.start({
+  const archive = ArchiverProcess.start({
     directory: join(directory, "archive"),
     home: directory,
-    port: near.port,
+    port: localService.port,
     key,
-    clusterId: IDS.a,
-    password: ACCOUNTS.system.password,
+    clusterId: SITE_CLUSTER_IDS.a,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
     tls: join(directory, "agent-tls"),
   });
-  ends.push(() => archive.kill());
+  cleanups.push(() => archive.kill());
   const store = { kind: "directory", path: join(directory, "store") } as const;
-  const clients = await clientPrograms();
-  const dump = backupConfig(from, writer, { store, uid: "dump0000", clients });
-  expect((await startJob(directory, "dump", dump).ended).result).not.toHaveProperty("error");
-  const restore = restoreConfig(from, { store, path: dump.path, data, clients, follows: true });
-  expect((await startJob(directory, "restore", restore).ended).result).not.toHaveProperty("error");
-  const site = { clusterId: IDS.a, host: "127.0.0.1", port: LINK_PORT, begins: true, hasArchive: true };
-  follower = await Cluster.start({ members: 1, restored: data, net: 72, clusterId: IDS.b, site, ...PATIENT });
-  ends.push(() => follower.close());
-  startAnew = () => {
+  const clients = await resolveMysqlClientCommands();
+  const dump = prepareBackupJobConfig(from, writer, { store, uid: "dump0000", clients });
+  expect((await startBackupJobProcess(directory, "dump", dump).ended).result).not.toHaveProperty("error");
+  const restore = prepareRestoreJobConfig(from, { store, path: dump.path, data, clients, follows: true });
+  expect((await startBackupJobProcess(directory, "restore", restore).ended).result).not.toHaveProperty(
+    "error",
+  );
+  const site = {
+    clusterId: SITE_CLUSTER_IDS.a,
+    host: "127.0.0.1",
+    port: LINK_PORT,
+    begins: true,
+    hasArchive: true,
+  };
+  follower = await LoopbackCluster.start({
+    members: 1,
+    restored: data,
+    net: 72,
+    clusterId: SITE_CLUSTER_IDS.b,
+    site,
+    ...RELAXED_FAILOVER_TIMING,
+  });
+  cleanups.push(() => follower.close());
+  restartLink = () => {
     link?.child.kill("SIGKILL");
-    link = startLink({
+    link = startLinkBetweenClusters({
       from,
-      primary: far,
+      primary: remoteService,
       to: follower,
       port: LINK_PORT,
-      archive: { store, key, clusterId: IDS.a },
+      archive: { store, key, clusterId: SITE_CLUSTER_IDS.a },
     });
   };
-  ends.push(() => link?.child.kill("SIGKILL"));
+  cleanups.push(() => link?.child.kill("SIGKILL"));
 }, 400_000);
 afterAll(async () => {
-  for (const end of ends.reverse()) await end();
+  for (const end of cleanups.reverse()) await end();
 });
 
 test("a standby reads purged transactions from the archive and the rest from the primary", async () => {
-  await note(100);
+  await insertNote(100);
   await writer.sql("DROP EVENT app.daily");
   await writer.sql("FLUSH BINARY LOGS");
   const newest = (await writer.sql("SHOW BINARY LOGS")).at(-1)?.["Log_name"];
@@ -110,33 +141,33 @@ test("a standby reads purged transactions from the archive and the rest from the
     return (await writer.sql("SHOW BINARY LOGS")).length === 1;
   };
   await waitUntil("the logs are gone", isPurged);
-  startAnew();
-  await note(100);
-  await follows("primary");
+  restartLink();
+  await insertNote(100);
+  await waitForCatchUp("primary");
 }, 200_000);
 
 test("a standby that cannot reach the primary replicates from the archive and reports its progress", async () => {
-  isReached = false;
-  startAnew();
+  isPrimaryReachable = false;
+  restartLink();
   const since = Date.now();
-  await note(40_000_000);
+  await insertNote(40_000_000);
   await writer.sql("FLUSH BINARY LOGS");
-  await note(100);
-  await follows("archive");
-  const isTold = async () => Date.parse((await follows("archive")).archive?.until ?? "") > since;
-  await waitUntil("archived transactions from after the outage began", isTold);
+  await insertNote(100);
+  await waitForCatchUp("archive");
+  const hasAdvanced = async () => Date.parse((await waitForCatchUp("archive")).archive?.until ?? "") > since;
+  await waitUntil("archived transactions from after the outage began", hasAdvanced);
   // Stay idle for longer than the receiver's heartbeat timeout.
   await waitUntil(
     "a quiet time",
-    async () => ((await follows("archive")).silentMs ?? 0) > 4_000 || Date.now() > since + 20_000,
+    async () => ((await waitForCatchUp("archive")).silentMs ?? 0) > 4_000 || Date.now() > since + 20_000,
   );
-  expect((await follows("archive")).problem).toBeUndefined();
+  expect((await waitForCatchUp("archive")).problem).toBeUndefined();
 }, 200_000);
 
 test("a standby returns to the primary as soon as it is reachable", async () => {
-  isReached = true;
-  await note(100);
-  await follows("primary");
-  await note(100);
-  expect((await follows("primary")).lagMs).toBeLessThan(60_000);
+  isPrimaryReachable = true;
+  await insertNote(100);
+  await waitForCatchUp("primary");
+  await insertNote(100);
+  expect((await waitForCatchUp("primary")).lagMs).toBeLessThan(60_000);
 }, 200_000);

@@ -5,23 +5,23 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Instance } from "../../../testkit/process/cluster";
+import type { LoopbackInstance } from "../../../testkit/process/cluster";
 import { waitUntil } from "../../../testkit/waits";
-import { LIMIT_MS, TwoSites } from "../twoSites";
+import { SITE_WAIT_TIMEOUT_MS, TwoSiteHarness } from "../twoSites";
 
-const sites = new TwoSites(146);
+const sites = new TwoSiteHarness(146);
 
 beforeAll(() => sites.start({ a: 3, b: 1 }));
 afterAll(() => sites.close());
 
-const idsOn = async (instance: Instance): Promise<unknown[]> =>
+const idsOn = async (instance: LoopbackInstance): Promise<unknown[]> =>
   (await instance.sql("SELECT id FROM app.ids ORDER BY id")).map(({ id }) => id);
 
 test("does not forward an unacknowledged commit that a failover discards", async () => {
   const source = sites.clusters.a;
-  await source.configured(
+  await source.waitForVoters(
     source.instances.map(({ name }) => name),
-    LIMIT_MS,
+    SITE_WAIT_TIMEOUT_MS,
   );
   const primary = await sites.leader("a");
   const follower = await sites.leader("b");
@@ -30,7 +30,7 @@ test("does not forward an unacknowledged commit that a failover discards", async
   await waitUntil(
     "the first row at the replica site",
     async () => (await idsOn(follower)).length === 1,
-    LIMIT_MS,
+    SITE_WAIT_TIMEOUT_MS,
   );
 
   // A frozen mysqld acknowledges nothing, while its agent keeps the primary's lease alive.
@@ -59,14 +59,14 @@ test("does not forward an unacknowledged commit that a failover discards", async
   await Promise.all(source.instances.map((each) => each.end()));
   expect(await outcome).toBe("error");
   await Promise.all(replicas.map((each) => each.start()));
-  const successor = await source.settled({ ready: 2, limitMs: LIMIT_MS });
+  const successor = await source.waitForPrimary({ ready: 2, limitMs: SITE_WAIT_TIMEOUT_MS });
   await successor.sql("INSERT INTO app.ids VALUES ('after')");
   expect(await idsOn(successor)).toEqual(["after", "before"]);
   expect(await idsOn(follower)).not.toContain("unacknowledged");
   await waitUntil(
     "the new primary's row at the replica site",
     async () => (await idsOn(follower)).includes("after"),
-    LIMIT_MS,
+    SITE_WAIT_TIMEOUT_MS,
   );
   expect(await idsOn(follower)).toEqual(["after", "before"]);
 });

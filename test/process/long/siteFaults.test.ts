@@ -6,40 +6,50 @@
 import { existsSync } from "node:fs";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { SiteLeader } from "../../../capabilities/run/otherCluster";
-import { handOver } from "../../../capabilities/sites/handOver";
-import { Counter, MAKE_COUNTER, READ_COUNTER } from "../../../testkit/clients/counter";
-import { connectApp } from "../../../testkit/process/cluster";
-import { random } from "../../../testkit/random";
+import type { SitePrimaryClient } from "../../../capabilities/run/otherCluster";
+import { switchOverSites } from "../../../capabilities/sites/handOver";
+import {
+  CounterWorkload,
+  CREATE_COUNTER_STATEMENTS,
+  READ_COUNTER_SQL,
+} from "../../../testkit/clients/counter";
+import { connectAsApplication } from "../../../testkit/process/cluster";
+import { createSeededRandom } from "../../../testkit/random";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { IDS, LIMIT_MS, otherOf, TwoSites, type Site } from "../twoSites";
+import {
+  SITE_CLUSTER_IDS,
+  SITE_WAIT_TIMEOUT_MS,
+  getOtherSite,
+  TwoSiteHarness,
+  type TestSiteName,
+} from "../twoSites";
 
 const [N = 0, SEED = 0, MEMBERS = 0] = Object.entries({ N: 8, SEED: 1, MEMBERS: 3 }).map(([name, usual]) =>
   Number(process.env[name] ?? usual),
 );
 /** The number of requests in an undisturbed switchover. A fault precedes one request or its response. */
-const ORDERS = 7;
+const SWITCHOVER_REQUESTS = 7;
 /** Some outages last longer than the timeout after which the primary site resumes writes. */
-const AWAY_MS = [500, 3_000, 12_000];
+const OUTAGE_DURATIONS_MS = [500, 3_000, 12_000];
 
-const sites = new TwoSites(67);
-let counter: Counter<Site>;
+const sites = new TwoSiteHarness(67);
+let counter: CounterWorkload<TestSiteName>;
 
-async function connectAt(site: Site): Promise<Connection> {
+async function connectAt(site: TestSiteName): Promise<Connection> {
   const endpoint = await sites.clusters[site].endpoint();
   if (endpoint === undefined) throw new Error(`${site} has no primary`);
-  return connectApp(endpoint.ip);
+  return connectAsApplication(endpoint.ip);
 }
 
-interface Aim {
-  readonly site: Site;
+interface FaultTarget {
+  readonly site: TestSiteName;
   readonly mysqld: number;
   readonly agent: number;
   readonly awayMs: number;
 }
 
 /** Each function injects its fault before returning, and resolves when the fault is over. */
-const FAULTS: Readonly<Record<string, (aim: Aim) => Promise<unknown>>> = {
+const FAULTS: Readonly<Record<string, (target: FaultTarget) => Promise<unknown>>> = {
   "mysqld killed": async ({ mysqld }) => process.kill(mysqld, "SIGKILL"),
   "agent killed": async ({ agent }) => process.kill(agent, "SIGKILL"),
   async frozen({ mysqld, agent, awayMs }) {
@@ -49,7 +59,7 @@ const FAULTS: Readonly<Record<string, (aim: Aim) => Promise<unknown>>> = {
     for (const pid of [mysqld, agent]) if (existsSync(`/proc/${pid}`)) process.kill(pid, "SIGCONT");
   },
   async "link cut"({ site, awayMs }) {
-    await sites.cut(site);
+    await sites.stopLink(site);
     await sleep(awayMs);
     await sites.link(site);
   },
@@ -58,11 +68,11 @@ const FAULTS: Readonly<Record<string, (aim: Aim) => Promise<unknown>>> = {
 
 beforeAll(async () => {
   await sites.start({ a: MEMBERS, b: MEMBERS });
-  await sites.clusters.a.putIntent({ site: sites.followedBy("a") });
+  await sites.clusters.a.putIntent({ site: sites.getSourceSettings("a") });
   const leader = await sites.leader("a");
-  for (const statement of MAKE_COUNTER) await leader.sql(statement);
+  for (const statement of CREATE_COUNTER_STATEMENTS) await leader.sql(statement);
   const places = ["a", "a", "a", "a", "b", "b", "b", "b"] as const;
-  counter = new Counter(places.map((place) => ({ place, connect: () => connectAt(place) })));
+  counter = new CounterWorkload(places.map((place) => ({ place, connect: () => connectAt(place) })));
 }, 400_000);
 afterAll(async () => {
   await counter?.stop();
@@ -70,62 +80,67 @@ afterAll(async () => {
 });
 
 /** Waits, without sending requests, until one site accepts writes, and returns it. */
-async function settled(): Promise<Site> {
-  for (const cluster of Object.values(sites.clusters)) await cluster.settled({ limitMs: LIMIT_MS });
-  let writer: Site | undefined;
+async function settled(): Promise<TestSiteName> {
+  for (const cluster of Object.values(sites.clusters))
+    await cluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
+  let writer: TestSiteName | undefined;
   const { given } = counter;
   const before = given.length;
-  const goesOn = async (): Promise<boolean> => {
+  const hasRecovered = async (): Promise<boolean> => {
     writer = given.length > before + 4 ? given.at(-1)?.place : undefined;
     return (
-      writer !== undefined && (await (await sites.leader(otherOf(writer))).status()).site?.isCurrent === true
+      writer !== undefined &&
+      (await (await sites.leader(getOtherSite(writer))).status()).site?.isCurrent === true
     );
   };
-  await waitUntil("one writable site and one current standby", goesOn, LIMIT_MS);
-  return writer as Site;
+  await waitUntil("one writable site and one current standby", hasRecovered, SITE_WAIT_TIMEOUT_MS);
+  return writer as TestSiteName;
 }
 
-const next = random(SEED);
+const next = createSeededRandom(SEED);
 const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const incidents = Array.from({ length: N }, () => ({
   fault: pick(Object.keys(FAULTS)),
   of: pick(["writer", "follower"]),
   // The first three requests are read-only.
-  moment: 6 + Math.floor(next() * (2 * ORDERS - 6)),
-  awayMs: pick(AWAY_MS),
+  moment: 6 + Math.floor(next() * (2 * SWITCHOVER_REQUESTS - 6)),
+  awayMs: pick(OUTAGE_DURATIONS_MS),
 }));
 
 test.each(incidents)(
   `a site switchover loses no commit (seed ${SEED}): $fault on the $of at fault point $moment for $awayMs ms`,
   async ({ fault, of, moment, awayMs }) => {
     const from = await settled();
-    const to = otherOf(from);
+    const to = getOtherSite(from);
     const site = of === "writer" ? from : to;
     const leader = await sites.leader(site);
-    const aim = { site, awayMs, mysqld: await leader.mysqldPid(), agent: await leader.agentPid() };
+    const target = { site, awayMs, mysqld: await leader.mysqldPid(), agent: await leader.agentPid() };
     let now = 0;
-    const struck: Promise<unknown>[] = [];
-    const pass = (): void => {
-      if (now++ === moment) struck.push(FAULTS[fault](aim));
-      if (struck.length > 0 && fault === "controller crashed") throw new Error("injected controller crash");
+    const injected: Promise<unknown>[] = [];
+    const passFaultPoint = (): void => {
+      if (now++ === moment) injected.push(FAULTS[fault](target));
+      if (injected.length > 0 && fault === "controller crashed") throw new Error("injected controller crash");
     };
-    const disturbed = (who: Site): SiteLeader => ({
+    const withFaultInjection = (who: TestSiteName): SitePrimaryClient => ({
       async order(request) {
-        pass();
-        const answer = await sites.orders(who).order(request);
-        pass();
+        passFaultPoint();
+        const answer = await sites.createSiteClient(who).order(request);
+        passFaultPoint();
         return answer;
       },
     });
     const attempt = () => {
       now = 0;
-      return handOver(disturbed(from), { leader: disturbed(to), clusterId: IDS[to] });
+      return switchOverSites(withFaultInjection(from), {
+        leader: withFaultInjection(to),
+        clusterId: SITE_CLUSTER_IDS[to],
+      });
     };
     let outcome = await attempt();
     // While the standby lags, a switchover stops before it reaches the fault point.
-    for (let retries = 10; retries > 0 && struck.length === 0; retries--) outcome = await attempt();
-    expect(struck.length, `faults injected before ${JSON.stringify(outcome)}`).toBe(1);
-    await Promise.all(struck);
+    for (let retries = 10; retries > 0 && injected.length === 0; retries--) outcome = await attempt();
+    expect(injected.length, `faults injected before ${JSON.stringify(outcome)}`).toBe(1);
+    await Promise.all(injected);
     const writer = await settled();
     console.log(
       `${outcome.is}: the ${writer === to ? "new" : "original"} site is writable, ${counter.given.length} commits so far`,
@@ -134,7 +149,7 @@ test.each(incidents)(
     expect(counter.givenTwice, "duplicate counter values").toBe(0);
     for (const { instances } of Object.values(sites.clusters))
       for (const instance of instances) {
-        const hasAll = async () => Number((await instance.sql(READ_COUNTER))[0]?.["n"]) >= highest;
+        const hasAll = async () => Number((await instance.sql(READ_COUNTER_SQL))[0]?.["n"]) >= highest;
         await waitUntil(`${instance.host} has every commit`, hasAll);
       }
   },

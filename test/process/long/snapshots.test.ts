@@ -7,44 +7,58 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { backupPath, type JobResult, type RestoreConfig } from "../../../api/wire/backups";
-import type { SnapshotConfig } from "../../../api/wire/snapshots";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { Service } from "../../../testkit/applications/service";
-import { Archive } from "../../../testkit/process/archiveJob";
-import { backupConfig, restoreConfig, startJob, type Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildBackupPath, type BackupJobResult, type RestoreJobConfig } from "../../../api/wire/backups";
+import type { SnapshotJobConfig } from "../../../api/wire/snapshots";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { LoopbackService } from "../../../testkit/applications/service";
+import { ArchiverProcess } from "../../../testkit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { prepareTable, Writer } from "../writers";
+import { createWriterTable, UniqueIdWriter } from "../writers";
 
 const NET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";
 const ROWS = 150;
 /** These statements get a GTID but change nothing in InnoDB. */
-const INEFFECTIVE = ["DROP USER IF EXISTS nobody", "DROP TABLE IF EXISTS app.nothing", "FLUSH PRIVILEGES"];
+const NO_OP_STATEMENTS = [
+  "DROP USER IF EXISTS nobody",
+  "DROP TABLE IF EXISTS app.nothing",
+  "FLUSH PRIVILEGES",
+];
 
-let cluster: Cluster;
-let source: Instance;
-let service: Service;
-let archive: Archive;
+let cluster: LoopbackCluster;
+let source: LoopbackInstance;
+let service: LoopbackService;
+let archive: ArchiverProcess;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: NET, template: true, members: 3, ...PATIENT });
-  const primary = await cluster.settled({ limitMs: 300_000 });
+  cluster = await LoopbackCluster.start({ net: NET, template: true, members: 3, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
   source = cluster.instances.find((each) => each !== primary) ?? primary;
-  service = await Service.open(async () => {
+  service = await LoopbackService.open(async () => {
     const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: PORTS.mysql };
+    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
   });
-  archive = Archive.start({
+  archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
     home: cluster.directory,
     port: service.port,
     clusterId: cluster.intent.clusterId,
-    password: ACCOUNTS.system.password,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
 });
@@ -54,20 +68,20 @@ afterAll(async () => {
   await cluster.close();
 });
 
-async function succeeds(job: Job): Promise<Extract<JobResult, { path: string }>> {
+async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
   const { code, result } = await job.ended;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<JobResult, { path: string }>;
+  return result as Extract<BackupJobResult, { path: string }>;
 }
 
-interface Logged {
+interface BinlogEntry {
   readonly gtid: string;
   /** True for a writer's row, false for a transaction of the agent. */
   readonly isRow: boolean;
 }
 
 /** Lists the transactions in the source's binary logs, in order. */
-async function logged(): Promise<readonly Logged[]> {
+async function listLoggedTransactions(): Promise<readonly BinlogEntry[]> {
   const all: { gtid: string; isRow: boolean }[] = [];
   for (const { Log_name: file } of await source.sql("SHOW BINARY LOGS"))
     for (const { Info } of await source.sql(`SHOW BINLOG EVENTS IN '${String(file)}'`)) {
@@ -79,16 +93,16 @@ async function logged(): Promise<readonly Logged[]> {
   return all;
 }
 
-const volumeOf = ({ directory }: Instance): string => join(directory, "data");
+const getVolumePath = ({ directory }: LoopbackInstance): string => join(directory, "data");
 const copy = (from: string, to: string): void => void execFileSync("cp", ["-a", from, to]);
 
 /** Copies the volume while mysqld is frozen and returns the copy's path. */
-async function take(name: string): Promise<string> {
+async function takeSnapshot(name: string): Promise<string> {
   const taken = join(cluster.directory, name);
   const pid = await source.mysqldPid();
   process.kill(pid, "SIGSTOP");
   try {
-    copy(volumeOf(source), taken);
+    copy(getVolumePath(source), taken);
   } finally {
     process.kill(pid, "SIGCONT");
   }
@@ -100,21 +114,21 @@ function bringLogsAhead(taken: string): void {
   const logs = (volume: string): string[] =>
     readdirSync(join(volume, "mysql")).filter((file) => file.startsWith("binlog."));
   for (const file of logs(taken)) rmSync(join(taken, "mysql", file));
-  for (const file of logs(volumeOf(source)))
-    copy(join(volumeOf(source), "mysql", file), join(taken, "mysql", file));
+  for (const file of logs(getVolumePath(source)))
+    copy(join(getVolumePath(source), "mysql", file), join(taken, "mysql", file));
 }
 
-async function rowsOn(volume: string, net: number): Promise<number> {
-  const restored = await Cluster.start({
+async function countRestoredRows(volume: string, net: number): Promise<number> {
+  const restored = await LoopbackCluster.start({
     net,
     template: true,
     members: 1,
     restored: volume,
     clusterId: NEW_ID,
-    ...PATIENT,
+    ...RELAXED_FAILOVER_TIMING,
   });
   try {
-    const primary = await restored.settled({ ready: 1, limitMs: 300_000 });
+    const primary = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
     const [rows] = await primary.sql("SELECT COUNT(*) found FROM app.ids");
     return Number(rows?.["found"]);
   } finally {
@@ -123,15 +137,15 @@ async function rowsOn(volume: string, net: number): Promise<number> {
 }
 
 test("a snapshot restores exactly its own transactions when its binary logs are ahead, and supports PITR", async () => {
-  const primary = await cluster.settled({ limitMs: 300_000 });
-  await archive.says("that archiving has started", ({ problem }) => problem === undefined);
-  const writers = [1, 2, 3, 4].map((each) => new Writer(cluster, `w${each}`));
+  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
+  await archive.waitForState("that archiving has started", ({ problem }) => problem === undefined);
+  const writers = [1, 2, 3, 4].map((each) => new UniqueIdWriter(cluster, `w${each}`));
   const written = (): number => writers.reduce((sum, { acks }) => sum + acks.length, 0);
   for (const rows of [ROWS / 3, (2 * ROWS) / 3, ROWS]) {
     await waitUntil("some rows", () => written() > rows);
-    for (const statement of INEFFECTIVE) await primary.sql(statement);
+    for (const statement of NO_OP_STATEMENTS) await primary.sql(statement);
   }
-  const taken = await take("taken");
+  const taken = await takeSnapshot("taken");
   const reached = written();
   await waitUntil("more rows", () => written() > reached + ROWS);
   await Promise.all(writers.map((writer) => writer.stop()));
@@ -143,35 +157,35 @@ test("a snapshot restores exactly its own transactions when its binary logs are 
   for (const each of [volume, later]) copy(taken, each);
 
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-  const config: SnapshotConfig = {
-    ...backupConfig(cluster, source, { store, uid: "33333333", scratch: taken }),
-    path: backupPath(cluster.intent.clusterId, new Date(), "33333333", "snapshot"),
+  const config: SnapshotJobConfig = {
+    ...prepareBackupJobConfig(cluster, source, { store, uid: "33333333", scratch: taken }),
+    path: buildBackupPath(cluster.intent.clusterId, new Date(), "33333333", "snapshot"),
     snapshot: "monday",
     takenOf: source.name,
   };
-  const { gtids = "" } = await succeeds(startJob(cluster.directory, "snapshot", config));
+  const { gtids = "" } = await expectJobSuccess(startBackupJobProcess(cluster.directory, "snapshot", config));
   const held = parseGtidSet(gtids);
-  const all = await logged();
-  const isHeld = all.map(({ gtid }) => containsGtid(held, parseGtidSet(gtid)));
+  const all = await listLoggedTransactions();
+  const isHeld = all.map(({ gtid }) => containsGtidSet(held, parseGtidSet(gtid)));
   const end = isHeld.lastIndexOf(true) + 1;
   expect(isHeld.indexOf(false)).toBe(end);
-  const rowsIn = (part: readonly Logged[]): number => part.filter(({ isRow }) => isRow).length;
+  const rowsIn = (part: readonly BinlogEntry[]): number => part.filter(({ isRow }) => isRow).length;
   expect(rowsIn(all) - rowsIn(all.slice(0, end))).toBeGreaterThan(ROWS / 2);
 
   const { path } = config;
-  const restore = (data: string, more: Partial<RestoreConfig> = {}): Job =>
-    startJob(
+  const restore = (data: string, more: Partial<RestoreJobConfig> = {}): BackupJobProcess =>
+    startBackupJobProcess(
       cluster.directory,
       "restore",
-      restoreConfig(cluster, { store, path, data, snapshot: data, ...more }),
+      prepareRestoreJobConfig(cluster, { store, path, data, snapshot: data, ...more }),
     );
-  await succeeds(restore(volume));
+  await expectJobSuccess(restore(volume));
   expect(readdirSync(volume).sort()).toEqual(["mysql", "restored.json"]);
-  expect(await rowsOn(volume, NET + 1)).toBe(rowsIn(all.slice(0, end)));
+  expect(await countRestoredRows(volume, NET + 1)).toBe(rowsIn(all.slice(0, end)));
 
   const last = parseGtidSet(all.map(({ gtid }) => gtid).join(","));
-  const isArchived = (): boolean => containsGtid(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
-  await succeeds(restore(later, { to: { latest: true } }));
-  expect(await rowsOn(later, NET + 1)).toBe(written());
+  await expectJobSuccess(restore(later, { to: { latest: true } }));
+  expect(await countRestoredRows(later, NET + 1)).toBe(written());
 }, 1_200_000);

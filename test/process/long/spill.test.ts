@@ -7,27 +7,27 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
+import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 
 const VOLUME_MIB = 900;
 /** The size of the table, and of each copy of it in a sort or transaction. */
 const TABLE_MIB = 64;
 
-let lab: Lab;
-let leader: Member;
+let lab: MysqldLab;
+let leader: LabMember;
 let volume: string;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   volume = join(lab.directory, "m1");
   mkdirSync(volume);
   execFileSync("mount", ["-t", "tmpfs", "-o", `size=${VOLUME_MIB}m`, "none", volume]);
   leader = await (await lab.member(1)).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await leader.run(1, { verb: "drain" });
   await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: CLUSTER });
+  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(1, { verb: "open" });
   await waitUntil("the application's account", () =>
     leader.logged.some((line) => /^provisioned the account .*app:/.test(line)),
@@ -50,13 +50,15 @@ afterAll(async () => {
 });
 
 async function client(): Promise<Connection> {
-  const app = await leader.connect(SECRETS.app);
-  await app.query(`USE ${SECRETS.app.database}`);
+  const app = await leader.connect(LAB_SECRETS.app);
+  await app.query(`USE ${LAB_SECRETS.app.database}`);
   return app;
 }
 
 /** Runs the statement alongside small commits. Returns its error and the slowest commit's duration. */
-async function beside(statement: string): Promise<{ readonly failed: string; readonly slowestMs: number }> {
+async function runAlongsideCommits(
+  statement: string,
+): Promise<{ readonly failed: string; readonly slowestMs: number }> {
   const [large, small] = [await client(), await client()];
   let isOver = false;
   let slowestMs = 0;
@@ -86,7 +88,7 @@ test.each([
   ["temporary table", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
 ])("a %s larger than the volume fails without affecting other writers", async (_, statement) => {
   const pid = await leader.pid();
-  const { failed, slowestMs } = await beside(statement);
+  const { failed, slowestMs } = await runAlongsideCommits(statement);
   expect(failed).toMatch(/interrupted|Connection lost/);
   expect(slowestMs).toBeLessThan(5_000);
   expect(leader.events.filter(({ type }) => type === "stalled" || type === "mysqldExited")).toEqual([]);

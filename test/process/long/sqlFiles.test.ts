@@ -10,29 +10,34 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { InitConfig, SqlSource } from "../../../api/wire/backups";
-import { bundle } from "../../../images/bundle";
-import { leftIn, mysqldScript, startJob, type Ended } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp } from "../../../testkit/process/cluster";
-import { mysqlPackage, TESTED } from "../../../testkit/process/mysqlPackage";
-import { PATIENT } from "../../../testkit/process/options";
+import type { InitJobConfig, InitSqlSource } from "../../../api/wire/backups";
+import { bundlePodPrograms } from "../../../images/bundle";
+import {
+  listLeftoverFiles,
+  writeMysqldWrapperScript,
+  startBackupJobProcess,
+  type BackupJobExit,
+} from "../../../testkit/process/backupJob";
+import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, connectAsApplication } from "../../../testkit/process/cluster";
+import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { clientPrograms } from "../../dumps/clients";
-import { contentsOf, type Contents } from "../../dumps/contents";
-import { RECORDED } from "../../dumps/shop";
+import { resolveMysqlClientCommands } from "../../dumps/clients";
+import { readDatabaseContents, type DatabaseContents } from "../../dumps/contents";
+import { RECORDED_DUMPS_DIRECTORY } from "../../dumps/shop";
 
 let directory: string;
-let clients: InitConfig["clients"];
+let clients: InitJobConfig["clients"];
 
 beforeAll(async () => {
-  clients = await clientPrograms();
-  await bundle();
+  clients = await resolveMysqlClientCommands();
+  await bundlePodPrograms();
   directory = mkdtempSync(join(tmpdir(), "sql-files-"));
 }, 300_000);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Writes the files in the layout of a mounted ConfigMap. */
-function folder(name: string, files: Readonly<Record<string, string | Buffer>>): SqlSource {
+function folder(name: string, files: Readonly<Record<string, string | Buffer>>): InitSqlSource {
   const path = join(directory, name);
   mkdirSync(join(path, "..data"), { recursive: true });
   for (const [file, text] of Object.entries(files)) writeFileSync(join(path, file), text);
@@ -41,11 +46,11 @@ function folder(name: string, files: Readonly<Record<string, string | Buffer>>):
 
 const data = (): string => join(directory, "volume");
 
-async function run(sql: readonly SqlSource[], more: Partial<InitConfig> = {}): Promise<Ended> {
+async function run(sql: readonly InitSqlSource[], more: Partial<InitJobConfig> = {}): Promise<BackupJobExit> {
   mkdirSync(data(), { recursive: true });
-  const { username: owner, database } = ACCOUNTS.app;
-  const mysqld = [mysqldScript(directory, mysqlPackage())];
-  const config: InitConfig = {
+  const { username: owner, database } = TEST_MYSQL_ACCOUNTS.app;
+  const mysqld = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
+  const config: InitJobConfig = {
     data: data(),
     options: {},
     database,
@@ -55,24 +60,24 @@ async function run(sql: readonly SqlSource[], more: Partial<InitConfig> = {}): P
     clients,
     ...more,
   };
-  return startJob(directory, "init", config).ended;
+  return startBackupJobProcess(directory, "init", config).ended;
 }
 
 /** Builds a script that creates a table with one non-ASCII row, which reveals encoding errors. */
-const sqlOf = (table: string): string =>
+const buildScript = (table: string): string =>
   `-- größe\nCREATE TABLE ${table} (a VARCHAR(20));\nDELIMITER $$\nINSERT INTO ${table}\n VALUES ('zwölf')$$\nDELIMITER ;\n`;
 const windows = (text: string): string => text.replaceAll("\n", "\r\n");
 const zstd = (text: string): Buffer => execFileSync("zstd", ["-c"], { input: text });
 
 test("loads SQL files in every supported encoding and makes the application their owner", async () => {
-  const ways: Readonly<Record<string, string | Buffer>> = {
-    plain: sqlOf("plain"),
-    marked: `\ufeff${sqlOf("marked")}`,
-    windows: windows(sqlOf("windows")),
-    utf16: Buffer.from(`\ufeff${windows(sqlOf("utf16"))}`, "utf16le"),
-    gzip: gzipSync(sqlOf("gzip")),
-    zstd: zstd(sqlOf("zstd")),
-    macintosh: sqlOf("macintosh").replaceAll("\n", "\r"),
+  const encodings: Readonly<Record<string, string | Buffer>> = {
+    plain: buildScript("plain"),
+    marked: `\ufeff${buildScript("marked")}`,
+    windows: windows(buildScript("windows")),
+    utf16: Buffer.from(`\ufeff${windows(buildScript("utf16"))}`, "utf16le"),
+    gzip: gzipSync(buildScript("gzip")),
+    zstd: zstd(buildScript("zstd")),
+    macintosh: buildScript("macintosh").replaceAll("\n", "\r"),
   };
   const programs = [
     "CREATE VIEW seen AS SELECT a FROM plain;",
@@ -83,25 +88,31 @@ test("loads SQL files in every supported encoding and makes the application thei
     "CREATE USER joe IDENTIFIED BY 'Joe-1';",
     "CREATE FUNCTION digest(a TEXT) RETURNS TEXT DETERMINISTIC RETURN MD5(a);",
   ].join("\n");
-  const store = { kind: "directory", path: RECORDED } as const;
+  const store = { kind: "directory", path: RECORDED_DUMPS_DIRECTORY } as const;
   const sql = [
-    folder("ways", ways),
+    folder("ways", encodings),
     folder("programs", { "a.sql": programs }),
     { title: "store main", path: "mariadb-11.8/all.sql" },
   ];
   const options = { default_time_zone: "Europe/Berlin", character_set_server: "utf8mb4" };
   expect(await run(sql, { store, collation: "utf8mb4_bin", options })).toEqual({ code: 0, result: {} });
-  expect(leftIn(data()).sort()).toEqual(["mysql", "restored.json"]);
-  const cluster = await Cluster.start({ net: 82, template: true, members: 1, restored: data(), ...PATIENT });
+  expect(listLeftoverFiles(data()).sort()).toEqual(["mysql", "restored.json"]);
+  const cluster = await LoopbackCluster.start({
+    net: 82,
+    template: true,
+    members: 1,
+    restored: data(),
+    ...RELAXED_FAILOVER_TIMING,
+  });
   try {
-    const primary = await cluster.settled({ limitMs: 300_000 });
+    const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
     await waitUntil("the application's account", async () => {
-      (await connectApp(primary.host)).destroy();
+      (await connectAsApplication(primary.host)).destroy();
       return true;
     });
-    const app = await connectApp(primary.host);
-    for (const way of Object.keys(ways))
-      expect((await app.query(`SELECT a FROM ${way}`))[0]).toEqual([{ a: "zwölf" }]);
+    const app = await connectAsApplication(primary.host);
+    for (const encoding of Object.keys(encodings))
+      expect((await app.query(`SELECT a FROM ${encoding}`))[0]).toEqual([{ a: "zwölf" }]);
     expect((await app.query("SELECT * FROM seen"))[0]).toEqual([{ a: "zwölf" }]);
     await app.query("ALTER VIEW seen AS SELECT a FROM gzip"); // Only the view's definer can alter it.
     expect(
@@ -115,11 +126,11 @@ test("loads SQL files in every supported encoding and makes the application thei
       "GRANT USAGE ON *.* TO `app`@`%`",
     ]);
     app.destroy();
-    const { username: user, password } = ACCOUNTS.system;
+    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
     const own = { socketPath: join(primary.directory, "run/mysqld.sock"), user, password, database: "shop" };
     const connection = await createConnection(own);
-    const said = readFileSync(join(RECORDED, "mariadb-11.8/contents.json"), "utf8");
-    expect(await contentsOf(connection)).toEqual(JSON.parse(said) as Contents);
+    const recorded = readFileSync(join(RECORDED_DUMPS_DIRECTORY, "mariadb-11.8/contents.json"), "utf8");
+    expect(await readDatabaseContents(connection)).toEqual(JSON.parse(recorded) as DatabaseContents);
     const [accounts] = await connection.query(
       "SELECT user FROM mysql.user WHERE user LIKE 'porpoise%' AND user <> 'porpoise_link' ORDER BY 1",
     );
@@ -133,11 +144,11 @@ test("loads SQL files in every supported encoding and makes the application thei
 /** The one-based line of a recorded dump at which an invalid statement is inserted. */
 const EVENTS_LINE =
   1 +
-  readFileSync(join(RECORDED, "mysql-5.7/all.sql"), "latin1")
+  readFileSync(join(RECORDED_DUMPS_DIRECTORY, "mysql-5.7/all.sql"), "latin1")
     .split("\n")
     .indexOf("-- Dumping events for database 'shop'");
 
-test.each<[string, () => SqlSource, RegExp]>([
+test.each<[string, () => InitSqlSource, RegExp]>([
   [
     "a syntax error",
     () => folder("mistake", { "1.sql": "SELECT 1;\n\nCREATE TABEL t (a INT);\n" }),
@@ -146,7 +157,7 @@ test.each<[string, () => SqlSource, RegExp]>([
   [
     "a definer that does not exist",
     () => folder("definer", { "1.sql": "\r\nCREATE DEFINER=ghost VIEW v AS SELECT 1;" }),
-    TESTED.takesLostDefiners === true
+    TESTED_SERIES_FEATURES.takesLostDefiners === true
       ? /^ConfigMap definer, 1\.sql: the definer account ghost@% does not exist\. Create the DEFINER account/
       : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* Create the DEFINER account/,
   ],
@@ -158,7 +169,7 @@ test.each<[string, () => SqlSource, RegExp]>([
   [
     "the original line of an error in another server's dump",
     () => {
-      const lines = readFileSync(join(RECORDED, "mysql-5.7/all.sql"), "latin1").split("\n");
+      const lines = readFileSync(join(RECORDED_DUMPS_DIRECTORY, "mysql-5.7/all.sql"), "latin1").split("\n");
       const wrong = [...lines.slice(0, EVENTS_LINE - 1), "NONSENSE;", ...lines.slice(EVENTS_LINE - 1)].join(
         "\n",
       );
@@ -171,8 +182,8 @@ test.each<[string, () => SqlSource, RegExp]>([
     () => folder("none", { "a.zip": Buffer.from("504b030414", "hex") }),
     /^ConfigMap none, a\.zip is a ZIP archive/,
   ],
-])("SQL bootstrap reports %s and leaves no data behind", async (_, source, says) => {
+])("SQL bootstrap reports %s and leaves no data behind", async (_, source, expectedError) => {
   const { code, result } = await run([source()]);
-  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(says) } });
-  expect([leftIn(data()), leftIn(join(directory, "tmp"))]).toEqual([[], []]);
+  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(expectedError) } });
+  expect([listLeftoverFiles(data()), listLeftoverFiles(join(directory, "tmp"))]).toEqual([[], []]);
 });

@@ -4,37 +4,43 @@ import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createGroupMysqld } from "../../../agent/groupReplication";
-import { encryptData } from "../../../agent/mysqld/encryptData";
+import { encryptExistingData } from "../../../agent/mysqld/encryptData";
 import { findCorruptPage } from "../../../backup/copy/verify";
 import { waitUntil } from "../../../testkit/waits";
-import { BOOT_MS, CLUSTER, Lab, PATIENT_FENCE, type Member } from "../mysqld";
-import { AWKWARD_DATA, expectStartupComplete, PLAIN_TEXT } from "../startupFixture";
-import { textIn } from "../textIn";
+import {
+  MYSQLD_BOOT_TIMEOUT_MS,
+  LAB_CLUSTER_ID,
+  MysqldLab,
+  LONG_FENCE_TIMEOUTS,
+  type LabMember,
+} from "../mysqld";
+import { STARTUP_FIXTURE_STATEMENTS, expectStartupComplete, PLAIN_TEXT_MARKER } from "../startupFixture";
+import { findFilesContainingText } from "../textIn";
 
-let plainLab: Lab;
+let plainLab: MysqldLab;
 let backup: string;
-const controlSession = (member: Member) => member.mysql.server.session("control");
+const controlSession = (member: LabMember) => member.mysql.server.session("control");
 
 beforeAll(async () => {
-  plainLab = await Lab.open();
+  plainLab = await MysqldLab.open();
   const source = await (await plainLab.member(1)).fromTemplate();
-  await source.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await source.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await controlSession(source).batch([
     "SET GLOBAL super_read_only=OFF",
     "SET sql_log_bin=0",
-    ...AWKWARD_DATA,
+    ...STARTUP_FIXTURE_STATEMENTS,
     "SET GLOBAL super_read_only=ON",
   ]);
-  await source.mysql.stop({ clean: true, limitMs: BOOT_MS });
+  await source.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
   backup = join(source.directory, "mysql");
 }, 300_000);
 afterAll(() => plainLab.close());
 
 /** An encrypted member on restored plain data. Its mysqld has not started yet. */
-async function restoredMember(): Promise<Member> {
-  const lab = await Lab.open({ encryptionKey: "a key that is long enough" });
+async function restoredMember(): Promise<LabMember> {
+  const lab = await MysqldLab.open({ encryptionKey: "a key that is long enough" });
   onTestFinished(() => lab.close());
-  const limits = { ...PATIENT_FENCE, filesMs: 500, declaredMs: 500 };
+  const limits = { ...LONG_FENCE_TIMEOUTS, filesMs: 500, declaredMs: 500 };
   const member = await lab.member(2, { userConfig: "default_time_zone=+02:00", limits });
   await cp(backup, join(member.directory, "mysql"), { recursive: true });
   await member.store.saveHost({ ...member.store.host, oldAccounts: true });
@@ -51,8 +57,9 @@ function intercept(session, before: (sql: string) => unknown): void {
 }
 
 /** Starts mysqld as the topology does. Resolves to the reason of a failure. */
-async function start(member: Member, topology = "raft"): Promise<string | undefined> {
-  if (topology === "raft") return (await member.tryRun(0, { verb: "startMysqld" }, BOOT_MS)).reason;
+async function start(member: LabMember, topology = "raft"): Promise<string | undefined> {
+  if (topology === "raft")
+    return (await member.tryRun(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).reason;
   return member.mysql.start({ isGivenUp: true }).then(() => undefined, String);
 }
 
@@ -104,10 +111,12 @@ test.each(["raft", "group"])(
     expect(member.mysql.snapshot()).toMatchObject({ startupFailure: undefined, keyring: { rotation } });
     expect(member.store.host.oldAccounts).toBeUndefined();
     expect(await member.executed()).toBe("");
-    expect(await textIn(join(member.directory, "mysql/shop"), PLAIN_TEXT)).toEqual([]);
+    expect(await findFilesContainingText(join(member.directory, "mysql/shop"), PLAIN_TEXT_MARKER)).toEqual(
+      [],
+    );
 
     // A snapshot of data that were encrypted afterwards, and whose master key was rotated, passes verification.
-    await member.mysql.stop({ clean: true, limitMs: BOOT_MS });
+    await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
     const { command, encryption, paths } = member.options;
     const program = { command, encryption, signal: new AbortController().signal };
     expect(await findCorruptPage({ program, datadir: paths.datadir, options: {} })).toBeUndefined();
@@ -136,7 +145,7 @@ test("a new agent completes an interrupted startup, and encryption resumes after
     throw new Error("injected failure");
   });
   for (let attempt = 0; attempt < 100 && isInjecting; attempt += 1)
-    await encryptData(member.mysql.server, false).then(
+    await encryptExistingData(member.mysql.server, false).then(
       () => (isInjecting = false),
       (error) => expect(String(error)).toContain("injected failure"),
     );
@@ -165,9 +174,9 @@ test("a table that cannot be encrypted blocks startup after a restore, but is on
   expect(await start(member)).toBeUndefined();
   expect(existsSync(override)).toBe(false);
 
-  await member.store.save({ ...member.store.durable, clusterId: CLUSTER });
-  await member.sql(`SET GLOBAL gtid_purged='${CLUSTER}:1'`);
-  await member.mysql.stop({ clean: true, limitMs: BOOT_MS });
+  await member.store.save({ ...member.store.durable, clusterId: LAB_CLUSTER_ID });
+  await member.sql(`SET GLOBAL gtid_purged='${LAB_CLUSTER_ID}:1'`);
+  await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
   expect(await start(member)).toBeUndefined();
   const tablespaces = () => member.mysql.snapshot().keyring?.tablespaces;
   expect(tablespaces()).toEqual({
@@ -178,7 +187,11 @@ test("a table that cannot be encrypted blocks startup after a restore, but is on
 
   await member.sql("SET GLOBAL super_read_only=OFF");
   await member.sql("DROP TABLE shop.child");
-  await waitUntil("the next check of the tablespaces", () => tablespaces()?.plain === 0, BOOT_MS);
+  await waitUntil(
+    "the next check of the tablespaces",
+    () => tablespaces()?.plain === 0,
+    MYSQLD_BOOT_TIMEOUT_MS,
+  );
 });
 
 test("mysqld gets no reserved option and no included file from the ConfigMap", async () => {
@@ -187,7 +200,7 @@ test("mysqld gets no reserved option and no included file from the ConfigMap", a
   await writeFile(included, "[mysqld]\nwait_timeout=77\n");
   const userConfig = `init_file=${script}\n!include ${included}\nnet_retry_count=7`;
   const member = await (await plainLab.member(3, { userConfig })).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(
     await member.sql("SELECT @@init_file file, @@global.wait_timeout wait, @@net_retry_count retries"),
   ).toEqual([{ file: null, wait: 28_800, retries: 7 }]);

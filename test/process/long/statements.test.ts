@@ -3,29 +3,29 @@
  * throttled replication link.
  */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { Link } from "../link";
-import { Lab, SECRETS, type Member } from "../mysqld";
+import { ThrottledRelay } from "../link";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { firstTerm } from "../firstTerm";
+import { startFirstTerm } from "../firstTerm";
 
 /** In production the stall timeout is 10 s and the probe interval is 5 s. */
 const STALLED_MS = 2_000;
 const PROBE_MS = 300;
 const MB = 1e6;
 
-let lab: Lab;
-let a: Member;
-let b: Member;
-let link: Link;
+let lab: MysqldLab;
+let a: LabMember;
+let b: LabMember;
+let link: ThrottledRelay;
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   const limits = { stalledMs: STALLED_MS, probeMs: PROBE_MS, fenceMs: 2_000 };
   a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  link = await Link.open({ to: { host: a.host, port: a.port }, from: b.host });
+  link = await ThrottledRelay.open({ to: { host: a.host, port: a.port }, from: b.host });
   lab.detours.set(a.id, link.address);
-  await firstTerm(a, [b]);
+  await startFirstTerm(a, [b]);
   await a.sql("CREATE TABLE app.big (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(1000))");
   await a.sql("CREATE TABLE app.small (id INT AUTO_INCREMENT PRIMARY KEY)");
 }, 300_000);
@@ -35,44 +35,45 @@ afterAll(async () => {
   await lab.close();
 });
 
-const told = (type: string, from: number) => a.events.slice(from).filter((event) => event.type === type);
+const listEvents = (type: string, from: number) =>
+  a.events.slice(from).filter((event) => event.type === type);
 
-const rows = (megabytes: number): string =>
+const buildLargeInsert = (megabytes: number): string =>
   `INSERT INTO app.big (v) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${megabytes * 1_000})
    SELECT /*+ SET_VAR(cte_max_recursion_depth = 1000000) */ REPEAT('x', 1000) FROM n`;
 
 test("a slowly replicating large commit completes, is named in the status and is not a stall", async () => {
   const from = a.events.length;
-  const [loader, writer] = [await a.connect(SECRETS.app), await a.connect(SECRETS.app)];
+  const [loader, writer] = [await a.connect(LAB_SECRETS.app), await a.connect(LAB_SECRETS.app)];
   link.bytesPerSecond = 3 * MB;
   const started = performance.now();
-  const load = loader.query(rows(24));
+  const load = loader.query(buildLargeInsert(24));
   await waitUntil("the large commit waits for its replica", async () =>
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
   );
   const write = writer.query("INSERT INTO app.small VALUES ()");
   let by: string | undefined;
-  const look = setInterval(() => (by = a.mysql.snapshot().blocked?.by ?? by), 200);
+  const pollTimer = setInterval(() => (by = a.mysql.snapshot().blocked?.by ?? by), 200);
   await Promise.all([load, write]);
-  clearInterval(look);
+  clearInterval(pollTimer);
   const ms = performance.now() - started;
   console.log(`24 MB at 3 MB/s: ${Math.round(ms)} ms; writes waited for ${by}`);
   expect(ms, "the commit must outlast the stall timeout").toBeGreaterThan(2 * STALLED_MS);
-  expect(told("stalled", from)).toEqual([]);
-  const its = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas (`;
-  expect(by?.startsWith(its), by).toBe(true);
-  expect(told("blocked", from)).toHaveLength(1);
+  expect(listEvents("stalled", from)).toEqual([]);
+  const expectedPrefix = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas (`;
+  expect(by?.startsWith(expectedPrefix), by).toBe(true);
+  expect(listEvents("blocked", from)).toHaveLength(1);
   await waitUntil("nobody waits any more", () => a.mysql.snapshot().blocked === undefined);
   for (const connection of [loader, writer]) connection.destroy();
 });
 
 test("FLUSH TABLES WITH READ LOCK is not a stall, and the status names its holder", async () => {
   const from = a.events.length;
-  const [root, writer] = [await a.connect(SECRETS.root, true), await a.connect(SECRETS.app)];
+  const [root, writer] = [await a.connect(LAB_SECRETS.root, true), await a.connect(LAB_SECRETS.app)];
   await root.query("FLUSH TABLES WITH READ LOCK");
   const write = writer.query("INSERT INTO app.small VALUES ()");
   await sleep(3 * STALLED_MS);
-  expect(told("stalled", from)).toEqual([]);
+  expect(listEvents("stalled", from)).toEqual([]);
   const { by, since = 0 } = a.mysql.snapshot().blocked ?? {};
   expect(by).toBe(`the global read lock of connection ${root.threadId} (root from localhost)`);
   expect(Math.abs(Date.now() - 3 * STALLED_MS - since), "error in the reported start time").toBeLessThan(
@@ -86,16 +87,16 @@ test("FLUSH TABLES WITH READ LOCK is not a stall, and the status names its holde
 
 test("a link failure during a large commit is reported as a stall promptly", async () => {
   const from = a.events.length;
-  const loader = await a.connect(SECRETS.app);
+  const loader = await a.connect(LAB_SECRETS.app);
   link.bytesPerSecond = 3 * MB;
-  const load = loader.query(rows(24)).catch(() => undefined);
+  const load = loader.query(buildLargeInsert(24)).catch(() => undefined);
   await waitUntil("the commit to start replicating", () =>
     /MB sent so far/.test(a.mysql.snapshot().blocked?.by ?? ""),
   );
-  expect(told("stalled", from)).toEqual([]);
+  expect(listEvents("stalled", from)).toEqual([]);
   link.bytesPerSecond = 0;
   const died = performance.now();
-  await waitUntil("stalled", () => told("stalled", from).length > 0);
+  await waitUntil("stalled", () => listEvents("stalled", from).length > 0);
   const ms = performance.now() - died;
   console.log(`stall reported ${Math.round(ms)} ms after the link failed`);
   // Sending continues until the socket buffers are full.
@@ -106,14 +107,14 @@ test("a link failure during a large commit is reported as a stall promptly", asy
 });
 
 test("an oversized transaction fails with error 1197, and replicas have no size limit", async () => {
-  const limit = async (member: Member) =>
+  const limit = async (member: LabMember) =>
     Number((await member.sql("SELECT @@global.max_binlog_cache_size bytes"))[0]?.["bytes"]);
   const before = await limit(a);
   a.mysql.applyOnlineConfig({ max_binlog_cache_size: String(8 * 2 ** 20) });
   await waitUntil("the limit", async () => (await limit(a)) === 8 * 2 ** 20);
   expect(await limit(b)).toBeGreaterThan(2 ** 60);
-  const app = await a.connect(SECRETS.app);
-  await expect(app.query(rows(24))).rejects.toMatchObject({ errno: 1197 });
+  const app = await a.connect(LAB_SECRETS.app);
+  await expect(app.query(buildLargeInsert(24))).rejects.toMatchObject({ errno: 1197 });
   await app.query("INSERT INTO app.small VALUES ()");
   app.destroy();
   a.mysql.applyOnlineConfig({});
@@ -125,8 +126,8 @@ test("an oversized transaction fails with error 1197, and replicas have no size 
 
 test("a switchover does not wait for a long statement to roll back", async () => {
   await a.sql("CREATE TABLE app.many (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(100), KEY (v))");
-  await a.sql(rows(400).replace("app.big", "app.many").replace("'x', 1000", "'x', 90"));
-  const app = await a.connect(SECRETS.app);
+  await a.sql(buildLargeInsert(400).replace("app.big", "app.many").replace("'x', 1000", "'x', 90"));
+  const app = await a.connect(LAB_SECRETS.app);
   const update = app.query("UPDATE app.many SET v = CONCAT('y', id)").then(
     () => "OK",
     () => "an error",
@@ -137,7 +138,7 @@ test("a switchover does not wait for a long statement to roll back", async () =>
     return Number(row?.["n"]);
   };
   await waitUntil("a large uncommitted change", async () => (await changed()) > 80_000, 60_000);
-  expect((await a.mysql.unfinished())?.what).toMatch(
+  expect((await a.mysql.findLongTransactions())?.what).toMatch(
     /^the transaction of connection \d+ \(app from 127\.0\.0\.1\), running for \d+ s with [\d,]+ rows changed$/,
   );
   const [from, rowsChanged] = [a.events.length, await changed()];
@@ -146,12 +147,12 @@ test("a switchover does not wait for a long statement to roll back", async () =>
   // The switchover can proceed after either event.
   await waitUntil(
     "mysqld to quiesce or exit",
-    () => told("quiesced", from).length + told("mysqldExited", from).length > 0,
+    () => listEvents("quiesced", from).length + listEvents("mysqldExited", from).length > 0,
     60_000,
   );
   const ms = performance.now() - started;
-  const ends = told("quiesced", from).length > 0 ? "mysqld quiesced" : "mysqld was killed";
-  console.log(`closed after ${Math.round(ms)} ms, ${rowsChanged} rows to undo: ${ends}`);
+  const outcome = listEvents("quiesced", from).length > 0 ? "mysqld quiesced" : "mysqld was killed";
+  console.log(`closed after ${Math.round(ms)} ms, ${rowsChanged} rows to undo: ${outcome}`);
   expect(await update).toBe("an error");
   expect(ms).toBeLessThan(5_000);
 });

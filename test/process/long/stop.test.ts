@@ -3,20 +3,20 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
-import { Cluster } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { prepareTable, verdict, Writer } from "../writers";
+import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../writers";
 
-let cluster: Cluster;
-let writers: Writer[];
+let cluster: LoopbackCluster;
+let writers: UniqueIdWriter[];
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 18, template: true, ...PATIENT });
-  await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 18, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
-  writers = [1, 2, 3, 4].map((each) => new Writer(cluster, `stop-${each}`));
+  await createWriterTable(cluster);
+  writers = [1, 2, 3, 4].map((each) => new UniqueIdWriter(cluster, `stop-${each}`));
 });
 afterAll(async () => {
   await Promise.all(writers.map((writer) => writer.stop()));
@@ -29,16 +29,16 @@ const statuses = (): Promise<MemberStatus[]> =>
 
 test("stopping a cluster ends writes without a failover or data loss, and cancelling the stop elects a primary", async () => {
   await waitUntil("writes", () => acked() > 50);
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const before = await primary.status();
   await cluster.putIntent({ stopped: true });
   await waitUntil("the primary to step down", async () =>
     (await statuses()).every(({ role }) => role !== "primary"),
   );
   // Once each writer has seen an error, every OK that was in flight has been read.
-  const told = writers.map(({ errors }) => errors.length);
+  const errorCounts = writers.map(({ errors }) => errors.length);
   await waitUntil("an error on every writer", () =>
-    writers.every(({ errors }, at) => errors.length > (told[at] ?? 0)),
+    writers.every(({ errors }, at) => errors.length > (errorCounts[at] ?? 0)),
   );
   const written = acked();
   const sets = async (): Promise<Set<string | undefined>> =>
@@ -52,10 +52,10 @@ test("stopping a cluster ends writes without a failover or data loss, and cancel
   expect(acked(), "no write since").toBe(written);
   expect((await primary.status()).pid?.mysqld, "its mysqld was not killed").toBe(before.pid?.mysqld);
   await cluster.putIntent({ stopped: false });
-  const next = await cluster.settled({ above: before.term });
+  const next = await cluster.waitForPrimary({ above: before.term });
   await waitUntil("writes again", () => acked() > written + 20);
   await Promise.all(writers.map((writer) => writer.stop()));
-  const { lost, divergent } = await verdict(cluster, next, writers);
+  const { lost, divergent } = await checkDataIntegrity(cluster, next, writers);
   expect(Object.values(lost)).toEqual([0, 0, 0]);
   expect(divergent).toEqual([]);
 });

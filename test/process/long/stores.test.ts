@@ -9,26 +9,33 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import type { StoreConfig } from "../../../api/wire/backups";
-import { openStore } from "../../../backup/store/open";
-import { LIMITS } from "../../../backup/store/requests";
-import type { Store } from "../../../backup/store/store";
-import { bundleOne } from "../../../images/bundle";
-import { NODE } from "../../../images/node";
-import { freePorts, startChild } from "../../../testkit/apiserver/children";
-import { testAuthority } from "../../../testkit/certificates";
+import type { BackupStoreConfig } from "../../../api/wire/backups";
+import { openBackupStore } from "../../../backup/store/open";
+import { DEFAULT_STORE_LIMITS } from "../../../backup/store/requests";
+import type { BackupObjectStore } from "../../../backup/store/store";
+import { bundleEntryPoint } from "../../../images/bundle";
+import { POD_NODEJS_BINARY } from "../../../images/node";
+import { findFreePorts, startBackgroundProcess } from "../../../testkit/apiserver/children";
+import { createTestCa } from "../../../testkit/certificates";
 import {
-  azureServer,
-  gcsServer,
-  NO_CLOUD,
-  s3Server,
-  secretIn,
-  SECRETS,
-  type StoreServer,
+  startAzureBlobServer,
+  startGcsServer,
+  DISABLE_CLOUD_METADATA_ENV,
+  startS3Server,
+  writeMountedSecret,
+  TEST_STORE_CREDENTIALS,
+  type ObjectStoreServer,
 } from "../../../testkit/stores/servers";
-import { Wire } from "../../../testkit/stores/wire";
+import { FlakyTcpProxy } from "../../../testkit/stores/wire";
 import { waitUntil } from "../../../testkit/waits";
-import { bytes, keepsItsPromises, keysOf, sha256, text, textOf } from "../../samples/storeContract";
+import {
+  generateTestBytes,
+  defineStoreContractTests,
+  listStoredKeys,
+  hashStreamSha256,
+  createTextStream,
+  readStoredText,
+} from "../../samples/storeContract";
 
 const ROOT = join(__dirname, "../../..");
 const MIB = 1024 * 1024;
@@ -36,14 +43,14 @@ const LARGE = 70 * MIB;
 /** The servers are built from source once per machine. */
 const BUILD_MS = 3_600_000;
 /** Short timeouts for servers that never respond. */
-const SHORT = { requestMs: 1_500, patienceMs: 3_000 };
+const SHORT_TIMEOUTS = { requestMs: 1_500, patienceMs: 3_000 };
 
 const home = mkdtempSync(join(tmpdir(), "stores-"));
 const putter = join(home, "put.js");
 
 beforeAll(async () => {
-  for (const [name, value] of Object.entries(NO_CLOUD)) vi.stubEnv(name, value);
-  await bundleOne(ROOT, "testkit/stores/put.main.ts", putter);
+  for (const [name, value] of Object.entries(DISABLE_CLOUD_METADATA_ENV)) vi.stubEnv(name, value);
+  await bundleEntryPoint(ROOT, "testkit/stores/put.main.ts", putter);
 });
 afterAll(() => {
   vi.unstubAllEnvs();
@@ -51,100 +58,112 @@ afterAll(() => {
 });
 
 /** Returns the operation's one-line error message. Fails if there is none or it contains a secret. */
-async function refusal(doing: Promise<unknown>): Promise<string> {
-  const error: unknown = await doing.then(
+async function captureErrorMessage(operation: Promise<unknown>): Promise<string> {
+  const error: unknown = await operation.then(
     () => undefined,
     (thrown: unknown) => thrown,
   );
   const { message } = error as Error;
-  for (const secret of [SECRETS.id, SECRETS.key]) expect(message).not.toContain(secret);
+  for (const secret of [TEST_STORE_CREDENTIALS.id, TEST_STORE_CREDENTIALS.key])
+    expect(message).not.toContain(secret);
   expect(message).not.toMatch(/\n|Signature=|sig=/);
   return message;
 }
 
 const KINDS = [
-  { kind: "S3", start: s3Server, checksKeys: true },
-  { kind: "Google Cloud Storage", start: gcsServer, checksKeys: false },
-  { kind: "Azure Blob Storage", start: azureServer, checksKeys: true },
+  { kind: "S3", start: startS3Server, checksKeys: true },
+  { kind: "Google Cloud Storage", start: startGcsServer, checksKeys: false },
+  { kind: "Azure Blob Storage", start: startAzureBlobServer, checksKeys: true },
 ] as const;
 
 describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
   const directory = join(home, kind.replaceAll(" ", ""));
-  let server: StoreServer;
-  let wire: Wire;
-  let store: Store;
+  let server: ObjectStoreServer;
+  let wire: FlakyTcpProxy;
+  let store: BackupObjectStore;
   beforeAll(async () => {
     mkdirSync(directory);
     server = await start(directory);
-    wire = await Wire.to(server.port);
-    store = await openStore(server.config(wire.port));
+    wire = await FlakyTcpProxy.to(server.port);
+    store = await openBackupStore(server.config(wire.port));
   }, BUILD_MS);
   afterAll(async () => {
     wire?.close();
     await server?.child.stop();
   });
 
-  keepsItsPromises(() => openStore(server.config()));
+  defineStoreContractTests(() => openBackupStore(server.config()));
 
   describe("with broken connections", () => {
     test("completes an interrupted upload", async () => {
-      wire.breaks({ of: "request", after: 5 * MIB, times: 2 });
-      await store.put("broken/up", Readable.from(bytes(LARGE)));
+      wire.scheduleResets({ of: "request", after: 5 * MIB, times: 2 });
+      await store.put("broken/up", Readable.from(generateTestBytes(LARGE)));
       expect(wire.broken).toBe(2);
-      expect(await sha256(await store.get("broken/up"))).toBe(await sha256(bytes(LARGE)));
+      expect(await hashStreamSha256(await store.get("broken/up"))).toBe(
+        await hashStreamSha256(generateTestBytes(LARGE)),
+      );
     });
 
     test("resumes an interrupted download", async () => {
-      await store.put("broken/down", Readable.from(bytes(LARGE)));
-      wire.breaks({ of: "answer", after: 5 * MIB, times: 3 });
-      expect(await sha256(await store.get("broken/down"))).toBe(await sha256(bytes(LARGE)));
+      await store.put("broken/down", Readable.from(generateTestBytes(LARGE)));
+      wire.scheduleResets({ of: "answer", after: 5 * MIB, times: 3 });
+      expect(await hashStreamSha256(await store.get("broken/down"))).toBe(
+        await hashStreamSha256(generateTestBytes(LARGE)),
+      );
       expect(wire.broken).toBe(3);
     });
 
     test("putIfAbsent recognises its own object after a lost response", async () => {
-      wire.breaks({ of: "answer", after: 0, request: /^(PUT|POST) /, times: 1 });
+      wire.scheduleResets({ of: "answer", after: 0, request: /^(PUT|POST) /, times: 1 });
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);
       expect(wire.broken).toBe(1);
-      expect(await textOf(store, "broken/once")).toBe("mine");
+      expect(await readStoredText(store, "broken/once")).toBe("mine");
     });
 
     test("completes an upload when one of four parallel parts is interrupted", async () => {
-      const hasty = await openStore(server.config(wire.port), { ...LIMITS, atOnce: 4 });
-      wire.breaks({ of: "request", after: 5 * MIB, times: 1 });
-      await hasty.put("broken/four", Readable.from(bytes(LARGE)));
+      const parallelStore = await openBackupStore(server.config(wire.port), {
+        ...DEFAULT_STORE_LIMITS,
+        atOnce: 4,
+      });
+      wire.scheduleResets({ of: "request", after: 5 * MIB, times: 1 });
+      await parallelStore.put("broken/four", Readable.from(generateTestBytes(LARGE)));
       expect(wire.broken).toBe(1);
-      expect(await sha256(await store.get("broken/four"))).toBe(await sha256(bytes(LARGE)));
+      expect(await hashStreamSha256(await store.get("broken/four"))).toBe(
+        await hashStreamSha256(generateTestBytes(LARGE)),
+      );
     });
 
     test("fails within the timeout and leaves no object when every attempt is interrupted", async () => {
-      const impatient = await openStore(server.config(wire.port), SHORT);
-      wire.breaks({ of: "request", after: 5 * MIB, times: Infinity });
-      const message = await refusal(impatient.put("broken/lost", Readable.from(bytes(LARGE))));
+      const shortTimeoutStore = await openBackupStore(server.config(wire.port), SHORT_TIMEOUTS);
+      wire.scheduleResets({ of: "request", after: 5 * MIB, times: Infinity });
+      const message = await captureErrorMessage(
+        shortTimeoutStore.put("broken/lost", Readable.from(generateTestBytes(LARGE))),
+      );
       expect(message).toMatch(/: it is not responding \(\w+\); check its address/);
-      wire.breaks({ of: "request", after: 0, times: 0 });
-      expect(await keysOf(store, "broken/lost")).toEqual([]);
+      wire.scheduleResets({ of: "request", after: 0, times: 0 });
+      expect(await listStoredKeys(store, "broken/lost")).toEqual([]);
     });
   });
 
   describe("an uploading process", () => {
     const run = (name: string, size: number) =>
-      startChild({
+      startBackgroundProcess({
         name,
         directory,
         command: [
-          NODE,
+          POD_NODEJS_BINARY,
           "--max-semi-space-size=1",
           putter,
           JSON.stringify(server.config()),
           `pod/${name}`,
           String(size),
         ],
-        env: NO_CLOUD,
+        env: DISABLE_CLOUD_METADATA_ENV,
       });
 
     test("needs less than 150 MB for an object of any size", async () => {
       const pod = run("memory", 300 * MIB);
-      await waitUntil("the object is stored", () => pod.ended() !== undefined, 500_000);
+      await waitUntil("the object is stored", () => pod.getExitStatus() !== undefined, 500_000);
       const log = readFileSync(pod.log, "utf8");
       expect(log).toMatch(/^peak \d+$/m);
       expect(Number(/^peak (\d+)$/m.exec(log)?.[1])).toBeLessThan(150);
@@ -156,19 +175,19 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       const pod = run("killed", 100_000 * MIB);
       await waitUntil("parts are sent", () => readFileSync(pod.log, "utf8").includes("sending"), 120_000);
       await pod.stop("SIGKILL");
-      expect(await keysOf(store, "pod/")).toEqual([]);
+      expect(await listStoredKeys(store, "pod/")).toEqual([]);
     });
   });
 
   describe("error messages", () => {
-    const errors = async (change: object, limits = SHORT): Promise<string[]> => {
-      const wrong = await openStore({ ...server.config(), ...change }, limits);
+    const errors = async (change: object, limits = SHORT_TIMEOUTS): Promise<string[]> => {
+      const wrong = await openBackupStore({ ...server.config(), ...change }, limits);
       return [
-        await refusal(wrong.put("a", text("a"))),
-        await refusal(wrong.putIfAbsent("a", Buffer.from("a"))),
-        await refusal(wrong.get("a")),
-        await refusal(keysOf(wrong, "")),
-        await refusal(wrong.delete(["a"])),
+        await captureErrorMessage(wrong.put("a", createTextStream("a"))),
+        await captureErrorMessage(wrong.putIfAbsent("a", Buffer.from("a"))),
+        await captureErrorMessage(wrong.get("a")),
+        await captureErrorMessage(listStoredKeys(wrong, "")),
+        await captureErrorMessage(wrong.delete(["a"])),
       ];
     };
 
@@ -180,12 +199,15 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
     });
 
     test.runIf(checksKeys)("report wrong credentials", async () => {
-      const wrong = { AWS_ACCESS_KEY_ID: SECRETS.id, AWS_SECRET_ACCESS_KEY: `${SECRETS.key}x` };
+      const wrong = {
+        AWS_ACCESS_KEY_ID: TEST_STORE_CREDENTIALS.id,
+        AWS_SECRET_ACCESS_KEY: `${TEST_STORE_CREDENTIALS.key}x`,
+      };
       const azure = {
         AZURE_STORAGE_KEY: Buffer.from("another").toString("base64"),
         AZURE_STORAGE_ACCOUNT: "porpoise",
       };
-      const credentials = secretIn(directory, { ...wrong, ...azure }, "wrong");
+      const credentials = writeMountedSecret(directory, { ...wrong, ...azure }, "wrong");
       for (const message of await errors({ credentials }))
         expect(message).toMatch(
           /^\S+ backups at \S+: the credentials were rejected \(\w+\); correct the store's Secret$/,
@@ -193,19 +215,19 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
     });
 
     test("report a refused connection", async () => {
-      const [port = 0] = await freePorts(1);
+      const [port = 0] = await findFreePorts(1);
       for (const message of await errors(server.config(port)))
         expect(message).toMatch(/: it is not responding \(ECONNREFUSED\); check its address/);
     });
 
     test("report a server that never responds", async () => {
       const silent: Server = createServer((socket) => socket.on("error", () => undefined).resume());
-      const [port = 0] = await freePorts(1);
+      const [port = 0] = await findFreePorts(1);
       await new Promise<void>((listening) => silent.listen(port, "127.0.0.1", listening));
       const begun = performance.now();
       for (const message of await errors(server.config(port)))
         expect(message).toMatch(/: it is not responding \(ETIMEDOUT\); check its address/);
-      expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT.patienceMs);
+      expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT_TIMEOUTS.patienceMs);
       silent.close();
     });
   });
@@ -214,19 +236,19 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 test("S3 over HTTPS trusts a private CA only when it is configured", async () => {
   const directory = join(home, "tls");
   mkdirSync(directory);
-  const authority = await testAuthority();
+  const authority = await createTestCa();
   const { certificate, key } = await authority.issue(["localhost"], ["127.0.0.1"]);
   const files = { certificate: join(directory, "tls.crt"), key: join(directory, "tls.key") };
   writeFileSync(files.certificate, certificate);
   writeFileSync(files.key, key);
   const ca = join(directory, "ca.crt");
   writeFileSync(ca, authority.certificate);
-  const server = await s3Server(directory, files);
-  const store = await openStore({ ...server.config(), ca } as StoreConfig);
-  await store.put("a", Readable.from(bytes(LARGE)));
-  expect(await sha256(await store.get("a"))).toBe(await sha256(bytes(LARGE)));
-  const trusting = await openStore(server.config());
-  expect(await refusal(trusting.put("a", text("a")))).toMatch(
+  const server = await startS3Server(directory, files);
+  const store = await openBackupStore({ ...server.config(), ca } as BackupStoreConfig);
+  await store.put("a", Readable.from(generateTestBytes(LARGE)));
+  expect(await hashStreamSha256(await store.get("a"))).toBe(await hashStreamSha256(generateTestBytes(LARGE)));
+  const trusting = await openBackupStore(server.config());
+  expect(await captureErrorMessage(trusting.put("a", createTextStream("a")))).toMatch(
     /: its certificate is not trusted \(\w+\); set the store's caSecretName/,
   );
   await server.child.stop();
@@ -241,20 +263,22 @@ describe("a full store", () => {
   afterAll(() => void execFileSync("umount", ["-l", mount]));
 
   test("reports a full directory and leaves no partial object", async () => {
-    const store = await openStore({ kind: "directory", path: join(mount, "directory") });
-    const message = await refusal(store.put("a", Readable.from(bytes(LARGE))));
+    const store = await openBackupStore({ kind: "directory", path: join(mount, "directory") });
+    const message = await captureErrorMessage(store.put("a", Readable.from(generateTestBytes(LARGE))));
     expect(message).toBe(
       `directory ${mount}/directory: it is full (ENOSPC); free up space or increase its capacity`,
     );
-    expect(await keysOf(store, "")).toEqual([]);
-    await store.put("b", text("there is room again"));
+    expect(await listStoredKeys(store, "")).toEqual([]);
+    await store.put("b", createTextStream("there is room again"));
   });
 
   test("reports a full S3 bucket and leaves no partial object", async () => {
-    const server = await s3Server(mount);
-    const store = await openStore(server.config(), SHORT);
-    expect(await refusal(store.put("a", Readable.from(bytes(LARGE))))).toMatch(/: it is full/);
-    expect(await keysOf(store, "")).toEqual([]);
+    const server = await startS3Server(mount);
+    const store = await openBackupStore(server.config(), SHORT_TIMEOUTS);
+    expect(await captureErrorMessage(store.put("a", Readable.from(generateTestBytes(LARGE))))).toMatch(
+      /: it is full/,
+    );
+    expect(await listStoredKeys(store, "")).toEqual([]);
     await server.child.stop();
   });
 });

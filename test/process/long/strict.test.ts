@@ -11,22 +11,22 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { makePair } from "../../../capabilities/installation/renewal";
+import { createWebhookCertificate } from "../../../capabilities/installation/renewal";
 import {
-  identifiedAuthority,
-  issue,
-  makeAuthority,
-  type KeyPair,
-  type LeafRequest,
+  addKeyIdentifiersToCa,
+  issueCertificate,
+  createCertificateAuthority,
+  type CertificateKeyPair,
+  type LeafCertificateRequest,
 } from "../../../capabilities/cluster/certificates";
-import { formerAuthority, formerLeaf } from "../../samples/formerCertificates";
-import { BOOT_MS, Lab, SECRETS, type Member } from "../mysqld";
+import { createLegacyCa, issueLegacyCertificate } from "../../samples/formerCertificates";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 
 const DAY_MS = 86_400_000;
 const validity = { notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + 30 * DAY_MS) };
 const NAME = "shop-primary.retail.svc";
-const request: LeafRequest = {
+const request: LeafCertificateRequest = {
   commonName: "shop.retail",
   dnsNames: [NAME],
   ipAddresses: ["127.0.9.11"],
@@ -34,22 +34,22 @@ const request: LeafRequest = {
   ...validity,
 };
 
-let lab: Lab;
+let lab: MysqldLab;
 let files: string;
-let member: Member;
-let former: { readonly ca: KeyPair; readonly leaf: KeyPair };
-let next: { readonly ca: KeyPair; readonly leaf: KeyPair };
+let member: LabMember;
+let former: { readonly ca: CertificateKeyPair; readonly leaf: CertificateKeyPair };
+let next: { readonly ca: CertificateKeyPair; readonly leaf: CertificateKeyPair };
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   files = join(lab.directory, "tls");
-  const ca = await formerAuthority("porpoise retail/shop", validity.notBefore, validity.notAfter);
-  former = { ca, leaf: await formerLeaf(ca, request) };
-  const renewed = (await identifiedAuthority(ca))!;
-  next = { ca: renewed, leaf: await issue(renewed, request) };
+  const ca = await createLegacyCa("porpoise retail/shop", validity.notBefore, validity.notAfter);
+  former = { ca, leaf: await issueLegacyCertificate(ca, request) };
+  const renewed = (await addKeyIdentifiersToCa(ca))!;
+  next = { ca: renewed, leaf: await issueCertificate(renewed, request) };
   mount(former);
   member = await (await lab.member(1, { limits: { filesMs: 200 } })).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, BOOT_MS);
+  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -67,14 +67,14 @@ function file(name: string, text: string): string {
 }
 
 /** Returns "OK" or OpenSSL's verification errors. */
-function verified(ca: string, leaf: string, ...strict: readonly string[]): string {
+function verifyWithOpenssl(ca: string, leaf: string, ...strict: readonly string[]): string {
   const args = ["verify", ...strict, "-CAfile", file("a.crt", ca), file("b.crt", leaf)];
   try {
     execFileSync("openssl", args, { stdio: "pipe" });
     return "OK";
   } catch (error) {
-    const said = String((error as { stderr?: Buffer }).stderr);
-    return [...said.matchAll(/error \d+.*?: (.*)/g)].map(([, why]) => why).join("; ");
+    const output = String((error as { stderr?: Buffer }).stderr);
+    return [...output.matchAll(/error \d+.*?: (.*)/g)].map(([, why]) => why).join("; ");
   }
 }
 
@@ -110,27 +110,32 @@ const connect = (ca: string): Promise<Connection> =>
     port: member.port,
     ssl: { ca },
     user: "porpoise_repl",
-    password: SECRETS.system.password,
+    password: LAB_SECRETS.system.password,
   });
 
 describe("openssl verify", () => {
   test("accepts the cluster certificate with -x509_strict", async () => {
-    const ca = await makeAuthority("porpoise retail/shop", validity.notBefore, validity.notAfter);
-    const leaf = await issue(ca, request);
-    expect(verified(ca.certificate, leaf.certificate, "-x509_strict")).toBe("OK");
+    const ca = await createCertificateAuthority(
+      "porpoise retail/shop",
+      validity.notBefore,
+      validity.notAfter,
+    );
+    const leaf = await issueCertificate(ca, request);
+    expect(verifyWithOpenssl(ca.certificate, leaf.certificate, "-x509_strict")).toBe("OK");
   });
   test("accepts the webhook certificate with -x509_strict", async () => {
-    const { leaf, authority } = await makePair(new Date());
-    expect(verified(authority, leaf.certificate, "-x509_strict")).toBe("OK");
+    const { leaf, authority } = await createWebhookCertificate(new Date());
+    expect(verifyWithOpenssl(authority, leaf.certificate, "-x509_strict")).toBe("OK");
   });
   test("rejects an earlier release's certificates with -x509_strict until both are renewed", () => {
-    const strict = (ca: KeyPair, leaf: KeyPair) => verified(ca.certificate, leaf.certificate, "-x509_strict");
+    const strict = (ca: CertificateKeyPair, leaf: CertificateKeyPair) =>
+      verifyWithOpenssl(ca.certificate, leaf.certificate, "-x509_strict");
     expect(strict(former.ca, former.leaf)).toMatch(/Missing (Authority|Subject) Key Identifier/i);
     expect(strict(next.ca, next.leaf)).toBe("OK");
   });
   test("treats the original and the renewed CA as interchangeable", () => {
-    expect(verified(former.ca.certificate, next.leaf.certificate)).toBe("OK");
-    expect(verified(next.ca.certificate, former.leaf.certificate)).toBe("OK");
+    expect(verifyWithOpenssl(former.ca.certificate, next.leaf.certificate)).toBe("OK");
+    expect(verifyWithOpenssl(next.ca.certificate, former.leaf.certificate)).toBe("OK");
   });
 });
 

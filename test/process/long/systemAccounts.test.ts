@@ -3,50 +3,50 @@
  * Throughout, every agent must reach its mysqld and the other members.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Secrets } from "../../../agent/mysqld/options";
-import { replicationAccount } from "../../../agent/mysqld/sql";
-import type { Event, Verb } from "../../../agent/raft/types";
-import { BOOT_MS, Lab, SECRETS, type Member } from "../mysqld";
+import type { AccountSecrets } from "../../../agent/mysqld/options";
+import { getReplicationAccount } from "../../../agent/mysqld/sql";
+import type { RaftEvent, MysqldAction } from "../../../agent/raft/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
-import { firstTerm } from "../firstTerm";
+import { startFirstTerm } from "../firstTerm";
 
-let lab: Lab;
-let leader: Member;
-let follower: Member;
-let away: Member;
-let toFollow: Verb;
+let lab: MysqldLab;
+let leader: LabMember;
+let follower: LabMember;
+let lateMember: LabMember;
+let toFollow: MysqldAction;
 
-const secretsOf = (password: string): Secrets => ({
-  ...SECRETS,
-  system: { ...SECRETS.system, password },
+const buildSecrets = (password: string): AccountSecrets => ({
+  ...LAB_SECRETS,
+  system: { ...LAB_SECRETS.system, password },
   replication: { username: "porpoise_repl", password: `${password} of the replicas` },
 });
 /** A test account that keeps working while the system passwords change. */
 const WATCHER = { username: "watcher", password: "w" };
 
 beforeAll(async () => {
-  lab = await Lab.open();
+  lab = await MysqldLab.open();
   const limits = { filesMs: 200 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits })).fromTemplate();
-  toFollow = await firstTerm(leader, [follower]);
+  toFollow = await startFirstTerm(leader, [follower]);
   await leader.sql("CREATE USER watcher@localhost IDENTIFIED BY 'w'");
   await leader.sql("GRANT ALL ON *.* TO watcher@localhost");
   await waitUntil("the replica", async () => (await sql(follower, "SELECT 1")).length === 1);
 }, 300_000);
 afterAll(() => lab.close());
 
-async function sql(member: Member, statement: string): Promise<Record<string, unknown>[]> {
+async function sql(member: LabMember, statement: string): Promise<Record<string, unknown>[]> {
   const connection = await member.connect(WATCHER, true);
   const [rows] = await connection.query(statement).finally(() => connection.destroy());
   return Array.isArray(rows) ? (rows as Record<string, unknown>[]) : [];
 }
 
 /** Checks the system account through the socket and the replication account over the network. */
-async function takes(member: Member, secrets: Secrets): Promise<boolean> {
+async function acceptsPasswords(member: LabMember, secrets: AccountSecrets): Promise<boolean> {
   for (const [account, viaSocket] of [
     [secrets.system, true],
-    [replicationAccount(secrets), false],
+    [getReplicationAccount(secrets), false],
   ] as const) {
     const connection = await member.connect(account, viaSocket).catch(() => undefined);
     if (connection === undefined) return false;
@@ -56,60 +56,66 @@ async function takes(member: Member, secrets: Secrets): Promise<boolean> {
 }
 
 /** Kills the matching sessions, which forces their owners to log in again. */
-async function end(member: Member, whose: string): Promise<void> {
-  const rows = await sql(member, `SELECT id FROM information_schema.processlist WHERE ${whose}`);
+async function killSessions(member: LabMember, condition: string): Promise<void> {
+  const rows = await sql(member, `SELECT id FROM information_schema.processlist WHERE ${condition}`);
   for (const { id } of rows) await sql(member, `KILL ${String(id)}`).catch(() => undefined);
 }
 
 test("a replica that sees the new system password before the primary still reaches both servers", async () => {
-  follower.has(secretsOf("second"));
-  await end(follower, "user = 'porpoise'");
+  follower.setSecrets(buildSecrets("second"));
+  await killSessions(follower, "user = 'porpoise'");
   expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
-  expect(await takes(leader, secretsOf("second"))).toBe(false);
+  expect(await acceptsPasswords(leader, buildSecrets("second"))).toBe(false);
 });
 
 test("all members accept the new and previous system passwords once the primary sees the Secret", async () => {
-  leader.has(secretsOf("second"));
-  await waitUntil("the leader", () => takes(leader, secretsOf("second")));
-  await waitUntil("the replica", () => takes(follower, secretsOf("second")));
-  expect([await takes(leader, SECRETS), await takes(follower, SECRETS)]).toEqual([true, true]);
+  leader.setSecrets(buildSecrets("second"));
+  await waitUntil("the leader", () => acceptsPasswords(leader, buildSecrets("second")));
+  await waitUntil("the replica", () => acceptsPasswords(follower, buildSecrets("second")));
+  expect([
+    await acceptsPasswords(leader, LAB_SECRETS),
+    await acceptsPasswords(follower, LAB_SECRETS),
+  ]).toEqual([true, true]);
 });
 
 test("a receiver with an outdated password is reported as lost and reconnects", async () => {
   const from = follower.events.length;
-  for (const member of [leader, follower]) member.has(secretsOf("third"));
-  await waitUntil("the leader", () => takes(leader, secretsOf("third")));
-  expect(await takes(leader, SECRETS)).toBe(false);
-  await end(leader, "user = 'porpoise_repl'");
-  const isLoss = (event: Event): event is Extract<Event, { type: "receiverLost" }> =>
+  for (const member of [leader, follower]) member.setSecrets(buildSecrets("third"));
+  await waitUntil("the leader", () => acceptsPasswords(leader, buildSecrets("third")));
+  expect(await acceptsPasswords(leader, LAB_SECRETS)).toBe(false);
+  await killSessions(leader, "user = 'porpoise_repl'");
+  const isLoss = (event: RaftEvent): event is Extract<RaftEvent, { type: "receiverLost" }> =>
     event.type === "receiverLost";
   await follower.event("the loss", isLoss, { from });
   expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
 });
 
 test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
-  away = await (await lab.member(3)).fromTemplate();
-  await away.has(secretsOf("third")).run(0, { verb: "startMysqld" }, BOOT_MS);
-  expect([await takes(away, secretsOf("third")), await takes(away, SECRETS)]).toEqual([true, true]);
+  lateMember = await (await lab.member(3)).fromTemplate();
+  await lateMember.setSecrets(buildSecrets("third")).run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect([
+    await acceptsPasswords(lateMember, buildSecrets("third")),
+    await acceptsPasswords(lateMember, LAB_SECRETS),
+  ]).toEqual([true, true]);
   const row = (
-    await away.sql("SELECT @@gtid_executed gtids, @@super_read_only closed, @@offline_mode offline")
+    await lateMember.sql("SELECT @@gtid_executed gtids, @@super_read_only closed, @@offline_mode offline")
   )[0];
   expect(row).toEqual({ gtids: "", closed: 1, offline: 1 });
-  expect(await away.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await lateMember.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
 });
 
 test("a replica that knows only the new password can connect even while commits wait for it", async () => {
-  for (const member of [follower, away]) await member.run(1, { verb: "stopReceiver" });
+  for (const member of [follower, lateMember]) await member.run(1, { verb: "stopReceiver" });
   await follower.mysql.stop({ clean: false, limitMs: 0 });
-  await follower.has(secretsOf("fourth")).attach(); // The new agent has never seen the third password.
-  await follower.run(1, { verb: "startMysqld" }, BOOT_MS);
+  await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
+  await follower.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
-  leader.has(secretsOf("fourth"));
+  leader.setSecrets(buildSecrets("fourth"));
   await waitUntil(
     "the replica to connect",
     async () => (await follower.tryRun(1, toFollow)).type === "followed",
-    BOOT_MS,
+    MYSQLD_BOOT_TIMEOUT_MS,
   );
-  await waitUntil("the leader's accounts", () => takes(leader, secretsOf("fourth")));
-  expect(await takes(leader, secretsOf("third"))).toBe(true); // Some pods may still have the previous Secret.
+  await waitUntil("the leader's accounts", () => acceptsPasswords(leader, buildSecrets("fourth")));
+  expect(await acceptsPasswords(leader, buildSecrets("third"))).toBe(true); // Some pods may still have the previous Secret.
 });

@@ -1,15 +1,19 @@
 /** Removing an option from the spec restores its default without a restart, however the option was set. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { onlineOptions } from "../../../api/plan/effectiveOptions";
-import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { selectDynamicOptions } from "../../../api/plan/effectiveOptions";
+import {
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
 /**
  * Covers numbers, enums, sets, booleans and strings, including options with a Porpoise default and options
  * whose default is computed at startup.
  */
-const FAR = {
+const NON_DEFAULT_OPTIONS = {
   autocommit: "OFF",
   binlog_row_image: "MINIMAL",
   character_set_filesystem: "latin1",
@@ -36,46 +40,46 @@ const FAR = {
   wait_timeout: "60",
 };
 
-let cluster: Cluster;
-let only: Instance;
-let fresh: Record<string, unknown>;
+let cluster: LoopbackCluster;
+let only: LoopbackInstance;
+let defaults: Record<string, unknown>;
 
 const values = async (): Promise<Record<string, unknown>> => {
-  const names = Object.keys(FAR).map((name) => `@@global.${name} ${name}`);
+  const names = Object.keys(NON_DEFAULT_OPTIONS).map((name) => `@@global.${name} ${name}`);
   return (await only.sql(`SELECT ${names.join()}`))[0] ?? {};
 };
 const settled = (): Promise<void> =>
   waitUntil("its options", async () => (await only.status()).options?.pending !== true);
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 52, members: 1, template: true, ...PATIENT });
-  only = await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 52, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await settled();
-  fresh = await values();
+  defaults = await values();
 });
 afterAll(() => cluster.close());
 
 test("resets removed options that a previous agent process set online", async () => {
-  await cluster.putIntent({ onlineConfig: onlineOptions(FAR) });
+  await cluster.putIntent({ onlineConfig: selectDynamicOptions(NON_DEFAULT_OPTIONS) });
   await settled();
-  const far = await values();
-  expect(Object.keys(FAR).filter((name) => far[name] === fresh[name])).toEqual([]);
+  const changed = await values();
+  expect(Object.keys(NON_DEFAULT_OPTIONS).filter((name) => changed[name] === defaults[name])).toEqual([]);
   const pid = await only.agentPid();
   process.kill(pid, "SIGKILL");
   await waitUntil("another agent", async () => (await only.agentPid()) !== pid);
-  await cluster.settled();
+  await cluster.waitForPrimary();
   await cluster.putIntent({ onlineConfig: {} });
   await settled();
-  expect(await values()).toEqual(fresh);
+  expect(await values()).toEqual(defaults);
   expect((await only.status()).options).toEqual({ refused: {}, takesBack: true });
 });
 
 test("resets removed options that mysqld started with, without a restart", async () => {
-  await cluster.writeConfig(FAR);
+  await cluster.writeConfig(NON_DEFAULT_OPTIONS);
   await only.terminate();
   await only.start();
-  await cluster.settled();
+  await cluster.waitForPrimary();
   await cluster.putIntent({});
   await settled();
   expect(await values()).toMatchObject({ wait_timeout: 60, lc_messages: "de_DE" });
@@ -83,7 +87,7 @@ test("resets removed options that mysqld started with, without a restart", async
   await cluster.writeConfig({});
   await cluster.putIntent({});
   await settled();
-  expect(await values()).toEqual(fresh);
+  expect(await values()).toEqual(defaults);
   expect(await only.mysqldPid()).toBe(pid);
 });
 
@@ -93,7 +97,7 @@ test("reports and does not apply an init_connect that would block every login", 
     (await only.status()).options?.refused?.["init_connect"];
   await waitUntil("the rejected option to be reported", async () => (await refused()) !== undefined);
   expect(await refused()).toBe("this value would make every login fail: Unknown character set: 'utf8mb5'");
-  const client = await connectApp(only.host, 5_000);
+  const client = await connectAsApplication(only.host, 5_000);
   await client.query("SELECT 1");
   client.destroy();
 });
@@ -101,16 +105,16 @@ test("reports and does not apply an init_connect that would block every login", 
 test("reports the accounts for which init_connect fails", async () => {
   await cluster.putIntent({ onlineConfig: { init_connect: "SET GLOBAL long_query_time=1" } });
   await settled();
-  const client = await connectApp(only.host, 5_000);
+  const client = await connectAsApplication(only.host, 5_000);
   await expect(client.query("SELECT 1")).rejects.toThrow();
-  const told = async (): Promise<boolean> =>
+  const isReported = async (): Promise<boolean> =>
     /logins of app\b.* are rejected because init_connect fails with error 1227/.test(
       (await only.status()).options?.refused?.["init_connect"] ?? "",
     );
-  await waitUntil("the failing account to be reported", told, 30_000);
+  await waitUntil("the failing account to be reported", isReported, 30_000);
   await cluster.putIntent({ onlineConfig: {} });
   await waitUntil("a client", async () => {
-    const next = await connectApp(only.host, 5_000);
+    const next = await connectAsApplication(only.host, 5_000);
     return next.query("SELECT 1").then(() => true);
   });
 });

@@ -5,29 +5,38 @@
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import type { RestoreTarget } from "../../../api/wire/backups";
-import { FOREIGN_DATA, Mysqld, programOf } from "../../../backup/copy/mysqld";
-import { Archive } from "../../../testkit/process/archiveJob";
-import { backupConfig, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld, buildJobMysqldConfig } from "../../../backup/copy/mysqld";
+import { ArchiverProcess } from "../../../testkit/process/archiveJob";
+import {
+  prepareBackupJobConfig,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../testkit/process/backupJob";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { executed } from "../checksums";
+import { queryExecutedGtidText } from "../checksums";
 
 const LIMIT_MS = 120_000;
 
-let cluster: Cluster;
-let primary: Instance;
-let archive: Archive | undefined;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let archive: ArchiverProcess | undefined;
 /** Holds the rows `early` and nothing else. */
 let firstBackup = "";
 
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 144, template: true, members: 1, ...PATIENT });
-  primary = await cluster.settled({ limitMs: LIMIT_MS });
+  cluster = await LoopbackCluster.start({ net: 144, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
   await primary.sql("CREATE DATABASE shop");
   await primary.sql("CREATE TABLE shop.notes (label VARCHAR(20), n INT, PRIMARY KEY (label, n))");
@@ -44,25 +53,27 @@ async function insert(label: string, count: number): Promise<void> {
 }
 
 async function backUp(uid: string): Promise<string> {
-  const config = backupConfig(cluster, primary, { store: store(), uid });
-  expect((await startJob(cluster.directory, "backup", config).ended).result).not.toHaveProperty("error");
+  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid });
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).result).not.toHaveProperty(
+    "error",
+  );
   return config.path;
 }
 
 /** Runs the archiver until it has everything. @returns its last report */
 async function archiveAll() {
   const startedAt = new Date().toISOString();
-  const running = Archive.start({
+  const running = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
     home: cluster.directory,
-    port: PORTS.mysql,
-    source: { host: primary.host, port: PORTS.mysql },
+    port: LOOPBACK_PORTS.mysql,
+    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
     clusterId: cluster.intent.clusterId,
-    password: ACCOUNTS.system.password,
+    password: TEST_MYSQL_ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
   archive = running;
-  const state = await running.says("that it works", ({ problem }) => problem === undefined);
+  const state = await running.waitForState("that it works", ({ problem }) => problem === undefined);
   await waitUntil("everything is archived", () => (running.reached?.at ?? "") > startedAt, LIMIT_MS);
   expect(await running.stop()).toBe(0);
   return state;
@@ -72,33 +83,33 @@ async function whileStopped(work: (volume: string, copy: string) => Promise<void
   await primary.terminate();
   await work(join(primary.directory, "data"), join(cluster.directory, "volume-copy"));
   await primary.start();
-  await cluster.settled({ limitMs: LIMIT_MS });
+  await cluster.waitForPrimary({ limitMs: LIMIT_MS });
 }
 
 const copyVolume = () => whileStopped((volume, copy) => cp(volume, copy, { recursive: true }));
 
 /** Rolls the volume back, then writes until every abandoned GTID has been used again. */
 async function rollBackAndWrite(label: string): Promise<void> {
-  const abandoned = parseGtidSet(await executed(primary));
+  const abandoned = parseGtidSet(await queryExecutedGtidText(primary));
   await whileStopped(async (volume, copy) => {
     await rm(volume, { recursive: true });
     await rename(copy, volume);
   });
   await insert(label, 40);
-  expect(containsGtid(parseGtidSet(await executed(primary)), abandoned)).toBe(true);
+  expect(containsGtidSet(parseGtidSet(await queryExecutedGtidText(primary)), abandoned)).toBe(true);
 }
 
 /** @returns the number of restored rows by label, or the Job's error */
 async function restore(to: RestoreTarget, path = cluster.intent.clusterId) {
   const data = join(cluster.directory, "restored");
   await rm(data, { recursive: true, force: true });
-  const config = restoreConfig(cluster, { store: store(), path, data, to });
-  const { result } = await startJob(cluster.directory, "restore", config).ended;
+  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, to });
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
   if ("error" in result) return result.error;
-  const server = await Mysqld.start(
-    programOf(config, AbortSignal.timeout(LIMIT_MS)),
+  const server = await JobMysqld.start(
+    buildJobMysqldConfig(config, AbortSignal.timeout(LIMIT_MS)),
     join(data, "mysql"),
-    FOREIGN_DATA,
+    COPIED_DATA_MYSQLD_OPTIONS,
   );
   try {
     const rows = await server.query("SELECT label, COUNT(*) count FROM shop.notes GROUP BY label");

@@ -4,43 +4,53 @@ import { copyFile, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { passwordHash } from "../../../api/mysql/passwordHash";
-import { ADMIN_PORT } from "../../../api/wire/agent";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { documentOf } from "../../../capabilities/users/document";
-import { HANDSHAKE_FAILED, probeTransports } from "../../../testkit/clients/transports";
-import { Started } from "../../../testkit/monitoring/processes";
-import { ACCOUNTS, Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
-import { HAPROXY, ROUTER } from "../../../testkit/proxy/packages";
-import { ready, startProxy, type ProxyPlace } from "../../../testkit/proxy/processes";
+import { buildAccountsDocument } from "../../../capabilities/users/document";
+import { TLS_HANDSHAKE_ERROR_CODE, probeLoginTransports } from "../../../testkit/clients/transports";
+import { TestProcessGroup } from "../../../testkit/monitoring/processes";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../testkit/proxy/packages";
+import { waitForProxyReady, startProxyPod, type ProxyPodOptions } from "../../../testkit/proxy/processes";
 import { waitUntil } from "../../../testkit/waits";
-import { opened, SLOW_MS } from "../proxied";
+import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../proxied";
 
 const NET = 163;
 const ACCESS_DENIED = 1045;
 const TLS_REQUIRED = 2026;
-const { username: APP, password } = ACCOUNTS.app;
+const { username: APP, password } = TEST_MYSQL_ACCOUNTS.app;
 const ALL_ACCEPTED = { plainText: "accepted", tls12: "accepted", tls13: "accepted" };
 
-let cluster: Cluster;
-let primary: Instance;
-let started: Started;
+let cluster: LoopbackCluster;
+let primary: LoopbackInstance;
+let started: TestProcessGroup;
 let nextHost = 100;
 
 beforeAll(async () => {
-  await HAPROXY.install();
-  await ROUTER.install();
-  started = new Started(await mkdtemp(join(tmpdir(), "porpoise-tls-")));
-  const config = { admin_port: String(ADMIN_PORT) };
-  cluster = await Cluster.start({ ...PATIENT, net: NET, members: 1, template: true, config });
-  primary = await opened(cluster);
+  await HAPROXY_PACKAGES.install();
+  await MYSQL_ROUTER_PACKAGES.install();
+  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-tls-")));
+  const config = { admin_port: String(MYSQL_ADMIN_PORT) };
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    net: NET,
+    members: 1,
+    template: true,
+    config,
+  });
+  primary = await waitForWritableCluster(cluster);
   const cwd = join(started.directory, "tls");
   await mkdir(cwd);
   await copyFile(join(cluster.directory, "tls/ca.crt"), join(cwd, "ca.crt"));
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout tls.key -out tls.crt";
   execFileSync("openssl", request.split(" "), { cwd, stdio: "ignore" });
-}, 2 * SLOW_MS);
+}, 2 * PROXY_TEST_TIMEOUT_MS);
 
 afterAll(async () => {
   await started.close();
@@ -49,19 +59,25 @@ afterAll(async () => {
 });
 
 /** Starts a Router pod, and returns a function that tries an account at its port. */
-async function startRouter(key: "rsa" | "ecdsa", place: Partial<ProxyPlace> = {}) {
+async function startRouter(key: "rsa" | "ecdsa", place: Partial<ProxyPodOptions> = {}) {
   const host = `127.0.${NET}.${nextHost++}`;
   const { directory } = key === "rsa" ? started : cluster;
   const members = { hosts: { [primary.name]: primary.host }, intent: cluster.intent, directory };
-  await ready(await startProxy(started, members, { host, proxy: { type: "router" }, ...place }));
-  const probe = (user = APP) => probeTransports({ host, port: PROXY_PORTS.split, user, password });
+  await waitForProxyReady(
+    await startProxyPod(started, members, { host, proxy: { type: "router" }, ...place }),
+  );
+  const probe = (user = APP) => probeLoginTransports({ host, port: PROXY_PORTS.split, user, password });
   await waitUntil("a login through Router", async () => (await probe()).tls13 === "accepted");
   return probe;
 }
 
 test("Router enforces tls.required and tls.minVersion", async () => {
   const probe = await startRouter("rsa", { tlsRules: { required: true, minVersion: "1.3" } });
-  expect(await probe()).toEqual({ plainText: TLS_REQUIRED, tls12: HANDSHAKE_FAILED, tls13: "accepted" });
+  expect(await probe()).toEqual({
+    plainText: TLS_REQUIRED,
+    tls12: TLS_HANDSHAKE_ERROR_CODE,
+    tls13: "accepted",
+  });
 });
 
 test("Router tells a plain-text client that TLS is required when its key is not RSA", async () => {
@@ -79,16 +95,17 @@ test("Router enforces REQUIRE SSL per account, and other accounts still log in w
       present: true,
       adopt: false,
       hosts: ["%"],
-      hashes: [passwordHash(password)],
+      hashes: [hashMysqlPassword(password)],
       require,
       grants: [],
       roles: [],
       limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
       locked: false,
     };
-    const document = documentOf(cluster.intent.clusterId, { users: [user], behindRouter: true });
-    expect((await primary.ask("PUT", "/v1/accounts", document)).status).toBe(200);
-    const isApplied = async () => JSON.parse((await primary.ask("GET", "/v1/accounts")).body).isComplete;
+    const document = buildAccountsDocument(cluster.intent.clusterId, { users: [user], behindRouter: true });
+    expect((await primary.requestAgent("PUT", "/v1/accounts", document)).status).toBe(200);
+    const isApplied = async () =>
+      JSON.parse((await primary.requestAgent("GET", "/v1/accounts")).body).isComplete;
     await waitUntil("the accounts to be applied", isApplied);
   };
   await declare("ssl");
@@ -102,10 +119,11 @@ test("Router enforces REQUIRE SSL per account, and other accounts still log in w
 test("the admin port follows an online change of tls_version, in both directions", async () => {
   await primary.sql(`CREATE USER operator IDENTIFIED BY '${password}'`);
   await primary.sql("GRANT SERVICE_CONNECTION_ADMIN ON *.* TO operator");
-  const probe = () => probeTransports({ host: primary.host, port: ADMIN_PORT, user: "operator", password });
+  const probe = () =>
+    probeLoginTransports({ host: primary.host, port: MYSQL_ADMIN_PORT, user: "operator", password });
   const polling = { timeout: 20_000, interval: 1_000 };
   await cluster.putIntent({ onlineConfig: { tls_version: "TLSv1.3" } });
-  await expect.poll(probe, polling).toMatchObject({ tls12: HANDSHAKE_FAILED, tls13: "accepted" });
+  await expect.poll(probe, polling).toMatchObject({ tls12: TLS_HANDSHAKE_ERROR_CODE, tls13: "accepted" });
   await cluster.putIntent({ onlineConfig: {} });
   await expect.poll(probe, polling).toMatchObject({ tls12: "accepted" });
 });

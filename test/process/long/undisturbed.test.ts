@@ -1,28 +1,28 @@
 /** Tests events that must cause no election, or only a requested one, with complete agents. */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Cluster } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { LoopbackCluster } from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { CLEAN, prepareTable, underWriters, verdict } from "../writers";
+import { NO_DATA_LOSS, createWriterTable, runFaultUnderWrites, checkDataIntegrity } from "../writers";
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 22, template: true, ...PATIENT });
-  await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 22, template: true, ...RELAXED_FAILOVER_TIMING });
+  await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
 });
 afterAll(() => cluster.close());
 
 test("killing a replica's agent causes neither an election nor a mysqld restart", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
   const [mysqld, agent] = [await replica.mysqldPid(), await replica.agentPid()];
-  const { outage, writers } = await underWriters(cluster, "follower-agent", async () => {
+  const { outage, writers } = await runFaultUnderWrites(cluster, "follower-agent", async () => {
     process.kill(agent, "SIGKILL");
     await waitUntil("a new agent", async () => {
       const pid = await replica.agentPid().catch(() => agent);
@@ -30,14 +30,14 @@ test("killing a replica's agent causes neither an election nor a mysqld restart"
     });
   });
   console.log(`follower's agent killed: longest pause ${outage} ms`);
-  const same = await cluster.settled();
+  const same = await cluster.waitForPrimary();
   expect([same.name, (await same.status()).term]).toEqual([primary.name, term]);
   expect(await replica.mysqldPid()).toBe(mysqld);
-  expect(await verdict(cluster, same, writers)).toEqual(CLEAN);
+  expect(await checkDataIntegrity(cluster, same, writers)).toEqual(NO_DATA_LOSS);
 });
 
 test("SIGTERM to a replica's pod stops mysqld cleanly without waiting for sessions", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
   await replica.terminate();
@@ -45,17 +45,17 @@ test("SIGTERM to a replica's pod stops mysqld cleanly without waiting for sessio
   expect(log).toContain("Shutdown complete");
   expect(log).not.toContain("Forcing close of thread"); // mysqld logs this after waiting 10 s for a session.
   await replica.start();
-  await cluster.settled();
+  await cluster.waitForPrimary();
 });
 
 test("POST /v1/transfer switches over to the requested instance", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const target = cluster.instances.find((each) => each !== primary);
   if (!target) throw new Error("no target");
-  expect((await target.ask("POST", "/v1/transfer", { reason: "test" })).status).toBe(409);
-  const { outage, writers } = await underWriters(cluster, "transfer", async () => {
-    const reply = await primary.ask("POST", "/v1/transfer", { to: target.name, reason: "test" });
+  expect((await target.requestAgent("POST", "/v1/transfer", { reason: "test" })).status).toBe(409);
+  const { outage, writers } = await runFaultUnderWrites(cluster, "transfer", async () => {
+    const reply = await primary.requestAgent("POST", "/v1/transfer", { to: target.name, reason: "test" });
     expect(JSON.parse(reply.body)).toEqual({ accepted: true, term });
     await waitUntil(
       "the target is published",
@@ -63,21 +63,21 @@ test("POST /v1/transfer switches over to the requested instance", async () => {
     );
   });
   console.log(`transfer: last OK -> first OK ${outage} ms`);
-  const next = await cluster.settled({ above: term });
-  const took = `SwitchedOver: ${target.name} took over as primary in term ${term + 1}`;
-  expect((await cluster.events()).filter((event) => event.startsWith(took))).toHaveLength(1);
-  expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
+  const next = await cluster.waitForPrimary({ above: term });
+  const expectedEvent = `SwitchedOver: ${target.name} took over as primary in term ${term + 1}`;
+  expect((await cluster.events()).filter((event) => event.startsWith(expectedEvent))).toHaveLength(1);
+  expect(await checkDataIntegrity(cluster, next, writers)).toEqual(NO_DATA_LOSS);
 });
 
 test("I9: a replica with an errant transaction stops serving and keeps its data until it is rebuilt", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
   await replica.sql("SET GLOBAL super_read_only=OFF");
   await replica.sql("SET GLOBAL read_only=OFF");
-  const stranger = await replica.connect();
-  await stranger.query("INSERT INTO app.ids VALUES ('foreign')");
-  stranger.destroy();
+  const client = await replica.connect();
+  await client.query("INSERT INTO app.ids VALUES ('foreign')");
+  client.destroy();
   await waitUntil(
     "the errant transaction to be detected",
     async () => (await replica.status()).errant !== "",
@@ -92,8 +92,8 @@ test("I9: a replica with an errant transaction stops serving and keeps its data 
   // onDivergence: rebuild.
   await cluster.putIntent({ rebuildDiverged: true });
   await waitUntil("the replica to be rebuilt", async () => (await replica.status()).errant === "");
-  await cluster.settled();
-  expect(await verdict(cluster, primary, [])).toEqual(CLEAN);
-  const told = await cluster.events();
-  expect(told.some((event) => /^TransactionsDiscarded: .*kept in discarded\//.test(event))).toBe(true);
+  await cluster.waitForPrimary();
+  expect(await checkDataIntegrity(cluster, primary, [])).toEqual(NO_DATA_LOSS);
+  const events = await cluster.events();
+  expect(events.some((event) => /^TransactionsDiscarded: .*kept in discarded\//.test(event))).toBe(true);
 });

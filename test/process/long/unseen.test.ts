@@ -3,42 +3,42 @@
  * must still work.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Verb } from "../../../agent/raft/types";
-import { BOOT_MS, Lab, type Member } from "../mysqld";
+import type { MysqldAction } from "../../../agent/raft/types";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
-import { openLeader } from "../openLeader";
+import { startSemiSyncPair } from "../openLeader";
 
-let lab: Lab;
-let member: Member;
-let clone: Verb;
+let lab: MysqldLab;
+let member: LabMember;
+let clone: MysqldAction;
 
 beforeAll(async () => {
-  lab = await Lab.open();
-  const { replica, toFollow } = await openLeader(lab);
+  lab = await MysqldLab.open();
+  const { replica, toFollow } = await startSemiSyncPair(lab);
   clone = { ...toFollow, verb: "clone", donor: replica.id };
   // At this bandwidth, about 60 MB takes three times the stall timeout.
   const userConfig =
     "performance_schema=OFF\nclone_max_data_bandwidth=8\nclone_max_concurrency=1\nclone_delay_after_data_drop=3\n";
   member = await (await lab.member(3, { userConfig, limits: { cloneStallMs: 2_500 } })).fromTemplate();
-  await member.run(1, { verb: "startMysqld" }, BOOT_MS);
+  await member.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 
-const copying = async (): Promise<number | undefined> => {
+const findCloneSession = async (): Promise<number | undefined> => {
   const list = await member.sql("SHOW PROCESSLIST");
   const found = list.find((row) => String(row["Info"]).startsWith("CLONE INSTANCE"));
   return found && Number(found["Id"]);
 };
 
 test("without the Performance Schema, a clone that outlasts the stall timeout completes", async () => {
-  expect(await member.run(1, clone, BOOT_MS)).toMatchObject({ type: "cloned" });
+  expect(await member.run(1, clone, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({ type: "cloned" });
 });
 
 test("without the Performance Schema, a clone killed after dropping the data counts as failed, not aborted", async () => {
-  const end = member.tryRun(1, clone, BOOT_MS);
+  const end = member.tryRun(1, clone, MYSQLD_BOOT_TIMEOUT_MS);
   // Once it has dropped the data, its session no longer shows the statement.
   let id: number | undefined;
-  await waitUntil("the clone to start", async () => (id = await copying()) !== undefined);
+  await waitUntil("the clone to start", async () => (id = await findCloneSession()) !== undefined);
   await sleep(2_000);
   await member.sql(`KILL QUERY ${id}`);
   expect(await end).toMatchObject({

@@ -6,15 +6,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { lookForGone } from "../../../agent/mysqld/gone";
-import { HASHING } from "../../../api/mysql/ownData";
-import { check } from "../../../backup/outside/check";
-import { OutsideServer } from "../../../backup/outside/server";
-import { OutsideMysql } from "../outsideServer";
+import { findUpgradeIncompatibilities } from "../../../agent/mysqld/gone";
+import { REGISTER_HASHING_COMPONENT } from "../../../api/mysql/ownData";
+import { runMigrationPreflight } from "../../../backup/outside/check";
+import { ExternalServerSession } from "../../../backup/outside/server";
+import { ExternalTestServer } from "../outsideServer";
 
 const PORT = 29_584;
 const directory = mkdtempSync(join(tmpdir(), "upgrade-check-"));
-let mysql: OutsideMysql;
+let mysql: ExternalTestServer;
 
 const COMMON = [
   "CREATE USER mover IDENTIFIED BY 'Mover-1'",
@@ -36,13 +36,13 @@ const ALL = `: ${WITH_EXPRESSIONS}, index shop.idx.i (`;
 
 async function start(series: string, folder = "upgraded"): Promise<void> {
   await mysql?.close("SIGTERM");
-  mysql = await OutsideMysql.start(series, { directory: join(directory, folder), port: PORT });
+  mysql = await ExternalTestServer.start(series, { directory: join(directory, folder), port: PORT });
 }
 
 async function checkUpgrade(series: string): Promise<string[]> {
   const connection = await mysql.connect();
   const session = { query: async (sql: string) => (await connection.query(sql))[0] };
-  const findings = await lookForGone(session, series).finally(() => connection.destroy());
+  const findings = await findUpgradeIncompatibilities(session, series).finally(() => connection.destroy());
   return findings.map(({ message }) => message);
 }
 
@@ -55,9 +55,10 @@ async function checkMigration(series: string, databases?: string[]): Promise<rea
     verify: "none",
   } as const;
   const destination = { series, databases, lowerCaseTableNames: "0", owner: "app" };
-  const server = await OutsideServer.first(outside);
-  return (await check(server, { outside, destination, isOnce: true }).finally(() => server.close()))
-    .obstacles;
+  const server = await ExternalServerSession.connectToAny(outside);
+  return (
+    await runMigrationPreflight(server, { outside, destination, isOnce: true }).finally(() => server.close())
+  ).obstacles;
 }
 
 afterAll(async () => {
@@ -70,7 +71,7 @@ test("on 8.0 the checks name what 8.4 and 9.7 break, and nothing else", async ()
   await mysql.run([
     ...COMMON,
     ...EXPRESSIONS,
-    HASHING,
+    REGISTER_HASHING_COMPONENT,
     FUNCTIONAL_INDEX,
     "CREATE VIEW hashed AS SELECT MD5(u) h FROM fine",
     "CREATE USER legacy@localhost IDENTIFIED WITH mysql_native_password",

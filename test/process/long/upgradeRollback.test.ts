@@ -8,29 +8,31 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { Pod } from "../../../kube/objects";
-import { primarySlice, sample } from "../../../testkit/controller/fakes";
-import { PlayedOperations } from "../../../testkit/controller/playedOperations";
-import { Cluster, type Instance } from "../../../testkit/process/cluster";
-import { controllerAgents } from "../../../testkit/process/controllerAgents";
-import { mysqlPackage, TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
-import { PATIENT } from "../../../testkit/process/options";
+import { buildSamplePrimarySlice, buildSampleCluster } from "../../../testkit/controller/fakes";
+import { OperationTestHarness } from "../../../testkit/controller/playedOperations";
+import { LoopbackCluster, type LoopbackInstance } from "../../../testkit/process/cluster";
+import { createLoopbackAgentClient } from "../../../testkit/process/controllerAgents";
+import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../testkit/process/mysqlPackage";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { sleep } from "../../../testkit/waits";
-import { prepareTable } from "../writers";
+import { createWriterTable } from "../writers";
 
 const LIMIT_MS = 500_000;
-const world = new PlayedOperations();
-let cluster: Cluster;
+const world = new OperationTestHarness();
+let cluster: LoopbackCluster;
 
-const findPod = ({ name }: Instance) => world.kube.find<Pod>(`Pod retail/${name}-0`);
+const findPod = ({ name }: LoopbackInstance) => world.kube.find<Pod>(`Pod retail/${name}-0`);
 
 /** The kubelet's part: a deleted pod comes back with the series of its new image. */
 async function replaceDeletedPods(): Promise<void> {
   const deleted = cluster.instances.find((instance) => !findPod(instance));
   const hasVolume = world.kube.find(`PersistentVolumeClaim retail/data-${deleted?.name}-0`) !== undefined;
   await deleted?.terminate();
-  world.kubernetes();
+  world.syncStatefulSets();
   if (!deleted) return;
-  const { command, config } = mysqlPackage(findPod(deleted)?.spec?.containers[0]?.image?.split(":").at(-1));
+  const { command, config } = prepareMysqlPackage(
+    findPod(deleted)?.spec?.containers[0]?.image?.split(":").at(-1),
+  );
   const paths = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
   deleted.mysqld = join(deleted.directory, "mysqld-of-image.sh");
   // --defaults-file has to stay the first argument.
@@ -42,7 +44,7 @@ async function replaceDeletedPods(): Promise<void> {
 async function reconcileUntil(what: string, holds: () => boolean): Promise<void> {
   for (const deadline = Date.now() + LIMIT_MS; Date.now() < deadline; await sleep(1_000)) {
     world.nowMs = Date.now();
-    world.kube.put(primarySlice(undefined, `${(await cluster.endpoint())?.instance}-0`));
+    world.kube.put(buildSamplePrimarySlice(undefined, `${(await cluster.endpoint())?.instance}-0`));
     await world.run();
     await replaceDeletedPods();
     if (holds()) return;
@@ -55,7 +57,7 @@ async function finish(operation: string) {
   return world.status(operation);
 }
 
-const runOnPrimary = async (sql: string) => (await cluster.settled({ limitMs: LIMIT_MS })).sql(sql);
+const runOnPrimary = async (sql: string) => (await cluster.waitForPrimary({ limitMs: LIMIT_MS })).sql(sql);
 
 const readInstances = async () =>
   (
@@ -64,16 +66,16 @@ const readInstances = async () =>
     )
   ).flat();
 
-describe.runIf(TESTED_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4", () => {
+describe.runIf(TESTED_MYSQL_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4", () => {
   const upgrade = { type: "upgrade", timeout: "1h", upgrade: { version: "8.4" } } as const;
 
   beforeAll(async () => {
-    cluster = await Cluster.start({ net: 147, template: true, ...PATIENT });
-    await cluster.settled({ limitMs: LIMIT_MS });
+    cluster = await LoopbackCluster.start({ net: 147, template: true, ...RELAXED_FAILOVER_TIMING });
+    await cluster.waitForPrimary({ limitMs: LIMIT_MS });
     await cluster.putIntent({ initialised: true });
-    await prepareTable(cluster);
+    await createWriterTable(cluster);
     await runOnPrimary("CREATE TABLE app.sales (id INT PRIMARY KEY) SELECT 1 id");
-    world.ports = { ...world.ports, agents: controllerAgents(cluster) };
+    world.ports = { ...world.ports, agents: createLoopbackAgentClient(cluster) };
     const annotations = {
       [ANNOTATION.clusterId]: cluster.intent.clusterId,
       [ANNOTATION.initialised]: "true",
@@ -83,16 +85,16 @@ describe.runIf(TESTED_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4",
       update: { canary: 1 },
       failover: { heartbeat: "500ms", electionTimeout: "10s" },
     };
-    world.kube.put(sample(spec, { annotations, creationTimestamp: new Date().toISOString() }));
+    world.kube.put(buildSampleCluster(spec, { annotations, creationTimestamp: new Date().toISOString() }));
     await world.run();
-    world.kubernetes();
+    world.syncStatefulSets();
     await reconcileUntil("the version", () => world.cluster().status?.version === "8.0.33");
   }, 600_000);
   afterAll(() => cluster.close());
 
   test("is refused while an account uses mysql_native_password", async () => {
     await runOnPrimary("CREATE USER legacy IDENTIFIED WITH mysql_native_password BY 'Legacy-1'");
-    world.ask("refused", upgrade);
+    world.createOperation("refused", upgrade);
     expect(await finish("refused")).toMatchObject({
       phase: "Failed",
       result: expect.stringContaining(": legacy@% ("),
@@ -101,7 +103,7 @@ describe.runIf(TESTED_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4",
   });
 
   test("is rolled back after a replica was converted, and the advised rebuild restores that replica", async () => {
-    world.ask("cancelled", upgrade);
+    world.createOperation("cancelled", upgrade);
     await reconcileUntil("the first replica", () =>
       world.steps("cancelled").includes("restart the first instance Succeeded"),
     );
@@ -113,14 +115,17 @@ describe.runIf(TESTED_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4",
     await reconcileUntil("8.0 to refuse the converted data", () =>
       JSON.stringify(world.cluster().status).includes("Downgrade is not supported"),
     );
-    world.ask("rebuild", { type: "rebuild", rebuild: { instances: result.split(" ").slice(-1) } });
+    world.createOperation("rebuild", {
+      type: "rebuild",
+      rebuild: { instances: result.split(" ").slice(-1) },
+    });
     expect(await finish("rebuild")).toMatchObject({ phase: "Succeeded" });
     expect(await readInstances()).toEqual(Array(3).fill({ version: "8.0.33", n: 2 }));
   });
 
   test("succeeds on the next attempt, with every row on every instance", async () => {
-    world.change({ ...world.cluster().spec, update: {} });
-    world.ask("again", upgrade);
+    world.applySpec({ ...world.cluster().spec, update: {} });
+    world.createOperation("again", upgrade);
     expect(await finish("again")).toMatchObject({ phase: "Succeeded" });
     expect(await readInstances()).toEqual(Array(3).fill({ version: "8.4.2", n: 2 }));
   });

@@ -3,14 +3,19 @@
  * replica's mysqld.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../../agent/mysqld/connect";
-import { ACCOUNTS, Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { connectToMysqld } from "../../../agent/mysqld/connect";
+import {
+  TEST_MYSQL_ACCOUNTS,
+  LoopbackCluster,
+  connectAsApplication,
+  type LoopbackInstance,
+} from "../../../testkit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
-import { prepareTable } from "../writers";
+import { createWriterTable } from "../writers";
 
 /** Puts mysqld into the state that the earlier release left it in. */
-const AS_BEFORE = [
+const RESET_TO_LEGACY_STATE = [
   "SET sql_log_bin=0",
   "SET GLOBAL super_read_only=OFF",
   ...["_name", "_transition", "_transition_type", ""].map((part) => `TRUNCATE TABLE mysql.time_zone${part}`),
@@ -23,31 +28,35 @@ const AS_BEFORE = [
   "SET GLOBAL sql_mode='STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION'",
 ];
 
-async function undo(instance: Instance, statements: readonly string[]): Promise<void> {
-  const { username: user, password } = ACCOUNTS.system;
-  const connection = await connect({ socketPath: `${instance.directory}/run/mysqld.sock`, user, password });
+async function runStatements(instance: LoopbackInstance, statements: readonly string[]): Promise<void> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
+  const connection = await connectToMysqld({
+    socketPath: `${instance.directory}/run/mysqld.sock`,
+    user,
+    password,
+  });
   for (const statement of statements) await connection.query(statement);
   connection.destroy();
 }
 
-let cluster: Cluster;
+let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await Cluster.start({ net: 44, template: true, ...PATIENT });
-  const primary = await cluster.settled();
+  cluster = await LoopbackCluster.start({ net: 44, template: true, ...RELAXED_FAILOVER_TIMING });
+  const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster);
+  await createWriterTable(cluster);
   // The primary creates this account last.
   const all = "SELECT name FROM porpoise.account WHERE name = 'system:porpoise'";
   for (const instance of cluster.instances) {
     await waitUntil("its accounts", async () => (await instance.sql(all)).length === 1);
     const after = instance === primary ? [] : ["SET GLOBAL super_read_only=ON"];
-    await undo(instance, [...AS_BEFORE, ...after]);
+    await runStatements(instance, [...RESET_TO_LEGACY_STATE, ...after]);
   }
 });
 afterAll(() => cluster.close());
 
 test("upgraded agents add time zones, procedures, account exemptions and defaults to all members", async () => {
-  const primary = await cluster.settled();
+  const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const replicas = cluster.instances.filter((each) => each !== primary);
   const pids = await Promise.all(replicas.map((replica) => replica.mysqldPid()));
@@ -56,7 +65,7 @@ test("upgraded agents add time zones, procedures, account exemptions and default
     process.kill(before, "SIGTERM");
     await waitUntil("the next agent", async () => (await instance.agentPid()) !== before, 30_000);
   }
-  const next = await cluster.settled({ above: term });
+  const next = await cluster.waitForPrimary({ above: term });
   expect(await Promise.all(replicas.map((replica) => replica.mysqldPid()))).toEqual(pids);
   const has = `SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin') IS NOT NULL zones,
     (SELECT COUNT(*) FROM mysql.user WHERE password_lifetime IS NULL AND user IN ('porpoise', 'porpoise_repl', 'root', 'app')) bound,
@@ -66,6 +75,6 @@ test("upgraded agents add time zones, procedures, account exemptions and default
   const wanted = JSON.stringify([{ zones: 1, bound: 0, procedures: 2, last: 1, trust: 1, strict: 0 }]);
   for (const instance of cluster.instances)
     await waitUntil(instance.name, async () => JSON.stringify(await instance.sql(has)) === wanted, 30_000);
-  const app = await connectApp(next.host, 5_000);
+  const app = await connectAsApplication(next.host, 5_000);
   await app.query("CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n").finally(() => app.destroy());
 });

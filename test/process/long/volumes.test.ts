@@ -4,23 +4,31 @@
  * StatefulSet.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { membersFrom } from "../../../capabilities/cluster/members/members";
+import { buildClusterMembers } from "../../../capabilities/cluster/members/members";
 import type { ObservedInstance } from "../../../capabilities/cluster/instance";
-import { statefulSet } from "../../../capabilities/instances/statefulset";
-import type { Context } from "../../../capabilities/run/context";
-import type { Observed } from "../../../capabilities/run/observed";
+import { buildStatefulSet } from "../../../capabilities/instances/statefulset";
+import type { ReconcileContext } from "../../../capabilities/run/context";
+import type { ObservedClusterState } from "../../../capabilities/run/observed";
 import { reconcileStorage } from "../../../capabilities/storage/reconcile";
-import type { Claim } from "../../../capabilities/storage/volume";
+import type { VolumeClaim } from "../../../capabilities/storage/volume";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { names } from "../../../api/kinds/names";
-import type { HttpKube } from "../../../kube/client";
-import { refOf, type KubeObject, type Pod, type StatefulSet } from "../../../kube/objects";
-import { member, sample, settings } from "../../../testkit/controller/fakes";
-import { kubeOf, startApiServer, type ApiServer } from "../../../testkit/apiserver/start";
+import { resourceNames } from "../../../api/kinds/names";
+import type { HttpKubeClient } from "../../../kube/client";
+import { toObjectRef, type KubeObject, type Pod, type StatefulSet } from "../../../kube/objects";
+import {
+  buildSampleMemberStatus,
+  buildSampleCluster,
+  SAMPLE_CONTROLLER_SETTINGS,
+} from "../../../testkit/controller/fakes";
+import {
+  createKubeClientFromFile,
+  startApiServer,
+  type TestApiServer,
+} from "../../../testkit/apiserver/start";
 import { waitUntil } from "../../../testkit/waits";
 
-let api: ApiServer;
-let kube: HttpKube;
+let api: TestApiServer;
+let kube: HttpKubeClient;
 
 const NAME = "shop-0";
 const at = (apiVersion: string, kind: string, name: string) => ({
@@ -40,10 +48,10 @@ beforeAll(async () => {
     "persistentvolumeclaim-protection-controller",
   ];
   api = await startApiServer({ controllers });
-  kube = kubeOf(api.kubeconfig);
+  kube = createKubeClientFromFile(api.kubeconfig);
   const meta = (name: string) => ({ metadata: { name } });
   await kube.apply({ apiVersion: "v1", kind: "Namespace", ...meta("retail") });
-  const account = { name: names.serviceAccount("shop"), namespace: "retail" };
+  const account = { name: resourceNames.serviceAccount("shop"), namespace: "retail" };
   await kube.apply({ apiVersion: "v1", kind: "ServiceAccount", metadata: account });
   for (const name of ["growing", "fixed"]) {
     const own = { provisioner: "none", allowVolumeExpansion: name === "growing" };
@@ -59,29 +67,29 @@ afterAll(() => api?.stop());
 
 /** Applies the controller's StatefulSet without its owner reference, because the owner does not exist. */
 async function applySet(spec: MySQLClusterSpec): Promise<void> {
-  const cluster = sample(spec);
+  const cluster = buildSampleCluster(spec);
   const [kind, group] = ["voter", ""] as const;
   const input = {
     cluster,
     member: { name: NAME, kind, group, ordinal: 0, delay: "0s" },
     options: {},
-    settings,
+    settings: SAMPLE_CONTROLLER_SETTINGS,
   };
-  const built = statefulSet(input, await kube.get<StatefulSet>(SET));
+  const built = buildStatefulSet(input, await kube.get<StatefulSet>(SET));
   const { ownerReferences: _, ...metadata } = built.metadata;
   // There is no node, so no pod starts or needs a service account token.
   await kube.apply(JSON.parse(JSON.stringify({ ...built, metadata })) as KubeObject);
 }
 
-const claim = async (): Promise<Claim | undefined> => kube.get<Claim>(CLAIM);
+const claim = async (): Promise<VolumeClaim | undefined> => kube.get<VolumeClaim>(CLAIM);
 
 /** Sets the claim's capacity as a storage driver would. */
-async function has(storage: string): Promise<void> {
+async function setCapacity(storage: string): Promise<void> {
   await kube.patchStatus(CLAIM, { phase: "Bound", accessModes: ["ReadWriteOnce"], capacity: { storage } });
 }
 
-async function look(spec: MySQLClusterSpec): Promise<Partial<Observed>> {
-  const cluster = sample(spec);
+async function reconcile(spec: MySQLClusterSpec): Promise<Partial<ObservedClusterState>> {
+  const cluster = buildSampleCluster(spec);
   const quorum = { voters: 3, needed: 2, alive: 3 };
   const instance: ObservedInstance = {
     name: NAME,
@@ -90,34 +98,34 @@ async function look(spec: MySQLClusterSpec): Promise<Partial<Observed>> {
     group: "",
     target: { revision: "a", settled: true },
     pod: { uid: "u", terminating: false, phase: "Running" },
-    member: member(NAME, { role: "primary", quorum }),
+    member: buildSampleMemberStatus(NAME, { role: "primary", quorum }),
   };
   const observed = { instances: [instance] };
-  const members = membersFrom(cluster, [instance]);
+  const members = buildClusterMembers(cluster, [instance]);
   const context = { cluster, kube, name: "shop", namespace: "retail", observed, members, disruption: {} };
-  return reconcileStorage(context as unknown as Context);
+  return reconcileStorage(context as unknown as ReconcileContext);
 }
 
 test("expands a claim and can lower a size that the storage driver rejected", async () => {
   await applySet({ storage: { size: "1Gi", storageClass: "growing" } });
   await waitUntil("the claim", async () => (await claim()) !== undefined, 30_000);
-  await has("1Gi");
+  await setCapacity("1Gi");
   const spec = { storage: { size: "3Gi", storageClass: "growing" } };
-  expect((await look(spec)).volumes?.[0]?.waitsFor).toBe("the storage driver to expand the volume");
+  expect((await reconcile(spec)).volumes?.[0]?.waitsFor).toBe("the storage driver to expand the volume");
   expect((await claim())?.spec?.resources?.requests?.["storage"]).toBe("3Gi");
   await kube.patchStatus(CLAIM, { allocatedResourceStatuses: { storage: "ControllerResizeInfeasible" } });
-  expect((await look(spec)).volumes?.[0]?.isStuck).toBe(true);
-  await look({ storage: { size: "2Gi", storageClass: "growing" } });
+  expect((await reconcile(spec)).volumes?.[0]?.isStuck).toBe(true);
+  await reconcile({ storage: { size: "2Gi", storageClass: "growing" } });
   expect((await claim())?.spec?.resources?.requests?.["storage"]).toBe("2Gi");
   await kube.patchStatus(CLAIM, { allocatedResourceStatuses: null });
-  await has("2Gi");
+  await setCapacity("2Gi");
 });
 
 test("a pod and its volume outlive their StatefulSet and are adopted by its replacement", async () => {
   await waitUntil("the pod", async () => (await kube.get(POD)) !== undefined, 30_000);
   const [pod, volume, set] = [await kube.get<Pod>(POD), await claim(), await kube.get<StatefulSet>(SET)];
   const spec = { storage: { size: "2Gi", storageClass: "growing" } };
-  await look(spec);
+  await reconcile(spec);
   await waitUntil("the StatefulSet to go", async () => (await kube.get(SET)) === undefined, 30_000);
   await applySet(spec);
   await waitUntil("another owner", async () => {
@@ -130,5 +138,5 @@ test("a pod and its volume outlive their StatefulSet and are adopted by its repl
   expect((await claim())?.metadata.deletionTimestamp).toBeUndefined();
   const next = await kube.get<StatefulSet>(SET);
   expect(next?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.["storage"]).toBe("2Gi");
-  expect(next && refOf(next).name).toBe(NAME);
+  expect(next && toObjectRef(next).name).toBe(NAME);
 });

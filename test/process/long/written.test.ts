@@ -4,16 +4,21 @@
  */
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startModule, type Module } from "../../../testkit/apiserver/module";
-import { installCrds, kubectl, startApiServer, type ApiServer } from "../../../testkit/apiserver/start";
+import { startOperatorProcesses, type OperatorProcesses } from "../../../testkit/apiserver/module";
+import {
+  installCrds,
+  runKubectlWithConfig,
+  startApiServer,
+  type TestApiServer,
+} from "../../../testkit/apiserver/start";
 
-let api: ApiServer;
-let porpoise: Module;
+let api: TestApiServer;
+let porpoise: OperatorProcesses;
 
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  porpoise = await startModule(api.kubeconfig, { webhooks: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
 }, 180_000);
 
 afterAll(async () => {
@@ -24,7 +29,7 @@ afterAll(async () => {
 /** Applies the YAML spec as a dry run and returns kubectl's output. */
 function apply(spec: string): Promise<string> {
   const head = dump({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata: { name: "shop" } });
-  return kubectl(
+  return runKubectlWithConfig(
     api.kubeconfig,
     ["apply", "--dry-run=server", "-o", "json", "-f", "-"],
     `${head}spec: ${spec}\n`,
@@ -66,8 +71,8 @@ test.each([
     "{ config: { wait_timeout: 7d } }",
     "spec.config.wait_timeout: must be 1 to 31536000; got 7d. Set 604800.",
   ],
-])("rejects %s with a single message", async (written, says) => {
+])("rejects %s with a single message", async (written, expectedMessage) => {
   const refused: unknown = await apply(written).then(() => "taken", String);
-  expect(refused).toContain(says);
+  expect(refused).toContain(expectedMessage);
   expect(String(refused).match(/must be/g)).toHaveLength(1);
 });

@@ -1,6 +1,6 @@
 /** Generates random messages from the schemas in api/wire/. */
 import fc, { type Arbitrary } from "fast-check";
-import { messageIn, type MessageOf } from "../../../api/wire/schema";
+import { parseWireMessage, type InferMessage } from "../../../api/wire/schema";
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 const HASH = `$A$005$${"x".repeat(63)}`;
@@ -43,7 +43,7 @@ interface Schema {
   readonly entries: Readonly<Record<string, Schema>>;
 }
 
-function valueOf({ message }: Schema): Arbitrary<unknown> {
+function arbitraryScalar({ message }: Schema): Arbitrary<unknown> {
   const says = typeof message === "function" ? String(message({ input: undefined })) : "";
   const expected = /^must be (.*); got nothing$/.exec(says)?.[1] ?? "";
   const known = VALUES[expected];
@@ -51,28 +51,31 @@ function valueOf({ message }: Schema): Arbitrary<unknown> {
   return known;
 }
 
-function any(schema: Schema): Arbitrary<unknown> {
+function arbitraryValue(schema: Schema): Arbitrary<unknown> {
   // The record stage of a map's pipeline defines its values.
   const map = schema.pipe?.find(({ type }) => type === "record");
-  if (map) return fc.dictionary(name, any(map.value), { maxKeys: 3 });
-  if (schema.type === "optional") return any(schema.wrapped);
+  if (map) return fc.dictionary(name, arbitraryValue(map.value), { maxKeys: 3 });
+  if (schema.type === "optional") return arbitraryValue(schema.wrapped);
   if (schema.type === "literal") return fc.constant(schema.literal);
   if (schema.type === "picklist") return fc.constantFrom(...schema.options);
-  if (schema.type === "array") return fc.array(any(schema.item), { maxLength: 3 });
-  if (schema.type === "variant") return fc.oneof(...schema.options.map((one) => any(one as Schema)));
-  if (schema.type !== "object") return valueOf(schema);
+  if (schema.type === "array") return fc.array(arbitraryValue(schema.item), { maxLength: 3 });
+  if (schema.type === "variant")
+    return fc.oneof(...schema.options.map((one) => arbitraryValue(one as Schema)));
+  if (schema.type !== "object") return arbitraryScalar(schema);
   const entries = Object.entries(schema.entries);
   const requiredKeys = entries.filter(([, { type }]) => type !== "optional").map(([key]) => key);
-  const fields = Object.fromEntries(entries.map(([key, one]) => [key, any(one)]));
+  const fields = Object.fromEntries(entries.map(([key, one]) => [key, arbitraryValue(one)]));
   const object = fc.record(fields, { requiredKeys });
   return schema.pipe
-    ? object.filter((value) => typeof messageIn(schema as never, value) !== "string")
+    ? object.filter((value) => typeof parseWireMessage(schema as never, value) !== "string")
     : object;
 }
 
 /** Generates valid messages as they arrive after JSON serialisation. */
-export const messages = <Of extends Parameters<typeof messageIn>[0]>(schema: Of): Arbitrary<MessageOf<Of>> =>
-  any(schema as unknown as Schema)
-    .map((value) => messageIn(schema, value))
+export const arbitraryMessage = <Of extends Parameters<typeof parseWireMessage>[0]>(
+  schema: Of,
+): Arbitrary<InferMessage<Of>> =>
+  arbitraryValue(schema as unknown as Schema)
+    .map((value) => parseWireMessage(schema, value))
     .filter((message) => typeof message !== "string")
-    .map((message) => JSON.parse(JSON.stringify(message)) as MessageOf<Of>);
+    .map((message) => JSON.parse(JSON.stringify(message)) as InferMessage<Of>);

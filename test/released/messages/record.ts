@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { checkout } from "../checkout";
+import { extractRelease } from "../checkout";
 
 const SEEDS = 150;
 const AT = "2026-12-21T14:02:07Z";
@@ -288,7 +288,7 @@ async function bundleSchemas(folder: string, load: Load, outfile: string): Promi
 async function main(commit = ""): Promise<void> {
   const layout = LAYOUTS[commit];
   if (layout === undefined) throw new Error(`usage: record.ts ${Object.keys(LAYOUTS).join("|")}`);
-  const folder = checkout(commit);
+  const folder = extractRelease(commit);
   const load: Load = (module) => require(join(folder, module));
   const target = join(__dirname, "testdata", commit);
   const messages = { ...simulated(load, layout), ...told(load, layout) };

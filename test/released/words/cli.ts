@@ -1,9 +1,9 @@
 /** The interface that scripts rely on: the subcommands, flags and `-o json` keys of both commands. */
 import { basename, join } from "node:path";
 import ts from "typescript";
-import type { Program } from "../../../cli/plugin/frame/program";
-import type { Switches } from "../../../cli/plugin/frame/switches";
-import type { Verb } from "../../../cli/plugin/frame/verb";
+import type { CliProgram } from "../../../cli/plugin/frame/program";
+import type { FlagDefinitions } from "../../../cli/plugin/frame/switches";
+import type { CliCommand } from "../../../cli/plugin/frame/verb";
 
 /** Lists every subcommand, flag, short flag and enumerated value of the checkout in `root`. */
 export async function listCommandLines(root: string): Promise<string[]> {
@@ -14,7 +14,7 @@ export async function listCommandLines(root: string): Promise<string[]> {
   return [...listProgram(PLUGIN, VERBS), ...listProgram(PORPOISE, verbsOf(product))];
 }
 
-function listProgram(program: Program, verbs: readonly Verb[]): string[] {
+function listProgram(program: CliProgram, verbs: readonly CliCommand[]): string[] {
   const subcommands = verbs.flatMap(({ name, words = [], switches }) => {
     const operands = words.flatMap(({ choices = [] }) => choices);
     return [name, ...[...operands, ...listFlags(switches)].map((word) => `${name} ${word}`)];
@@ -22,7 +22,7 @@ function listProgram(program: Program, verbs: readonly Verb[]): string[] {
   return [...listFlags(program.common), ...subcommands].map((line) => `${program.name} ${line}`);
 }
 
-const listFlags = (switches: Switches): string[] =>
+const listFlags = (switches: FlagDefinitions): string[] =>
   Object.entries(switches).flatMap(([name, { short, choices = [] }]) => [
     `--${name}`,
     ...(short === undefined ? [] : [`--${name} (-${short})`]),

@@ -5,12 +5,12 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkout } from "../checkout";
-import { wordsOf } from "./words";
+import { extractRelease } from "../checkout";
+import { listPublicNames } from "./words";
 
 const [, , commit = ""] = process.argv;
 const paths = execFileSync("git", ["ls-tree", "-r", "--name-only", commit], { encoding: "utf8" }).split("\n");
 
-void wordsOf(checkout(commit), paths).then((words) =>
+void listPublicNames(extractRelease(commit), paths).then((words) =>
   writeFileSync(join(__dirname, `${commit}.json`), `${JSON.stringify(words, null, 2)}\n`),
 );

@@ -14,8 +14,8 @@ interface Sources {
   read(path: string): string;
 }
 
-export type Words = Readonly<Record<Sort, readonly string[]>>;
-type Sort =
+export type PublicNames = Readonly<Record<NameCategory, readonly string[]>>;
+type NameCategory =
   | "fields"
   | "chartValues"
   | "names"
@@ -34,7 +34,7 @@ interface Schema {
 }
 
 /** `spec.storage.size`, and `spec.volumePolicy=retain` for each value of an enumeration. */
-function fieldsOf(schema: Schema, path: string): readonly string[] {
+function listSchemaFields(schema: Schema, path: string): readonly string[] {
   const inner = Object.entries(schema.properties ?? {}).map(
     ([name, one]) => [`${path}.${name}`, one] as const,
   );
@@ -42,9 +42,9 @@ function fieldsOf(schema: Schema, path: string): readonly string[] {
   return [
     path,
     ...(schema.enum ?? []).map((value) => `${path}=${String(value)}`),
-    ...inner.flatMap(([name, one]) => fieldsOf(one, name)),
+    ...inner.flatMap(([name, one]) => listSchemaFields(one, name)),
     ...[...more, ...(schema.items ? [schema.items] : [])].flatMap((one) =>
-      fieldsOf(one, `${path}[]`).slice(1),
+      listSchemaFields(one, `${path}[]`).slice(1),
     ),
   ];
 }
@@ -56,16 +56,16 @@ interface Definition {
   };
 }
 
-function kindsFields({ paths, read }: Sources): readonly string[] {
+function listCrdFields({ paths, read }: Sources): readonly string[] {
   return paths
     .filter((path) => /^crds\/\w+\.yaml$/.test(path))
     .map((path) => load(read(path)) as Definition)
     .flatMap(({ spec }) =>
-      spec.versions.flatMap(({ schema }) => fieldsOf(schema.openAPIV3Schema, spec.names.kind)),
+      spec.versions.flatMap(({ schema }) => listSchemaFields(schema.openAPIV3Schema, spec.names.kind)),
     );
 }
 
-const all = (texts: readonly string[], pattern: RegExp): readonly string[] =>
+const findMatches = (texts: readonly string[], pattern: RegExp): readonly string[] =>
   texts.flatMap((text) => [...text.matchAll(pattern)].map(([whole, first]) => first ?? whole));
 
 const sorted = (words: readonly string[]): readonly string[] => [...new Set(words)].sort();
@@ -75,12 +75,12 @@ const NAMES = /\bporpoise_[a-z][a-z_]+[a-z]\b|\bporpoise\.dev\/[a-z][\w-]+\b|\bP
 
 /** The agent adds the prefix, and the suffix of counters, at run time. */
 const listAgentMetrics = (texts: readonly string[]): readonly string[] => [
-  ...all(texts, /\bgauge\(\s*"(\w+)"/g).map((name) => `porpoise_${name}`),
-  ...all(texts, /\bcounter\(\s*"(\w+)"/g).map((name) => `porpoise_${name}_total`),
+  ...findMatches(texts, /\bgauge\(\s*"(\w+)"/g).map((name) => `porpoise_${name}`),
+  ...findMatches(texts, /\bcounter\(\s*"(\w+)"/g).map((name) => `porpoise_${name}_total`),
 ];
 
 /** `paths` lists the files of the checkout in `root`. */
-export async function wordsOf(root: string, paths: readonly string[]): Promise<Words> {
+export async function listPublicNames(root: string, paths: readonly string[]): Promise<PublicNames> {
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const shipped = paths.filter(
     (path) =>
@@ -92,23 +92,25 @@ export async function wordsOf(root: string, paths: readonly string[]): Promise<W
   const readFolder = (folder: string): string[] =>
     shipped.filter((path) => path.startsWith(folder)).map(read);
   const examples = paths.filter((path) => /^examples\/.*\.yaml$/.test(path)).map(read);
-  const told = shipped.filter((path) => /^api\/(kinds\/)?(events|conditions)\.ts$/.test(path));
+  const reasonFiles = shipped.filter((path) => /^api\/(kinds\/)?(events|conditions)\.ts$/.test(path));
   const chart = JSON.parse(read("charts/porpoise/values.schema.json")) as Schema;
   return {
-    fields: sorted(kindsFields({ paths, read })),
-    chartValues: sorted(fieldsOf(chart, "values")),
-    names: sorted([...all(texts, NAMES), ...listAgentMetrics(readFolder("agent/"))]),
+    fields: sorted(listCrdFields({ paths, read })),
+    chartValues: sorted(listSchemaFields(chart, "values")),
+    names: sorted([...findMatches(texts, NAMES), ...listAgentMetrics(readFolder("agent/"))]),
     // Matches object keys and the members of unions and arrays.
-    reasons: sorted(all(told.map(read), /\b([A-Z][a-z]+[A-Za-z]*)"?(?=: ["[]|"?,?$| \||, "|\])/gm)),
+    reasons: sorted(
+      findMatches(reasonFiles.map(read), /\b([A-Z][a-z]+[A-Za-z]*)"?(?=: ["[]|"?,?$| \||, "|\])/gm),
+    ),
     commands: sorted([
-      ...all([read("Makefile")], /^([a-z0-9-]+):.*##/gm).map((name) => `make ${name}`),
+      ...findMatches([read("Makefile")], /^([a-z0-9-]+):.*##/gm).map((name) => `make ${name}`),
       ...Object.keys((JSON.parse(read("package.json")) as { scripts: object }).scripts).map(
         (name) => `npm run ${name}`,
       ),
     ]),
     alerts: sorted([
-      ...all(examples, /\balert: (\w+)/g),
-      ...all(readFolder("capabilities/monitoring/"), /"(Porpoise[A-Z]\w+)"/g),
+      ...findMatches(examples, /\balert: (\w+)/g),
+      ...findMatches(readFolder("capabilities/monitoring/"), /"(Porpoise[A-Z]\w+)"/g),
     ]),
     steps: sorted(readFolder("capabilities/operations/").flatMap(listStepNames)),
     cli: paths.includes("cli/plugin/verbs.ts") ? sorted(await listCommandLines(root)) : [],

@@ -1,5 +1,5 @@
 /** Rows of docs/admission.md for MySQLUser and MySQLDatabase. */
-export const OF_ACCOUNTS = [
+export const ACCOUNT_REJECTION_ROWS = [
   {
     what: "a MySQL or Porpoise system account",
     says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",

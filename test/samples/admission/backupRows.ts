@@ -1,5 +1,5 @@
 /** Rows of docs/admission.md for backups, backup schedules and restores. */
-export const OF_BACKUPS = [
+export const BACKUP_REJECTION_ROWS = [
   {
     what: "two locations in one entry of `spec.backup.stores`",
     says: "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Set exactly one.",
@@ -70,7 +70,7 @@ export const OF_BACKUPS = [
   },
 ];
 
-export const OF_RESTORES = [
+export const RESTORE_REJECTION_ROWS = [
   {
     what: "replacing a cluster's data without confirmation",
     says: 'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',

@@ -1,18 +1,18 @@
 /** Rejections that are specific to Group Replication (`topology: group`). */
-import { cluster, type Case } from "./things";
+import { clusterFixture, type AdmissionCase } from "./things";
 
 /** The webhook rejects these requests. */
-export const GROUPS: readonly Case[] = [
+export const GROUP_REPLICATION_CASES: readonly AdmissionCase[] = [
   {
-    create: cluster({ topology: "group", version: "8.4" }),
+    create: clusterFixture({ topology: "group", version: "8.4" }),
     says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
   },
   {
-    create: cluster({ topology: "group", group: { writers: "all" } }),
+    create: clusterFixture({ topology: "group", group: { writers: "all" } }),
     says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
-    create: cluster({
+    create: clusterFixture({
       topology: "group",
       group: { multiPrimary: true },
       config: { auto_increment_offset: 2 },
@@ -22,7 +22,7 @@ export const GROUPS: readonly Case[] = [
 ];
 
 /** Rows of docs/admission.md. */
-export const OF_GROUPS = [
+export const GROUP_REPLICATION_REJECTION_ROWS = [
   {
     what: "a change to or from [Group Replication](topologies.md#group-replication)",
     says: "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",

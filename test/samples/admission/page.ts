@@ -1,10 +1,17 @@
 /** Generates docs/admission.md from rows.ts. */
-import { ANNOTATION, FINALIZER, LABEL } from "../../../api/kinds/labels";
-import { OF_ACCOUNTS } from "./accountRows";
-import { OF_BACKUPS, OF_RESTORES } from "./backupRows";
-import { BESIDE } from "./beside";
-import { BY_SCHEMA } from "./bySchema";
-import { ADVICE, OF_CLUSTERS, OF_OPERATIONS, OF_OPTIONS, OF_VALUES, type Row } from "./rows";
+import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
+import { ACCOUNT_REJECTION_ROWS } from "./accountRows";
+import { BACKUP_REJECTION_ROWS, RESTORE_REJECTION_ROWS } from "./backupRows";
+import { UNLISTED_SCHEMA_CASES } from "./beside";
+import { SCHEMA_REJECTION_CASES } from "./bySchema";
+import {
+  ADMISSION_ADVICE_ROWS,
+  CLUSTER_REJECTION_ROWS,
+  OPERATION_REJECTION_ROWS,
+  OPTION_REJECTION_ROWS,
+  MALFORMED_VALUE_ROWS,
+  type AdmissionDocRow,
+} from "./rows";
 
 const INTRODUCTION = `# Admission rules
 
@@ -39,7 +46,7 @@ is an operation on a cluster in another namespace, which is rejected.
 
 | Resource | Added metadata |
 |---|---|
-| every kind except MySQLOperation, MySQLBackupSchedule, MySQLBackupStore and MySQLReadPool | the finalizer \`${FINALIZER}\` |
+| every kind except MySQLOperation, MySQLBackupSchedule, MySQLBackupStore and MySQLReadPool | the finalizer \`${CLEANUP_FINALIZER}\` |
 | every resource that refers to a cluster | the label \`${LABEL.cluster}\` |
 | MySQLOperation, MySQLBackup and MySQLRestore | the annotation \`${ANNOTATION.requestedBy}\`, which names the user who created the resource and replaces any submitted value |
 
@@ -47,39 +54,40 @@ The [API reference](api.md) lists all other defaults.
 `;
 
 /** Returns the page as unformatted Markdown. */
-export function admissionPage(): string {
+export function renderAdmissionPage(): string {
   return [
     INTRODUCTION,
-    ...section("MySQLCluster", OF_CLUSTERS),
-    ...section("Malformed values", OF_VALUES),
-    ...section("MySQL options in `spec.config`", OF_OPTIONS),
-    ...section("MySQLOperation", OF_OPERATIONS),
-    ...section("MySQLUser and MySQLDatabase", OF_ACCOUNTS),
-    ...section("Backups", OF_BACKUPS),
-    ...section("MySQLRestore", OF_RESTORES),
+    ...renderSection("MySQLCluster", CLUSTER_REJECTION_ROWS),
+    ...renderSection("Malformed values", MALFORMED_VALUE_ROWS),
+    ...renderSection("MySQL options in `spec.config`", OPTION_REJECTION_ROWS),
+    ...renderSection("MySQLOperation", OPERATION_REJECTION_ROWS),
+    ...renderSection("MySQLUser and MySQLDatabase", ACCOUNT_REJECTION_ROWS),
+    ...renderSection("Backups", BACKUP_REJECTION_ROWS),
+    ...renderSection("MySQLRestore", RESTORE_REJECTION_ROWS),
     "## Advice",
     "",
     "A response contains at most 20 advice and plan messages. A long message continues on the next line, after `…`.",
     "",
     "| Situation | Message |",
     "|---|---|",
-    ...ADVICE.map(({ what, says }) => `| ${what} | ${code(says)} |`),
+    ...ADMISSION_ADVICE_ROWS.map(({ what, says }) => `| ${what} | ${formatCodeCell(says)} |`),
     "",
     CLOSING_SECTIONS,
   ].join("\n");
 }
 
-function section(title: string, rows: readonly Row[]): string[] {
+function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[] {
   const hasWaiver = rows.some(({ waiver }) => waiver !== undefined);
   const head = ["Rejected request", "Message", "Schema rule", ...(hasWaiver ? ["Override"] : [])];
   const lines = rows.map(({ what, says, waiver }) => {
-    const cells = [what, code(says), isInSchema(says) ? "yes" : ""];
-    return [...cells, ...(hasWaiver ? [waiver === undefined ? "" : code(waiver)] : [])];
+    const cells = [what, formatCodeCell(says), isInSchema(says) ? "yes" : ""];
+    return [...cells, ...(hasWaiver ? [waiver === undefined ? "" : formatCodeCell(waiver)] : [])];
   });
   const table = [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`);
   return [`## ${title}`, "", ...table, ""];
 }
 
-const isInSchema = (line: string): boolean => [...BY_SCHEMA, ...BESIDE].some(({ says }) => says === line);
+const isInSchema = (line: string): boolean =>
+  [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].some(({ says }) => says === line);
 
-const code = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;
+const formatCodeCell = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;

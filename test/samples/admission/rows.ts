@@ -3,13 +3,13 @@
  * messages against a real API server, and test/admissionTable.test.ts checks that none is missing.
  */
 
-import { OF_ACCOUNTS } from "./accountRows";
-import { OF_BACKUPS, OF_RESTORES } from "./backupRows";
-import { OF_GROUPS } from "./groups";
-import { OF_OUTSIDE } from "./outside";
-import { OF_STORAGE } from "./storageRows";
+import { ACCOUNT_REJECTION_ROWS } from "./accountRows";
+import { BACKUP_REJECTION_ROWS, RESTORE_REJECTION_ROWS } from "./backupRows";
+import { GROUP_REPLICATION_REJECTION_ROWS } from "./groups";
+import { REPLICATION_SOURCE_REJECTION_ROWS } from "./outside";
+import { STORAGE_REJECTION_ROWS } from "./storageRows";
 
-export interface Row {
+export interface AdmissionDocRow {
   /** Describes the request. `says` is the resulting message. */
   readonly what: string;
   readonly says: string;
@@ -17,7 +17,7 @@ export interface Row {
   readonly waiver?: "quorum-loss" | "downgrade";
 }
 
-export const OF_CLUSTERS: readonly Row[] = [
+export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "a long name",
     says: "metadata.name: must be a DNS label of at most 32 characters; got 41. Shorten it.",
@@ -59,9 +59,9 @@ export const OF_CLUSTERS: readonly Row[] = [
     what: "cross-zone acknowledgements with asynchronous replication",
     says: "spec.failover.zones: requires topology raft; got async. Remove it.",
   },
-  ...OF_GROUPS,
-  ...OF_OUTSIDE,
-  ...OF_STORAGE,
+  ...GROUP_REPLICATION_REJECTION_ROWS,
+  ...REPLICATION_SOURCE_REJECTION_ROWS,
+  ...STORAGE_REJECTION_ROWS,
   {
     what: "an invalid image catalog name",
     says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use lowercase letters, digits, dashes and dots.",
@@ -165,7 +165,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
 ];
 
-export const OF_VALUES: readonly Row[] = [
+export const MALFORMED_VALUE_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "an invalid size",
     says: "spec.storage.size: must be a size; got 200GB. Use a value such as 200Gi.",
@@ -212,7 +212,7 @@ export const OF_VALUES: readonly Row[] = [
   },
 ];
 
-export const OF_OPTIONS: readonly Row[] = [
+export const OPTION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "an option that Porpoise sets",
     says: "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
@@ -255,7 +255,7 @@ export const OF_OPTIONS: readonly Row[] = [
   },
 ];
 
-export const OF_OPERATIONS: readonly Row[] = [
+export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "an operation from a namespace that the cluster does not allow",
     says: "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
@@ -338,7 +338,7 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
 ];
 
-export const ADVICE: readonly Row[] = [
+export const ADMISSION_ADVICE_ROWS: readonly AdmissionDocRow[] = [
   {
     what: "two instances",
     says: "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
@@ -389,12 +389,12 @@ export const ADVICE: readonly Row[] = [
   },
 ];
 
-export const REFUSALS: readonly Row[] = [
-  ...OF_CLUSTERS,
-  ...OF_VALUES,
-  ...OF_OPTIONS,
-  ...OF_OPERATIONS,
-  ...OF_ACCOUNTS,
-  ...OF_BACKUPS,
-  ...OF_RESTORES,
+export const ALL_REJECTION_ROWS: readonly AdmissionDocRow[] = [
+  ...CLUSTER_REJECTION_ROWS,
+  ...MALFORMED_VALUE_ROWS,
+  ...OPTION_REJECTION_ROWS,
+  ...OPERATION_REJECTION_ROWS,
+  ...ACCOUNT_REJECTION_ROWS,
+  ...BACKUP_REJECTION_ROWS,
+  ...RESTORE_REJECTION_ROWS,
 ];

@@ -12,7 +12,7 @@ export interface SchemaRule {
   readonly pattern: RegExp;
 }
 
-interface Written {
+interface RuleMessage {
   readonly message?: string;
   readonly messageExpression?: string;
 }
@@ -25,29 +25,36 @@ interface Crd {
 }
 
 /** Rules with the same message are listed once. */
-export function schemaRules(): readonly SchemaRule[] {
+export function listSchemaRules(): readonly SchemaRule[] {
   return readdirSync(CRDS).flatMap((file) => {
     const { spec } = parse(readFileSync(join(CRDS, file), "utf8")) as Crd;
-    const rules = spec.versions.flatMap(({ schema }) => rulesIn(schema.openAPIV3Schema));
+    const rules = spec.versions.flatMap(({ schema }) => collectRules(schema.openAPIV3Schema));
     const texts = new Map(rules.map((rule) => [rule.message ?? rule.messageExpression ?? "", rule]));
-    return [...texts].map(([text, rule]) => ({ kind: spec.names.kind, text, pattern: patternOf(rule) }));
+    return [...texts].map(([text, rule]) => ({
+      kind: spec.names.kind,
+      text,
+      pattern: buildMessagePattern(rule),
+    }));
   });
 }
 
-function rulesIn(node: unknown): Written[] {
+function collectRules(node: unknown): RuleMessage[] {
   if (typeof node !== "object" || node === null) return [];
   const own = (node as Record<string, unknown>)["x-kubernetes-validations"];
   const inner = Object.entries(node).filter(([key]) => key !== "x-kubernetes-validations");
-  return [...(Array.isArray(own) ? (own as Written[]) : []), ...inner.flatMap(([, value]) => rulesIn(value))];
+  return [
+    ...(Array.isArray(own) ? (own as RuleMessage[]) : []),
+    ...inner.flatMap(([, value]) => collectRules(value)),
+  ];
 }
 
-const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+const escapeRegExp = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
 /**
  * Builds a pattern with a wildcard for each value. Anything in parentheses is a value: either a conditional
  * or the arguments of format().
  */
-function patternOf({ message, messageExpression = "" }: Written): RegExp {
+function buildMessagePattern({ message, messageExpression = "" }: RuleMessage): RegExp {
   const words: string[] = [];
   let depth = 0;
   for (const [token] of messageExpression.matchAll(/'[^']*'|[()]/g)) {
@@ -55,9 +62,11 @@ function patternOf({ message, messageExpression = "" }: Written): RegExp {
     else if (token === ")") depth--;
     else if (depth === 0) words.push(token.slice(1, -1));
   }
-  const said =
-    message === undefined ? words.map(escaped).join(".*").replace(/%[ds]/g, ".*") : escaped(message);
+  const source =
+    message === undefined
+      ? words.map(escapeRegExp).join(".*").replace(/%[ds]/g, ".*")
+      : escapeRegExp(message);
   // The pattern is anchored, so that "cpu: must be ..." does not match "spec.resources.requests.cpu: must be
   // ...".
-  return new RegExp(`(?:^|: )${said}$`);
+  return new RegExp(`(?:^|: )${source}$`);
 }

@@ -1,5 +1,5 @@
 /** Rows of docs/admission.md for `spec.storage`. */
-export const OF_STORAGE = [
+export const STORAGE_REJECTION_ROWS = [
   {
     what: "a smaller volume",
     says: "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",

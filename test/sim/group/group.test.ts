@@ -1,67 +1,68 @@
 /** Tests the agents' Group Replication decisions under random faults. `GROUP_SEEDS=n` runs more seeds. */
 import { expect, test } from "vitest";
-import { random, type Random } from "../../../testkit/random";
-import { TICK_MS, World } from "./world";
+import { createSeededRandom, type RandomNumberSource } from "../../../testkit/random";
+import { GROUP_SIMULATION_TICK_MS, GroupReplicationSimulation } from "./world";
 
 const SEEDS = Number(process.env["GROUP_SEEDS"] ?? 60);
 
-function run(world: World, ms: number, each: () => void = () => undefined): void {
-  for (let passed = 0; passed < ms; passed += TICK_MS) {
+function run(simulation: GroupReplicationSimulation, ms: number, each: () => void = () => undefined): void {
+  for (let passed = 0; passed < ms; passed += GROUP_SIMULATION_TICK_MS) {
     each();
-    world.tick();
+    simulation.tick();
   }
 }
 
-const whole = (world: World): boolean =>
-  world.nodes.every((node) => world.standingOf(node) === "in") && world.primary() !== undefined;
+const isHealthy = (simulation: GroupReplicationSimulation): boolean =>
+  simulation.nodes.every((node) => simulation.getMemberState(node) === "in") &&
+  simulation.primary() !== undefined;
 
 /** Injects about one fault every two seconds. */
-function fault(world: World, chance: Random): void {
-  const node = world.nodes[Math.floor(chance() * world.nodes.length)];
+function maybeInjectFault(simulation: GroupReplicationSimulation, chance: RandomNumberSource): void {
+  const node = simulation.nodes[Math.floor(chance() * simulation.nodes.length)];
   const what = chance();
   if (!node || what > 0.12) return;
-  if (what < 0.03) world.kill(node);
-  else if (what < 0.07) world.start(node);
-  else if (what < 0.08) for (const one of world.nodes) world.kill(one);
-  else if (what < 0.09) world.cut = new Set([node]);
-  else if (what < 0.11) world.cut.clear();
-  else world.write(true);
+  if (what < 0.03) simulation.kill(node);
+  else if (what < 0.07) simulation.start(node);
+  else if (what < 0.08) for (const one of simulation.nodes) simulation.kill(one);
+  else if (what < 0.09) simulation.cut = new Set([node]);
+  else if (what < 0.11) simulation.cut.clear();
+  else simulation.write(true);
 }
 
-function story(seed: number, size: number): World {
-  const chance = random(seed);
-  const world = new World(size, chance);
-  run(world, 10_000);
-  expect(whole(world)).toBe(true);
-  run(world, 90_000, () => {
-    fault(world, chance);
-    world.write();
+function runSchedule(seed: number, size: number): GroupReplicationSimulation {
+  const chance = createSeededRandom(seed);
+  const simulation = new GroupReplicationSimulation(size, chance);
+  run(simulation, 10_000);
+  expect(isHealthy(simulation)).toBe(true);
+  run(simulation, 90_000, () => {
+    maybeInjectFault(simulation, chance);
+    simulation.write();
   });
-  world.cut.clear();
-  for (const node of world.nodes) if (!node.isUp) world.start(node);
-  run(world, 40_000, () => world.write());
-  return world;
+  simulation.cut.clear();
+  for (const node of simulation.nodes) if (!node.isUp) simulation.start(node);
+  run(simulation, 40_000, () => simulation.write());
+  return simulation;
 }
 
 test.each([3, 5])(
   "a group of %i members recovers from random faults without losing an acknowledged row",
   (size) => {
-    let foundings = 0;
+    let bootstraps = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const world = story(seed, size);
-      const orders = world.nodes.map(
-        (node) => `${node.id} ${world.standingOf(node)} ${JSON.stringify(node.order)}`,
+      const simulation = runSchedule(seed, size);
+      const orders = simulation.nodes.map(
+        (node) => `${node.id} ${simulation.getMemberState(node)} ${JSON.stringify(node.order)}`,
       );
-      expect(whole(world), `seed ${seed}: ${orders.join("; ")}`).toBe(true);
-      const primary = world.primary();
+      expect(isHealthy(simulation), `seed ${seed}: ${orders.join("; ")}`).toBe(true);
+      const primary = simulation.primary();
       const held = new Set([...(primary?.disk ?? []), ...(primary?.memory ?? [])]);
       expect(
-        [...world.acknowledged].filter((n) => !held.has(n)),
+        [...simulation.acknowledged].filter((n) => !held.has(n)),
         `seed ${seed}`,
       ).toEqual([]);
-      foundings += world.foundings.length;
+      bootstraps += simulation.foundings.length;
     }
     // The faults must be hard enough to matter.
-    expect(foundings).toBeGreaterThan(2 * SEEDS);
+    expect(bootstraps).toBeGreaterThan(2 * SEEDS);
   },
 );

@@ -1,26 +1,28 @@
 /** Simulates an online shop with a fluctuating load of orders, searches and occasional reports. */
 import type { Connection } from "mysql2/promise";
-import { connectApp, type Cluster } from "../../process/cluster";
+import { connectAsApplication, type LoopbackCluster } from "../../process/cluster";
 import { sleep, waitUntil } from "../../waits";
 
-const PEOPLE = 8;
-const TIDE_MS = 120_000;
-const GOODS = 500;
+const CUSTOMER_COUNT = 8;
+const LOAD_CYCLE_MS = 120_000;
+const PRODUCT_COUNT = 500;
 
-export class Application {
+export class ShopWorkload {
   private isOver = false;
   private readonly work: Promise<unknown>;
 
-  private constructor(private readonly cluster: Cluster) {
+  private constructor(private readonly cluster: LoopbackCluster) {
     this.work = Promise.all([
-      ...Array.from({ length: PEOPLE }, (_, at) => this.always((client) => this.buy(client, at))),
-      this.always((client) => this.report(client)),
+      ...Array.from({ length: CUSTOMER_COUNT }, (_, at) =>
+        this.repeatUntilStopped((client) => this.buy(client, at)),
+      ),
+      this.repeatUntilStopped((client) => this.report(client)),
     ]);
   }
 
-  static async start(cluster: Cluster): Promise<Application> {
-    const make = async (): Promise<boolean> => {
-      const client = await open(cluster);
+  static async start(cluster: LoopbackCluster): Promise<ShopWorkload> {
+    const createTables = async (): Promise<boolean> => {
+      const client = await connectToPrimary(cluster);
       await client.query(
         "CREATE TABLE IF NOT EXISTS goods (id INT PRIMARY KEY, name VARCHAR(40), price INT)",
       );
@@ -28,14 +30,14 @@ export class Application {
         "CREATE TABLE IF NOT EXISTS sales (id INT PRIMARY KEY AUTO_INCREMENT, good INT, who INT, at DATETIME)",
       );
       await client.query(
-        `REPLACE INTO goods WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${GOODS})
+        `REPLACE INTO goods WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${PRODUCT_COUNT})
           SELECT i, CONCAT('good ', i), i % 97 FROM n`,
       );
       client.destroy();
       return true;
     };
-    await waitUntil("the shop's tables", make, 120_000);
-    return new Application(cluster);
+    await waitUntil("the shop's tables", createTables, 120_000);
+    return new ShopWorkload(cluster);
   }
 
   async stop(): Promise<void> {
@@ -44,11 +46,11 @@ export class Application {
   }
 
   /** Reconnects to the current primary after an error, like a client of the Service. */
-  private async always(act: (client: Connection) => Promise<void>): Promise<void> {
+  private async repeatUntilStopped(act: (client: Connection) => Promise<void>): Promise<void> {
     let client: Connection | undefined;
     while (!this.isOver)
       try {
-        client ??= await open(this.cluster);
+        client ??= await connectToPrimary(this.cluster);
         await act(client);
       } catch {
         client?.destroy();
@@ -59,7 +61,7 @@ export class Application {
   }
 
   private async buy(client: Connection, at: number): Promise<void> {
-    const good = 1 + Math.floor(Math.random() * GOODS);
+    const good = 1 + Math.floor(Math.random() * PRODUCT_COUNT);
     await client.query(
       `SELECT * FROM goods WHERE price BETWEEN ${good % 90} AND ${(good % 90) + 3} ORDER BY name`,
     );
@@ -67,7 +69,7 @@ export class Application {
     await client.query(`SELECT price FROM goods WHERE id = ${good} FOR UPDATE`);
     await client.query(`INSERT INTO sales (good, who, at) VALUES (${good}, ${at}, NOW())`);
     await client.commit();
-    const tide = (1 + Math.sin((2 * Math.PI * Date.now()) / TIDE_MS)) / 2;
+    const tide = (1 + Math.sin((2 * Math.PI * Date.now()) / LOAD_CYCLE_MS)) / 2;
     await sleep(20 + 200 * tide);
   }
 
@@ -80,8 +82,8 @@ export class Application {
   }
 }
 
-async function open(cluster: Cluster): Promise<Connection> {
+async function connectToPrimary(cluster: LoopbackCluster): Promise<Connection> {
   const endpoint = await cluster.endpoint();
   if (!endpoint) throw new Error("the cluster has no primary");
-  return connectApp(endpoint.ip, 5_000);
+  return connectAsApplication(endpoint.ip, 5_000);
 }

@@ -2,48 +2,48 @@
  * Renders a Grafana dashboard definition and its data as SVG, with Grafana's layout, titles, legends and
  * units.
  */
-import type { Unit } from "../../../capabilities/monitoring/dashboards/panel";
-import { picture, shape, text } from "../../command/svg";
-import { written } from "./units";
+import type { GrafanaUnit } from "../../../capabilities/monitoring/dashboards/panel";
+import { renderSvgDocument, renderSvgShape, renderSvgText } from "../../command/svg";
+import { formatGrafanaValue } from "./units";
 
 /** The fields of a Grafana dashboard file that the renderer uses. */
-export interface Drawn {
+export interface GrafanaDashboardLayout {
   readonly title: string;
-  readonly panels: readonly DrawnPanel[];
+  readonly panels: readonly GrafanaPanelLayout[];
 }
 
-export interface DrawnPanel {
+export interface GrafanaPanelLayout {
   readonly title: string;
   readonly type: "row" | "timeseries" | "stat" | "table";
   readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
-  readonly fieldConfig?: { readonly defaults: { readonly unit: Unit } };
+  readonly fieldConfig?: { readonly defaults: { readonly unit: GrafanaUnit } };
   readonly options?: { readonly textMode?: string };
   readonly targets?: readonly { readonly expr: string; readonly legendFormat: string }[];
 }
 
-export interface Series {
+export interface ChartSeries {
   readonly name: string;
   readonly points: readonly (readonly [seconds: number, value: number])[];
 }
 
-export interface Sheet {
-  readonly dashboard: Drawn;
+export interface DashboardRenderInput {
+  readonly dashboard: GrafanaDashboardLayout;
   /** The selected variable values, as shown in the header. */
   readonly chosen: string;
   /** The series of each panel, by its index in the file. */
-  readonly series: ReadonlyMap<number, readonly Series[]>;
+  readonly series: ReadonlyMap<number, readonly ChartSeries[]>;
   readonly fromMs: number;
   readonly toMs: number;
 }
 
 const WIDTH = 1_200;
-const COLUMN = WIDTH / 24;
-const ROW = 34;
+const COLUMN_WIDTH = WIDTH / 24;
+const ROW_HEIGHT = 34;
 const GAP = 8;
-const HEAD = 44;
-const FONT = 11;
+const HEADER_HEIGHT = 44;
+const FONT_SIZE = 11;
 /** The average width of a character at FONT_SIZE. */
-const LETTER = 5.9;
+const CHARACTER_WIDTH = 5.9;
 
 /** The first colours of Grafana's classic palette. */
 const COLOURS = [
@@ -60,26 +60,37 @@ interface Box {
   readonly height: number;
 }
 
-export function drawn(sheet: Sheet): string {
+export function renderDashboardSvg(sheet: DashboardRenderInput): string {
   const { dashboard, chosen } = sheet;
   const bottom = Math.max(...dashboard.panels.map(({ gridPos: { y, h } }) => y + h));
-  const content = dashboard.panels.flatMap((panel, at) => panelOf(panel, at, sheet));
+  const content = dashboard.panels.flatMap((panel, at) => renderPanel(panel, at, sheet));
   const head = [
-    text(dashboard.title, { x: GAP, y: 26, fill: INK, "font-size": 17, "font-weight": 600 }),
-    text(chosen, { x: WIDTH - GAP, y: 26, fill: PALE, "font-size": 12, "text-anchor": "end" }),
+    renderSvgText(dashboard.title, { x: GAP, y: 26, fill: INK, "font-size": 17, "font-weight": 600 }),
+    renderSvgText(chosen, { x: WIDTH - GAP, y: 26, fill: PALE, "font-size": 12, "text-anchor": "end" }),
   ];
-  return picture(WIDTH, HEAD + bottom * ROW + GAP, [...head, ...content]);
+  return renderSvgDocument(WIDTH, HEADER_HEIGHT + bottom * ROW_HEIGHT + GAP, [...head, ...content]);
 }
 
-function panelOf(panel: DrawnPanel, at: number, sheet: Sheet): string[] {
+function renderPanel(panel: GrafanaPanelLayout, at: number, sheet: DashboardRenderInput): string[] {
   const { x, y, w, h } = panel.gridPos;
-  const box = { x: x * COLUMN + GAP / 2, y: HEAD + y * ROW, width: w * COLUMN - GAP, height: h * ROW - GAP };
+  const box = {
+    x: x * COLUMN_WIDTH + GAP / 2,
+    y: HEADER_HEIGHT + y * ROW_HEIGHT,
+    width: w * COLUMN_WIDTH - GAP,
+    height: h * ROW_HEIGHT - GAP,
+  };
   if (panel.type === "row")
     return [
-      text(panel.title, { x: box.x + 4, y: box.y + 19, fill: INK, "font-size": 14, "font-weight": 600 }),
+      renderSvgText(panel.title, {
+        x: box.x + 4,
+        y: box.y + 19,
+        fill: INK,
+        "font-size": 14,
+        "font-weight": 600,
+      }),
     ];
-  const frame = shape("rect", { ...box, rx: 3, fill: "#ffffff", stroke: LINE });
-  const title = text(fitted(panel.title, box.width - 16, 1.2), {
+  const frame = renderSvgShape("rect", { ...box, rx: 3, fill: "#ffffff", stroke: LINE });
+  const title = renderSvgText(truncateToWidth(panel.title, box.width - 16, 1.2), {
     x: box.x + 8,
     y: box.y + 18,
     fill: INK,
@@ -90,26 +101,27 @@ function panelOf(panel: DrawnPanel, at: number, sheet: Sheet): string[] {
   const inner = { x: box.x + 8, y: box.y + 26, width: box.width - 16, height: box.height - 32 };
   if (series.length === 0) return [frame, title, noData(inner)];
   const unit = panel.fieldConfig?.defaults.unit ?? "short";
-  const content = panel.type === "stat" ? figures(panel, series, { inner, unit, nowMs: sheet.toMs }) : [];
+  const content =
+    panel.type === "stat" ? renderStatPanel(panel, series, { inner, unit, nowMs: sheet.toMs }) : [];
   return [
     frame,
     title,
     ...content,
-    ...(panel.type === "timeseries" ? lines(series, { inner, unit, sheet }) : []),
+    ...(panel.type === "timeseries" ? renderTimeSeriesPanel(series, { inner, unit, sheet }) : []),
   ];
 }
 
 const noData = ({ x, y, width, height }: Box): string =>
-  text("No data", { x: x + width / 2, y: y + height / 2, fill: PALE, "text-anchor": "middle" });
+  renderSvgText("No data", { x: x + width / 2, y: y + height / 2, fill: PALE, "text-anchor": "middle" });
 
-function fitted(words: string, width: number, scale = 1): string {
-  const most = Math.floor(width / (LETTER * scale));
-  return words.length <= most ? words : `${words.slice(0, Math.max(1, most - 1))}…`;
+function truncateToWidth(label: string, width: number, scale = 1): string {
+  const max = Math.floor(width / (CHARACTER_WIDTH * scale));
+  return label.length <= max ? label : `${label.slice(0, Math.max(1, max - 1))}…`;
 }
 
-interface Figures {
+interface StatPanelOptions {
   readonly inner: Box;
-  readonly unit: Unit;
+  readonly unit: GrafanaUnit;
   readonly nowMs: number;
 }
 
@@ -117,20 +129,20 @@ interface Figures {
  * Shows the last value of each series. Names appear only if there are several series or the panel requests
  * them.
  */
-function figures(
-  { options }: DrawnPanel,
-  series: readonly Series[],
-  { inner, unit, nowMs }: Figures,
+function renderStatPanel(
+  { options }: GrafanaPanelLayout,
+  series: readonly ChartSeries[],
+  { inner, unit, nowMs }: StatPanelOptions,
 ): string[] {
   const height = inner.height / series.length;
   const size = Math.min(series.length === 1 ? 24 : 17, height * 0.6);
   return series.flatMap(({ name, points }, at) => {
-    const value = written(points.at(-1)?.[1] ?? NaN, unit, nowMs);
+    const value = formatGrafanaValue(points.at(-1)?.[1] ?? NaN, unit, nowMs);
     const middle = inner.y + height * (at + 0.5) + size / 3;
     const big = { fill: "#37872d", "font-size": size, "font-weight": 600 };
     if (options?.textMode === "name" || series.length === 1)
       return [
-        text(options?.textMode === "name" ? name : value, {
+        renderSvgText(options?.textMode === "name" ? name : value, {
           x: inner.x + inner.width / 2,
           y: middle,
           "text-anchor": "middle",
@@ -140,41 +152,50 @@ function figures(
         }),
       ];
     return [
-      text(name, { x: inner.x, y: middle, fill: PALE, "font-size": FONT }),
-      text(value, { x: inner.x + inner.width, y: middle, "text-anchor": "end", ...big }),
+      renderSvgText(name, { x: inner.x, y: middle, fill: PALE, "font-size": FONT_SIZE }),
+      renderSvgText(value, { x: inner.x + inner.width, y: middle, "text-anchor": "end", ...big }),
     ];
   });
 }
 
-interface Lines {
+interface TimeSeriesPanelOptions {
   readonly inner: Box;
-  readonly unit: Unit;
-  readonly sheet: Sheet;
+  readonly unit: GrafanaUnit;
+  readonly sheet: DashboardRenderInput;
 }
 
-const LEGEND_LINES = 3;
-const LEGEND_LINE = 15;
-const AXIS = 58;
+const MAX_LEGEND_LINES = 3;
+const LEGEND_LINE_HEIGHT = 15;
+const AXIS_WIDTH = 58;
 
-function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string[] {
-  const legend = legendOf(series, inner.width);
+function renderTimeSeriesPanel(
+  series: readonly ChartSeries[],
+  { inner, unit, sheet }: TimeSeriesPanelOptions,
+): string[] {
+  const legend = layOutLegend(series, inner.width);
   const plot = {
-    x: inner.x + AXIS,
+    x: inner.x + AXIS_WIDTH,
     y: inner.y + 6,
-    width: inner.width - AXIS - 4,
-    height: inner.height - 26 - legend.length * LEGEND_LINE,
+    width: inner.width - AXIS_WIDTH - 4,
+    height: inner.height - 26 - legend.length * LEGEND_LINE_HEIGHT,
   };
-  const [most, step] = scaleOf(
+  const [max, step] = chooseAxisScale(
     Math.max(0, ...series.flatMap(({ points }) => points.map(([, value]) => value))),
     unit,
   );
   const { fromMs, toMs } = sheet;
-  const yOf = (value: number): number => plot.y + plot.height * (1 - value / most);
+  const yOf = (value: number): number => plot.y + plot.height * (1 - value / max);
   const xOf = (ms: number): number => plot.x + (plot.width * (ms - fromMs)) / (toMs - fromMs);
-  const marks = Array.from({ length: Math.round(most / step) + 1 }, (_, at) => at * step);
+  const marks = Array.from({ length: Math.round(max / step) + 1 }, (_, at) => at * step);
   const grid = marks.flatMap((value) => [
-    shape("line", { x1: plot.x, x2: plot.x + plot.width, y1: yOf(value), y2: yOf(value), stroke: LINE }),
-    text(written(value, unit, toMs), {
+    renderSvgShape("line", {
+      x1: plot.x,
+      x2: plot.x + plot.width,
+      y1: yOf(value),
+      y2: yOf(value),
+      stroke: LINE,
+    }),
+    renderSvgText(formatGrafanaValue(value, unit, toMs), {
       x: plot.x - 5,
       y: yOf(value) + 4,
       fill: PALE,
@@ -185,7 +206,7 @@ function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string
   const times = [0.05, 0.35, 0.65, 0.95].map((part) => {
     const ms = fromMs + part * (toMs - fromMs);
     const clock = new Date(ms).toISOString().slice(11, 16);
-    return text(clock, {
+    return renderSvgText(clock, {
       x: xOf(ms),
       y: plot.y + plot.height + 14,
       fill: PALE,
@@ -194,7 +215,7 @@ function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string
     });
   });
   const curves = series.map(({ points }, at) =>
-    shape("polyline", {
+    renderSvgShape("polyline", {
       points: points.map(([s, value]) => `${xOf(s * 1_000).toFixed(1)},${yOf(value).toFixed(1)}`).join(" "),
       fill: "none",
       stroke: colour(at),
@@ -205,34 +226,39 @@ function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string
   const under = plot.y + plot.height + 28;
   const names = legend.flatMap((line, row) =>
     line.flatMap(({ name, at, x }) => [
-      shape("rect", {
+      renderSvgShape("rect", {
         x: inner.x + x,
-        y: under + row * LEGEND_LINE - 4,
+        y: under + row * LEGEND_LINE_HEIGHT - 4,
         width: 10,
         height: 3,
         fill: colour(at),
       }),
-      text(name, { x: inner.x + x + 14, y: under + row * LEGEND_LINE, fill: INK, "font-size": FONT }),
+      renderSvgText(name, {
+        x: inner.x + x + 14,
+        y: under + row * LEGEND_LINE_HEIGHT,
+        fill: INK,
+        "font-size": FONT_SIZE,
+      }),
     ]),
   );
   return [...grid, ...times, ...curves, ...names];
 }
 
-interface Named {
+interface LegendEntry {
   readonly name: string;
   readonly at: number;
   readonly x: number;
 }
 
 /** Wraps the legend into lines, and omits the entries that do not fit. */
-function legendOf(series: readonly Series[], width: number): readonly (readonly Named[])[] {
-  const all: Named[][] = [[]];
+function layOutLegend(series: readonly ChartSeries[], width: number): readonly (readonly LegendEntry[])[] {
+  const all: LegendEntry[][] = [[]];
   let x = 0;
   for (const [at, { name }] of series.entries()) {
-    const shown = fitted(name, width - 20);
-    const own = 26 + shown.length * LETTER;
+    const shown = truncateToWidth(name, width - 20);
+    const own = 26 + shown.length * CHARACTER_WIDTH;
     if (x > 0 && x + own > width) {
-      if (all.length === LEGEND_LINES) break;
+      if (all.length === MAX_LEGEND_LINES) break;
       all.push([]);
       x = 0;
     }
@@ -243,12 +269,12 @@ function legendOf(series: readonly Series[], width: number): readonly (readonly 
 }
 
 /** Chooses a round step that gives four or five ticks, and a top tick that no value exceeds. */
-function scaleOf(most: number, unit: Unit): readonly [top: number, step: number] {
-  if (most <= 0) return [1, 1];
-  if (unit === "percentunit" && most <= 1 && most > 0.5) return [1, 0.25];
-  const base = unit === "bytes" ? 1_024 ** Math.floor(Math.log(most) / Math.log(1_024)) : 1;
-  const raw = most / base / 4;
+function chooseAxisScale(max: number, unit: GrafanaUnit): readonly [top: number, step: number] {
+  if (max <= 0) return [1, 1];
+  if (unit === "percentunit" && max <= 1 && max > 0.5) return [1, 0.25];
+  const base = unit === "bytes" ? 1_024 ** Math.floor(Math.log(max) / Math.log(1_024)) : 1;
+  const raw = max / base / 4;
   const power = 10 ** Math.floor(Math.log10(raw));
   const step = ([1, 2, 2.5, 5, 10].find((one) => one * power >= raw) ?? 10) * power * base;
-  return [Math.ceil(most / step - 1e-9) * step, step];
+  return [Math.ceil(max / step - 1e-9) * step, step];
 }

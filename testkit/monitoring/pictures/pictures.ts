@@ -1,42 +1,49 @@
 /** Captures images of dashboards from the data in Prometheus. */
-import { grafanaOf } from "../../../capabilities/monitoring/dashboards/grafana";
-import type { Dashboard } from "../../../capabilities/monitoring/dashboards/panel";
-import type { Prometheus } from "../prometheus";
-import { drawn, type Drawn, type DrawnPanel, type Series } from "./draw";
+import { buildGrafanaDashboard } from "../../../capabilities/monitoring/dashboards/grafana";
+import type { DashboardDefinition } from "../../../capabilities/monitoring/dashboards/panel";
+import type { TestPrometheus } from "../prometheus";
+import {
+  renderDashboardSvg,
+  type GrafanaDashboardLayout,
+  type GrafanaPanelLayout,
+  type ChartSeries,
+} from "./draw";
 
 const POINTS = 120;
 
-interface Told {
+interface CaptureOptions {
   readonly fromMs: number;
   /** The value of each dashboard variable, as a regular expression. */
   readonly chosen: Readonly<Record<string, string>>;
 }
 
-export async function pictureOf(
-  prometheus: Prometheus,
-  dashboard: Dashboard,
-  { fromMs, chosen }: Told,
+export async function captureDashboardSvg(
+  prometheus: TestPrometheus,
+  dashboard: DashboardDefinition,
+  { fromMs, chosen }: CaptureOptions,
 ): Promise<string> {
-  const file = grafanaOf(dashboard) as Drawn;
+  const file = buildGrafanaDashboard(dashboard) as GrafanaDashboardLayout;
   const toMs = Date.now();
   const [from, to] = [fromMs / 1_000, toMs / 1_000];
   const span = { from, to, step: Math.max(1, (to - from) / POINTS) };
-  const series = new Map<number, readonly Series[]>();
+  const series = new Map<number, readonly ChartSeries[]>();
   for (const [at, panel] of file.panels.entries())
-    series.set(at, await seriesIn(prometheus, panel, { span, chosen }));
-  const says = dashboard.variables.map(({ name, isMany }) => `${name}: ${isMany ? "All" : chosen[name]}`);
-  return drawn({ dashboard: file, chosen: says.join(", "), series, fromMs, toMs });
+    series.set(at, await queryPanelSeries(prometheus, panel, { span, chosen }));
+  const variableLabels = dashboard.variables.map(
+    ({ name, isMany }) => `${name}: ${isMany ? "All" : chosen[name]}`,
+  );
+  return renderDashboardSvg({ dashboard: file, chosen: variableLabels.join(", "), series, fromMs, toMs });
 }
 
-interface Question extends Pick<Told, "chosen"> {
-  readonly span: Parameters<Prometheus["range"]>[1];
+interface PanelQueryOptions extends Pick<CaptureOptions, "chosen"> {
+  readonly span: Parameters<TestPrometheus["queryRange"]>[1];
 }
 
-async function seriesIn(
-  { ask, range }: Prometheus,
-  { type, targets = [] }: DrawnPanel,
-  { span, chosen }: Question,
-): Promise<readonly Series[]> {
+async function queryPanelSeries(
+  { queryInstant: ask, queryRange: range }: TestPrometheus,
+  { type, targets = [] }: GrafanaPanelLayout,
+  { span, chosen }: PanelQueryOptions,
+): Promise<readonly ChartSeries[]> {
   const all = await Promise.all(
     targets.map(async ({ expr, legendFormat }) => {
       const query = Object.entries(chosen).reduce(

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { Unit } from "../../../capabilities/monitoring/dashboards/panel";
-import { written } from "./units";
+import type { GrafanaUnit } from "../../../capabilities/monitoring/dashboards/panel";
+import { formatGrafanaValue } from "./units";
 
-test.each<[number, Unit, string]>([
+test.each<[number, GrafanaUnit, string]>([
   [0, "s", "0 s"],
   [0.0123, "s", "12.3 ms"],
   [5_400, "s", "1.5 hours"],
@@ -14,5 +14,5 @@ test.each<[number, Unit, string]>([
   [1_000_000 - 60_000, "dateTimeFromNow", "1 min ago"],
   [1_234_567, "short", "1.23 Mil"],
 ])("formats %s in Grafana unit %s as %s", (value, unit, text) =>
-  expect(written(value, unit, 1_000_000)).toBe(text),
+  expect(formatGrafanaValue(value, unit, 1_000_000)).toBe(text),
 );

@@ -1,19 +1,19 @@
 /** Formats values in Grafana's units. */
-import type { Unit } from "../../../capabilities/monitoring/dashboards/panel";
+import type { GrafanaUnit } from "../../../capabilities/monitoring/dashboards/panel";
 
-const rounded = (value: number): string =>
+const formatRounded = (value: number): string =>
   Math.abs(value) >= 100 || Number.isInteger(value)
     ? String(Math.round(value))
     : String(Number(value.toPrecision(3)));
 
 /** Uses the largest unit in which the value is at least 1. */
-function stepped(value: number, base: number, names: readonly string[]): string {
+function formatScaled(value: number, base: number, names: readonly string[]): string {
   let [rest, at] = [value, 0];
   while (Math.abs(rest) >= base && at < names.length - 1) [rest, at] = [rest / base, at + 1];
-  return `${rounded(rest)}${names[at] ?? ""}`;
+  return `${formatRounded(rest)}${names[at] ?? ""}`;
 }
 
-const TIMES: readonly (readonly [seconds: number, name: string])[] = [
+const TIME_UNITS: readonly (readonly [seconds: number, name: string])[] = [
   [86_400 * 7, "week"],
   [86_400, "day"],
   [3_600, "hour"],
@@ -23,32 +23,32 @@ const TIMES: readonly (readonly [seconds: number, name: string])[] = [
   [0.000_001, "µs"],
 ];
 
-function time(seconds: number): string {
-  const [size, name] = TIMES.find(([one]) => Math.abs(seconds) >= one) ?? [1, "s"];
-  const count = rounded(seconds / size);
+function formatDuration(seconds: number): string {
+  const [size, name] = TIME_UNITS.find(([one]) => Math.abs(seconds) >= one) ?? [1, "s"];
+  const count = formatRounded(seconds / size);
   return `${count} ${name}${/^(week|day|hour)$/.test(name) && count !== "1" ? "s" : ""}`;
 }
 
 /** Relative times are measured from `nowMs`. */
-export function written(value: number, unit: Unit, nowMs: number): string {
+export function formatGrafanaValue(value: number, unit: GrafanaUnit, nowMs: number): string {
   switch (unit) {
     case "s":
-      return time(value);
+      return formatDuration(value);
     case "ms":
-      return time(value / 1_000);
+      return formatDuration(value / 1_000);
     case "bytes":
-      return stepped(value, 1_024, [" B", " KiB", " MiB", " GiB", " TiB"]);
+      return formatScaled(value, 1_024, [" B", " KiB", " MiB", " GiB", " TiB"]);
     case "Bps":
-      return stepped(value, 1_000, [" B/s", " kB/s", " MB/s", " GB/s"]);
+      return formatScaled(value, 1_000, [" B/s", " kB/s", " MB/s", " GB/s"]);
     case "percentunit":
       return `${Number((value * 100).toPrecision(4))} %`;
     case "ops":
-      return `${stepped(value, 1_000, ["", "K", "M"])} ops/s`;
+      return `${formatScaled(value, 1_000, ["", "K", "M"])} ops/s`;
     case "dateTimeFromNow":
-      return `${time((nowMs - value) / 1_000)} ago`;
+      return `${formatDuration((nowMs - value) / 1_000)} ago`;
     case "none":
-      return rounded(value);
+      return formatRounded(value);
     case "short":
-      return stepped(value, 1_000, ["", " K", " Mil", " Bil"]);
+      return formatScaled(value, 1_000, ["", " K", " Mil", " Bil"]);
   }
 }
